@@ -627,6 +627,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
         return this.#transport.current?.sendElection(action.peer, action.message);
       case 'reconnectElection':
         return this.#transport.current?.reconnectElection();
+      case 'dropElection':
+        return this.#transport.current?.dropElection?.(action.peer);
       case 'backOffElection':
         return this.#transport.current?.backOffElection?.(action.peer);
       case 'identified':

@@ -5,6 +5,9 @@ import type { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { Guidance } from './guidance.ts';
 import type { ResolvedOptions } from './options.ts';
 
+/** Allows for one retransmission, which TCP sends after a second. */
+const MIN_OPEN_TIMEOUT = 2000;
+
 /** A replica's transport, kept up to date with the ensemble's membership. */
 export class TransportManager {
   readonly #options: ResolvedOptions;
@@ -62,7 +65,8 @@ export class TransportManager {
 
   /** Opens the transport with the current members. `done` is not called after {@link close}. */
   open(done: (error: Error | null) => void, electionPortBindRetry = this.#options.electionPortBindRetry): void {
-    const { id, transport, clock, random, logger, election, initTime, maxRequestBytes } = this.#options;
+    const { id, transport, clock, random, logger, election, initTime, leaderTimeout, maxRequestBytes } = this.#options;
+    const connectTimeout = Math.min(initTime, 5000);
     const servers = this.#servers;
     const guidance = this.#guidance;
     this.#listenAddress = this.self;
@@ -75,7 +79,8 @@ export class TransportManager {
       clock,
       logger,
       election,
-      connectTimeout: Math.min(initTime, 5000),
+      connectTimeout,
+      openTimeout: Math.min(connectTimeout, Math.max(MIN_OPEN_TIMEOUT, 2 * (leaderTimeout || connectTimeout))),
       electionPortBindRetry,
       signal: this.#opening.signal,
       maxPacket: maxRequestBytes * 2 + 65536,

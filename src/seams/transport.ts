@@ -32,6 +32,13 @@ export interface QuorumLink {
    */
   readonly buffered: number;
   /**
+   * The bytes of all messages so far: counted from `send` on, and as they arrive, even if a message is incomplete. Once
+   * everything has arrived, `bytesReceived` equals the peer's `bytesSent`. With both counts and `leaderTimeout`, a link
+   * that delivers nothing is replaced after that timeout, and otherwise after `syncLimit` ticks.
+   */
+  readonly bytesSent?: number;
+  readonly bytesReceived?: number;
+  /**
    * Closes immediately; queued messages can be lost. The handler is not called again, not even `closed`. The peer
    * receives a prefix of the messages, then `closed`. Idempotent.
    */
@@ -141,6 +148,11 @@ export interface OpenTransport {
    * after a backoff, because each new link displaces that of a real member with the same id.
    */
   backOffElection?(peer: number): void;
+  /**
+   * The election link to `peer` has gone silent. It should be closed and re-established, like one that has broken. Does
+   * nothing if there is no link.
+   */
+  dropElection?(peer: number): void;
   /**
    * Connects to the quorum port of `peer`; messages sent before the connection is established are queued. A connection
    * failure is reported through `closed`, as is an id that is not in the ensemble. Every call creates a separate link,

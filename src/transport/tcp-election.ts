@@ -2,6 +2,7 @@ import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import type { ServerAddress, TransportHandler } from '../seams/transport.ts';
+import { isLoopback } from '../util/ip-address.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import {
   type ElectionAlgorithm,
@@ -46,6 +47,7 @@ export interface ElectionManagerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly connectTimeout: number;
+  readonly openTimeout: number;
   readonly algorithm: ElectionAlgorithm;
   readonly acceptsOthers: boolean;
   readonly sockets: AddressCache;
@@ -226,6 +228,13 @@ export class ElectionManager {
     if (peer !== undefined) peer.retryAfter = RETRY_LAST;
   }
 
+  /** See {@link OpenTransport.dropElection}. */
+  dropSilent(id: number): void {
+    const peer = this.#peers.get(id);
+    const link = peer?.link;
+    if (peer !== undefined && link) this.#options.clock.defer(() => this.#lost(peer, link, 'no response in time'));
+  }
+
   isUp(id: number): boolean {
     return (this.#peers.get(id)?.link ?? null) !== null;
   }
@@ -257,7 +266,7 @@ export class ElectionManager {
   #connect(peer: Peer): void {
     this.#stopRetry(peer);
     if (this.#closed || peer.attempt !== null || peer.link !== null) return;
-    const { clock, sockets, connectTimeout, socketClosed } = this.#options;
+    const { clock, sockets, connectTimeout, openTimeout, socketClosed } = this.#options;
     const { id, host, electionPort, name } = peer.knockedFrom ?? peer.address;
     const logins = authTo(this.#options.logins, id);
     peer.knockedFrom = null;
@@ -267,7 +276,9 @@ export class ElectionManager {
       failure = reason;
       connection.socket.destroy();
     };
-    const timer = clock.setTimer(connectTimeout, () => abandon(failure || 'connect timeout'));
+    const startedAt = clock.now();
+    const timedOut = (): void => abandon(failure || 'connect timeout');
+    let timer = clock.setTimer(openTimeout, timedOut);
     const ready = (rest: Uint8Array): void => {
       // The timer of a knock runs until the other side has closed too.
       if (id > this.#self.id) return this.#knock(peer, connection, timer);
@@ -277,6 +288,8 @@ export class ElectionManager {
     };
     connection.phase = {
       opened: () => {
+        clock.clearTimer(timer);
+        timer = clock.setTimer(startedAt + connectTimeout - clock.now(), timedOut);
         // Messages wait until the header has been sent.
         connection.socket.write(this.#header, () => this.#write(peer, connection));
         if (logins === null || logins.login === null) return ready(NOTHING);
@@ -288,7 +301,7 @@ export class ElectionManager {
       },
       closed: (reason) => {
         clock.clearTimer(timer);
-        this.#attemptFailed(peer, connection, failure || reason || 'closed');
+        this.#attemptFailed(peer, connection, failure || reason || 'closed', clock.now() - startedAt);
       },
     };
     peer.attempt = connection;
@@ -327,14 +340,16 @@ export class ElectionManager {
     this.#retryLater(peer);
   }
 
-  /** Handles an attempt that ended without a link. */
-  #attemptFailed(peer: Peer, connection: ElectionConnection, reason: string): void {
+  /** Handles an attempt that ended without a link, after `duration` ms. */
+  #attemptFailed(peer: Peer, connection: ElectionConnection, reason: string, duration: number): void {
     if (this.#closed || peer.attempt !== connection) return;
     peer.attempt = null;
     if (peer.link !== null) return;
     if (!peer.isMember) return this.#forget(peer);
     peer.reachedSince = null;
     this.#logUnreachable(peer, reason);
+    // The attempt itself has been the backoff.
+    if (duration >= RETRY_LAST) peer.retryAfter = RETRY_FIRST;
     this.#retryLater(peer);
     this.#handler.electionLink(peer.address.id, false);
   }
@@ -476,7 +491,8 @@ export class ElectionManager {
 
   /**
    * The address of a connecting server, if reconfiguration is enabled: its source address and the port in its header,
-   * so that it cannot make this server connect to a third machine.
+   * so that it cannot make this server connect to a third machine. A copy of a fleet has authenticated, and announces
+   * an address at which it is reachable, while its source address might be that of a proxy.
    */
   #dialAddressOf({ sid, addresses }: ElectionHeader, remote: string): DialAddress | null {
     const [, host, digits] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(addresses[0] ?? '') ?? [];
@@ -484,7 +500,10 @@ export class ElectionManager {
     if (!this.#acceptsOthers || !(port > 0 && port < 65536)) return null;
     // A wildcard address, such as 0.0.0.0, is in no certificate.
     const name = /^[0.:]*$/.test(host) ? undefined : host;
-    return { id: sid, host: remote.slice(0, remote.lastIndexOf(':')), quorumPort: 0, electionPort: port, name };
+    const source = remote.slice(0, remote.lastIndexOf(':'));
+    // A copy announces a loopback address until it knows its own.
+    const isCopy = this.#options.logins?.loginTo !== undefined && name !== undefined && !isLoopback(host);
+    return { id: sid, host: isCopy ? host : source, quorumPort: 0, electionPort: port, name };
   }
 
   /** A server outside the ensemble. */

@@ -23,8 +23,9 @@ export interface TcpQuorumLinkOptions {
   readonly maxPacket: number;
   /** The SASL settings between servers, or null if SASL is disabled. */
   readonly logins: QuorumAuth | null;
-  /** The connect timeout, in ms. */
+  /** The time for connecting and authenticating, and the part of it for connecting, in ms. */
   readonly connectTimeout: number;
+  readonly openTimeout: number;
   /**
    * Called with the reason when the attempt to connect has failed, and with null when it has
    * succeeded. Not called after `close`.
@@ -43,7 +44,11 @@ export interface TcpQuorumLinkOptions {
  */
 export class TcpQuorumLink implements QuorumLink, SocketHandler {
   readonly remote: string;
+  bytesSent = 0;
+  bytesReceived = 0;
   readonly #clock: Clock;
+  /** The deadline of the SASL exchange, on the clock. */
+  readonly #connectBy: number = 0;
   readonly #logins: QuorumAuth | null;
   /** The SASL exchange in progress, or null. */
   #sasl: QuorumHandshake | null = null;
@@ -79,7 +84,9 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     this.#decoder = new QuorumDecoder(options.side, options.maxPacket);
     this.#pieces = options.side === 'learner' ? new Inbox(options.clock) : null;
     this.#connected = options.side === 'leader';
-    if (!this.#connected) this.#connectTimer = this.#clock.setTimer(options.connectTimeout, this.#connectTimedOut);
+    if (this.#connected) return;
+    this.#connectBy = this.#clock.now() + options.connectTimeout;
+    this.#connectTimer = this.#clock.setTimer(options.openTimeout, this.#connectTimedOut);
   }
 
   /**
@@ -102,7 +109,9 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
 
   send(message: QuorumMessage, isUrgent = false): void {
     if (this.#closed) return;
+    const before = this.#out.pos;
     encodeQuorumMessage(this.#out, message);
+    this.bytesSent += this.#out.pos - before;
     if (!this.#connected || this.#inFlight > 0) return;
     if (isUrgent) this.#flush();
     else if (!this.#flushDue) this.#flushLater();
@@ -133,6 +142,8 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     if (this.#closed) return;
     if (this.#logins === null || this.#logins.login === null) return this.#ready();
     const { login, random, rejection } = this.#logins;
+    this.#stopConnectTimer();
+    this.#connectTimer = this.#clock.setTimer(this.#connectBy - this.#clock.now(), this.#connectTimedOut);
     this.#sasl = QuorumHandshake.dial(this.#socket, login, random, this.#authenticated, rejection);
   }
 
@@ -193,6 +204,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   data(chunk: Uint8Array): void {
     if (this.#closed) return;
     if (this.#sasl !== null) return this.#sasl.data(chunk);
+    this.bytesReceived += chunk.length;
     if (this.#pieces !== null && chunk.length >= this.#pieceBytes) return this.#readInPieces(chunk, this.#pieces);
     if (chunk.length >= THRESHOLDS.linkFullChunk) this.#count(chunk.length);
     this.#read(chunk);

@@ -47,6 +47,11 @@ export interface TcpTransportOptions {
 export interface TcpOpenOptions extends TransportOptions {
   /** Replaces the SASL settings of the transport. */
   readonly logins?: QuorumAuth;
+  /**
+   * The part of `connectTimeout` within which a connection must open, in ms. TCP doubles the delay between its own
+   * attempts, so only a new connection notices quickly that a network works again.
+   */
+  readonly openTimeout?: number;
 }
 
 /** How a transport connects to other servers. */
@@ -84,7 +89,7 @@ type PortName = 'quorumPort' | 'electionPort';
 const PORTS: readonly PortName[] = ['quorumPort', 'electionPort'];
 
 class TcpTransport implements OpenTransport {
-  readonly #options: TransportOptions;
+  readonly #options: TcpOpenOptions;
   readonly #tcp: TcpTransportOptions;
   readonly #sockets: AddressCache;
   readonly #handler: TransportHandler;
@@ -109,7 +114,7 @@ class TcpTransport implements OpenTransport {
   #closed = false;
   #onClosed: (() => void)[] = [];
 
-  constructor(tcp: TcpTransportOptions, sockets: AddressCache, options: TransportOptions, handler: TransportHandler) {
+  constructor(tcp: TcpTransportOptions, sockets: AddressCache, options: TcpOpenOptions, handler: TransportHandler) {
     this.#tcp = tcp;
     this.#sockets = sockets;
     this.#options = options;
@@ -128,6 +133,7 @@ class TcpTransport implements OpenTransport {
         clock,
         logger,
         connectTimeout,
+        openTimeout: options.openTimeout ?? connectTimeout,
         algorithm,
         acceptsOthers,
         sockets,
@@ -266,7 +272,7 @@ class TcpTransport implements OpenTransport {
     logins: QuorumAuth | null,
     dialled: (reason: string | null) => void = () => {},
   ): TcpQuorumLink {
-    const { clock, logger, connectTimeout } = this.#options;
+    const { clock, logger, connectTimeout, openTimeout = connectTimeout } = this.#options;
     const maxPacket =
       side === 'learner' ? Math.max(this.#options.maxPacket, MAX_TRANSACTION_BYTES) : this.#options.maxPacket;
     const released = (link: TcpQuorumLink, reason: string): void => {
@@ -280,6 +286,7 @@ class TcpTransport implements OpenTransport {
       maxPacket,
       logins,
       connectTimeout,
+      openTimeout,
       dialled,
       released,
       socketClosed: this.#socketClosed,
@@ -325,6 +332,10 @@ class TcpTransport implements OpenTransport {
 
   backOffElection(peer: number): void {
     this.#election.backOff(peer);
+  }
+
+  dropElection(peer: number): void {
+    this.#election.dropSilent(peer);
   }
 
   // ---- closing ----

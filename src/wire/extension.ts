@@ -7,6 +7,7 @@ const MAX_LENGTH = 4096;
 
 const isText = (value: unknown): boolean => typeof value === 'string' && /^[ -~]*$/.test(value);
 const isFlag = (value: unknown): boolean => typeof value === 'boolean';
+const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 const isUint32 = (value: unknown): boolean => typeof value === 'number' && value >>> 0 === value;
 
 const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
@@ -17,6 +18,10 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   leaderTimeout: isUint32,
   heartbeat: (value) => value === 'request' || value === 'reply',
   suspects: isFlag,
+  sent: isCount,
+  received: isCount,
+  declines: isFlag,
+  transfer: isFlag,
   storesIdentity: isFlag,
   sessionOrder: isFlag,
   epoch: isUint32,

@@ -134,7 +134,7 @@ function mightWin(ctx: ZabContext, epoch: number, { serverId, extension }: Learn
 }
 
 /** Names a committed transaction of the learner that the leader's history is known to lack, if any. */
-function lostCommit({ history }: ZabContext, { extension }: LearnerHandle): string | undefined {
+export function lostCommit({ history }: ZabContext, { extension }: LearnerHandle): string | undefined {
   const committed = parseZxidHex(extension?.committed ?? '');
   if (committed === undefined || counterOf(committed) === 0 || !history.lacks(committed)) return undefined;
   return `it has committed ${formatZxid(committed)}, which the leader does not have`;

@@ -76,6 +76,8 @@ export class BasicElection implements Election {
     return this.#polling ? this.#count() : this.#poll();
   }
 
+  probe(): undefined {}
+
   #poll(): Decision | undefined {
     const { config, out, now } = this.#ctx;
     this.#xid = (this.#xid + 1) & 0x7fffffff;

@@ -7,6 +7,7 @@ import type { Identity } from './identity.ts';
 import type { SessionTouch } from './messages.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
 import type { QuorumRules } from './quorum.ts';
+import type { Reachability } from './reachability.ts';
 import type { VoteScreen } from './vote-screen.ts';
 
 /** The replicated state as the protocol sees it. All calls are synchronous. */
@@ -77,9 +78,12 @@ export interface ZabContext {
   readonly history: History;
   readonly identity: Identity;
   readonly screen: VoteScreen;
+  readonly reachability: Reachability;
   readonly out: Outbox;
   readonly app: StateMachine;
   now: number;
+  /** Whether every requested write is durable. Only then does `history` show the final epochs. */
+  readonly isDurable: boolean;
   /**
    * Activates a committed configuration. `designatedLeader` is the successor that the old leader has chosen, or null.
    * Called when the commit is in the outbox. The role continues unless this server's role or the leader changes. Throws

@@ -5,6 +5,8 @@ import type { Vote } from './vote.ts';
 export interface Decision {
   readonly vote: Vote;
   readonly round: number;
+  /** There is no leader yet: this server must first fetch the history of the server in `vote`. */
+  readonly isFetch?: boolean;
 }
 
 /**
@@ -16,6 +18,8 @@ export interface Election {
   message(from: number, message: ElectionMessage): Decision | undefined;
   linkChanged(peer: number, up: boolean): Decision | undefined;
   tick(): Decision | undefined;
+  /** Must be called once per probe period. Sends the voters a sign of life, unless the election polls them anyway. */
+  probe(): Decision | undefined;
   /** When `tick` must be called next, monotonic ms. */
   readonly deadline: number;
   /** This server's current vote, which it sends in response to other looking servers. */

@@ -21,6 +21,13 @@ export interface Extension {
   readonly proposedEpoch?: number;
   /** Present if the sender has no history. */
   readonly empty?: EmptyMode;
+  /** The epoch of the sender's history, and its last zxid. In a notification, they also say that the sender probes. */
+  readonly epoch?: number;
+  readonly last?: string;
+  /** Whether the sender leads, and a quorum has adopted its history. */
+  readonly established?: boolean;
+  /** With FOLLOWERINFO and LEADERINFO: the link only transfers a history between two looking servers. */
+  readonly transfer?: boolean;
 
   // In a notification:
   /** The sender's option, in ms. If this is present, the sender responds to heartbeats. */
@@ -29,14 +36,16 @@ export interface Extension {
   readonly heartbeat?: 'request' | 'reply';
   /** With a heartbeat: the sender has not heard from its leader within the timeout. */
   readonly suspects?: boolean;
+  /** With a heartbeat: the bytes that the sender has sent and received on its quorum link with the recipient. */
+  readonly sent?: number;
+  readonly received?: number;
+  /** The sender would not vote for the recipient. */
+  readonly declines?: boolean;
 
   // From a learner, with FOLLOWERINFO or OBSERVERINFO:
   readonly storesIdentity?: boolean;
   /** The learner needs responses in request order only within each session. */
   readonly sessionOrder?: boolean;
-  /** The epoch of its history, and its last zxid. */
-  readonly epoch?: number;
-  readonly last?: string;
   /** The zxid before `last`, if it is known. */
   readonly previous?: string;
   /** The last zxid that it knows to be committed. */
@@ -51,6 +60,4 @@ export interface Extension {
   readonly fingerprint?: string;
   /** Why the learner's history is not a prefix of the leader's. */
   readonly diverged?: string;
-  /** Whether a quorum has adopted the leader's history. */
-  readonly established?: boolean;
 }

@@ -1,14 +1,15 @@
 import type { ZabContext } from './context.ts';
 import type { Extension } from './extension.ts';
+import { HistoryFetch } from './history-fetch.ts';
 import type { Leader } from './leader.ts';
 import type { Learner } from './learner.ts';
 import { type Notification, PeerState } from './messages.ts';
+import type { LinkToken } from './outbox.ts';
+import { PROBES_PER_TIMEOUT } from './reachability.ts';
+import { StallDetector } from './stall-detector.ts';
 
-/** Heartbeats per `leaderTimeout`. */
-const HEARTBEATS_PER_TIMEOUT = 5;
 /** For how many heartbeats another server's suspicion counts. That server repeats it with each of its own. */
 const SUSPICION_BEATS = 2;
-const MAX_NON_MEMBERS = 64;
 
 /**
  * Detects an unresponsive leader, or a leader's unresponsive quorum, within `leaderTimeout`
@@ -16,13 +17,11 @@ const MAX_NON_MEMBERS = 64;
  *
  * Heartbeats use the election port, so they are not delayed by proposals, snapshots or a disk. Silence is measured in
  * this server's own heartbeats, so a local pause counts as at most one. A learner that suspects its leader keeps
- * serving, and leaves only when a quorum has lost that leader.
+ * serving, and leaves only when a quorum has lost that leader or another server offers to lead.
  */
 export class FailureDetector {
   readonly #ctx: ZabContext;
   readonly #send: (to: number, extension: Extension) => void;
-  /** The `leaderTimeout` that each server last announced; 0 if it has none. */
-  readonly #timeouts = new Map<number, number>();
   #role: Leader | Learner | null = null;
   #beat = 0;
   /** When the last heartbeat was due, monotonic ms. */
@@ -31,6 +30,9 @@ export class FailureDetector {
   readonly #heard = new Map<number, number>();
   /** The heartbeat after which each server last indicated that it does not hear from this server's leader. */
   readonly #suspicions = new Map<number, number>();
+  #stalls = new StallDetector();
+  /** The heartbeat after which the quorum link was last checked. */
+  #checkedBeat = -1;
   /** The leader that a quorum has lost, until it responds again. An election does not wait for it. */
   silentLeader: number | undefined;
 
@@ -44,7 +46,7 @@ export class FailureDetector {
   get deadline(): number {
     return this.#role === null
       ? Number.POSITIVE_INFINITY
-      : this.#beatAt + this.#ctx.config.leaderTimeout / HEARTBEATS_PER_TIMEOUT;
+      : this.#beatAt + this.#ctx.config.leaderTimeout / PROBES_PER_TIMEOUT;
   }
 
   /** Called when a role starts; null while there is none. */
@@ -53,7 +55,12 @@ export class FailureDetector {
     this.#beatAt = this.#ctx.now;
     this.#heard.clear();
     this.#suspicions.clear();
-    if (role !== null && role.kind !== 'leading') this.#heard.set(role.leaderId, this.#beat);
+    this.#stalls = new StallDetector();
+    if (role === null) return;
+    const { config, reachability } = this.#ctx;
+    // Such voters learn the result at once, so a leader need not wait for them to connect before it misses them.
+    const expected = config.quorum.ids.filter((id) => reachability.probes(id) && this.#answersHeartbeats(id));
+    for (const id of role.kind === 'leading' ? expected : [role.leaderId]) this.#heard.set(id, this.#beat);
   }
 
   tick(): void {
@@ -64,32 +71,26 @@ export class FailureDetector {
     this.#beatAt = this.#ctx.now;
   }
 
-  /** Processes every notification from this ensemble, and responds to heartbeats. */
-  notified(from: number, n: Notification): void {
-    const { leaderTimeout = 0, heartbeat } = n.extension ?? {};
-    const role = this.#role;
-    this.#remember(from, leaderTimeout);
-    if (from === this.silentLeader) this.silentLeader = undefined;
-    if (role?.kind === 'leading') {
-      if (heartbeat === 'request' && n.leader === role.leaderId && this.#ctx.config.quorum.isVoter(from))
-        this.#heard.set(from, this.#beat);
-    } else if (role !== null) this.#learn(role, from, n);
-    if (heartbeat === 'request') this.#send(from, { heartbeat: 'reply', suspects: this.#suspects });
+  /** Must be called before a notification is recorded as the sender's last. */
+  logMissingTimeout(from: number, n: Notification): void {
+    const { config, reachability, out } = this.#ctx;
+    if (n.extension?.leaderTimeout || config.leaderTimeout === 0 || !config.quorum.isVoter(from)) return;
+    if (reachability.leaderTimeoutOf(from) !== 0)
+      out.log('info', `server ${from} has no leaderTimeout, so only syncLimit detects an unresponsive leader`);
   }
 
-  /** A joining server announces its timeout before it is a member, and perhaps never again. */
-  #remember(from: number, timeout: number): void {
-    const { serverIds, quorum, leaderTimeout } = this.#ctx.config;
-    if (timeout === 0 && leaderTimeout !== 0 && quorum.isVoter(from) && this.#timeouts.get(from) !== 0)
-      this.#ctx.out.log(
-        'info',
-        `server ${from} has no leaderTimeout, so only syncLimit detects an unresponsive leader`,
-      );
-    this.#timeouts.set(from, timeout);
-    for (const id of this.#timeouts.keys()) {
-      if (this.#timeouts.size <= serverIds.size + MAX_NON_MEMBERS) return;
-      if (!serverIds.has(id)) this.#timeouts.delete(id);
-    }
+  /** Processes every notification from this ensemble. `link` is the quorum link on which this server leads the sender. */
+  notified(from: number, n: Notification, link: () => LinkToken | undefined): void {
+    const { heartbeat, received } = n.extension ?? {};
+    const role = this.#role;
+    if (from === this.silentLeader) this.silentLeader = undefined;
+    if (role?.kind === 'leading') {
+      // A follower that cannot connect does not help an established leader.
+      const isFollowing = heartbeat === 'request' && n.leader === role.leaderId && (received !== 0 || !role.serving);
+      if (isFollowing && this.#ctx.config.quorum.isVoter(from)) this.#heard.set(from, this.#beat);
+    } else if (role !== null) this.#learn(role, from, n);
+    if (heartbeat === 'request')
+      this.#send(from, { heartbeat: 'reply', suspects: this.#suspects, ...trafficOf(link()) });
   }
 
   /** The longest timeout of this server and the voters. Infinite if one of them has none. */
@@ -97,27 +98,32 @@ export class FailureDetector {
     const { quorum, leaderTimeout } = this.#ctx.config;
     let longest = leaderTimeout;
     for (const id of quorum.ids)
-      longest = Math.max(longest, (this.#timeouts.get(id) ?? leaderTimeout) || Number.POSITIVE_INFINITY);
+      longest = Math.max(
+        longest,
+        (this.#ctx.reachability.leaderTimeoutOf(id) ?? leaderTimeout) || Number.POSITIVE_INFINITY,
+      );
     return longest;
   }
 
   /** The interval in which the server was last heard from does not count. */
   #isSilent(id: number): boolean {
-    const missed = this.#beat - (this.#heard.get(id) ?? this.#beat) - 1;
-    const silence = missed * this.#ctx.config.leaderTimeout;
+    return this.#exceedsTimeout(this.#beat - (this.#heard.get(id) ?? this.#beat) - 1);
+  }
+
+  #exceedsTimeout(beats: number): boolean {
+    const silence = beats * this.#ctx.config.leaderTimeout;
     return (
-      silence >= HEARTBEATS_PER_TIMEOUT * this.#timeout &&
-      silence >= HEARTBEATS_PER_TIMEOUT * this.#ctx.app.longestStall()
+      silence >= PROBES_PER_TIMEOUT * this.#timeout && silence >= PROBES_PER_TIMEOUT * this.#ctx.app.longestStall()
     );
   }
 
   #answersHeartbeats(id: number): boolean {
-    return (this.#timeouts.get(id) ?? 0) !== 0;
+    return (this.#ctx.reachability.leaderTimeoutOf(id) ?? 0) !== 0;
   }
 
   // ---- the leader ----
 
-  /** A follower is monitored from its first heartbeat. Without heartbeats, only `syncLimit` applies to it. */
+  /** Only `syncLimit` applies to a follower that is not expected to send heartbeats, and has sent none. */
   #checkFollowers(leader: Leader): void {
     const { quorum, id } = this.#ctx.config;
     let alive = quorum.bit(id);
@@ -156,7 +162,10 @@ export class FailureDetector {
     const others = suspects
       ? quorum.ids.filter((voter) => voter !== id && voter !== leaderId && this.#answersHeartbeats(voter))
       : [];
-    for (const to of [leaderId, ...others]) this.#send(to, { heartbeat: 'request', suspects });
+    for (const to of [leaderId, ...others]) {
+      this.#ctx.reachability.probed(to);
+      this.#send(to, { heartbeat: 'request', suspects, ...(to === leaderId && trafficOf(learner.link ?? undefined)) });
+    }
     this.#leaveWithQuorum(learner);
   }
 
@@ -168,19 +177,47 @@ export class FailureDetector {
     if (from === leaderId && (isSameTerm || !serving)) this.#heard.set(from, this.#beat);
     if (isSameTerm && n.extension?.suspects !== true) this.#suspicions.delete(from);
     else if (this.#ctx.config.quorum.isVoter(from)) this.#suspicions.set(from, this.#beat);
+    if (from === leaderId && n.extension?.heartbeat === 'reply') this.#checkLink(learner, n);
     this.#leaveWithQuorum(learner);
+    // In a partial partition, that server might be the only one that this one reaches.
+    const offersToLead = n.leader === from && !isSameTerm && this.#ctx.reachability.probes(from) === true;
+    if (offersToLead && from !== leaderId && this.#suspects) this.#leave(leaderId, `and server ${from} offers to lead`);
+  }
+
+  /** Only heartbeats that the leader answers count, so a pause of either server does not look like a blocked port. */
+  #checkLink(learner: Learner, { state, extension = {} }: Notification): void {
+    const { link, leaderId, isConnected } = learner;
+    if (link === null || this.#checkedBeat === this.#beat) return;
+    this.#checkedBeat = this.#beat;
+    if (!isConnected && state !== PeerState.LEADING && !(learner instanceof HistoryFetch)) return;
+    // A second attempt gets the transport's own timeout, because a handshake over a long distance can take that long.
+    if (!isConnected && this.#ctx.reachability.isBlocked(leaderId)) return;
+    if (this.#exceedsTimeout(this.#stalls.check(link, extension)))
+      learner.blocked(`it answers heartbeats, but its quorum link has delivered nothing for ${this.#timeout} ms`);
   }
 
   #leaveWithQuorum({ leaderId }: Learner): void {
     if (!this.#suspects) return;
     const { quorum, id } = this.#ctx.config;
-    const isRecent = (server: number): boolean =>
-      this.#beat - (this.#suspicions.get(server) ?? Number.NEGATIVE_INFINITY) <= SUSPICION_BEATS;
-    const suspecting = quorum.ids.filter(isRecent).reduce((set, server) => set | quorum.bit(server), quorum.bit(id));
-    if (!quorum.isQuorum(suspecting)) return;
-    if (!isRecent(leaderId)) this.silentLeader = leaderId;
-    this.#ctx.restartElection(
-      `no message from the leader for ${this.#timeout} ms (leaderTimeout), as a quorum confirms`,
-    );
+    const suspecting = quorum.ids
+      .filter((server) => this.#isSuspicious(server))
+      .reduce((set, server) => set | quorum.bit(server), quorum.bit(id));
+    if (quorum.isQuorum(suspecting)) this.#leave(leaderId, 'as a quorum confirms');
+  }
+
+  #leave(leaderId: number, evidence: string): void {
+    if (!this.#isSuspicious(leaderId)) this.silentLeader = leaderId;
+    this.#ctx.restartElection(`no message from the leader for ${this.#timeout} ms (leaderTimeout), ${evidence}`);
+  }
+
+  /** Whether the server has recently indicated that it does not hear from this server's leader. */
+  #isSuspicious(server: number): boolean {
+    return this.#beat - (this.#suspicions.get(server) ?? Number.NEGATIVE_INFINITY) <= SUSPICION_BEATS;
   }
 }
+
+/** Without a link, nothing has been sent or received. */
+const trafficOf = (link: LinkToken = { bytesSent: 0, bytesReceived: 0 }): Extension => ({
+  sent: link.bytesSent,
+  received: link.bytesReceived,
+});

@@ -1,9 +1,10 @@
+import { Candidacy } from './candidacy.ts';
 import type { ZabContext } from './context.ts';
 import type { Decision, Election } from './election.ts';
 import { type ElectionMessage, type Notification, PeerState, type PeerStateCode } from './messages.ts';
+import { notification } from './notification.ts';
 import type { QuorumRules, VoterSet } from './quorum.ts';
-import { Reachability } from './reachability.ts';
-import { compareVotes, hasSameHistory, NO_VOTE, sameLeader, sameVote, type Vote, voteOf } from './vote.ts';
+import { compareHistories, compareVotes, NO_VOTE, sameLeader, sameVote, type Vote, voteOf } from './vote.ts';
 
 const MIN_RESEND_DELAY = 200;
 const MAX_RESEND_DELAY = 2000;
@@ -23,7 +24,8 @@ interface SettledVote extends Vote {
  * this round or has no link, because no better vote can arrive. This eliminates most of the failover time.
  *
  * A voter that abstains (see VoteScreen) follows the election without announcing a vote, until enough others vouch for
- * its proposal. A voter that cannot reach a quorum (see Reachability) does not propose itself.
+ * its proposal. A voter that cannot reach a quorum (see Candidacy) does not propose itself, and a candidate that stands
+ * down loses its votes.
  */
 export class FastElection implements Election {
   proposal: Vote;
@@ -35,21 +37,21 @@ export class FastElection implements Election {
   #resendAt = 0;
   #resendWait = MIN_RESEND_DELAY;
   #finalizeAt = Number.POSITIVE_INFINITY;
-  /** Whether the proposal was left out of a notification. */
-  #hasWithheld = false;
+  /** The vote that the voters were last sent. */
+  #announced = NO_VOTE;
   readonly #own: Vote;
-  readonly #reachability: Reachability;
+  readonly #candidacy: Candidacy;
   readonly #ctx: ZabContext;
 
   constructor(ctx: ZabContext, lastRound: number) {
     this.#ctx = ctx;
-    this.#reachability = new Reachability(ctx);
     this.round = lastRound + 1;
     const { config, history } = ctx;
     this.#own = config.quorum.isVoter(config.id)
       ? { leader: config.id, zxid: history.lastLogged, peerEpoch: history.reachedEpoch }
       : NO_VOTE;
     this.proposal = this.#own;
+    this.#candidacy = new Candidacy(ctx, this.#own, this.#votes);
   }
 
   get deadline(): number {
@@ -59,26 +61,29 @@ export class FastElection implements Election {
   /** A server that votes only in the pending configuration first lets the others propose themselves. */
   start(): Decision | undefined {
     const { id, quorum } = this.#ctx.config;
+    this.#announced = this.#offer;
     if (quorum.isVoter(id) && !quorum.isCurrentVoter(id)) this.#resendAt = this.#ctx.now + this.#resendWait;
     else this.#broadcast();
-    return this.#propose(this.#own);
+    return this.#reconsider();
   }
 
   message(from: number, message: ElectionMessage): Decision | undefined {
     if (message.kind !== 'notification') return undefined;
-    const wasCutOff = this.#isCutOff(this.proposal);
-    this.#reachability.heard(from);
-    if (wasCutOff && !this.#isCutOff(this.proposal)) this.#broadcast();
     const vote = voteOf(message);
-    if (message.state === PeerState.LOOKING && !this.#mayLead(from)) {
+    const isLooking = message.state === PeerState.LOOKING;
+    if (isLooking && !this.#mayLead(from)) {
       this.#reply(from);
-      return this.#ctx.screen.mayBootstrap ? this.#tally() : undefined;
+      return this.#ctx.screen.mayBootstrap ? this.#reconsider() : undefined;
     }
-    if (vote === undefined && this.#votes.delete(from)) return this.#tally();
-    if (vote === undefined || !this.#mayLead(from) || !this.#mayLead(vote.leader)) return undefined;
-    if (message.state === PeerState.LOOKING) return this.#looking(from, vote, message);
-    if (message.state === PeerState.OBSERVING) return undefined;
-    return this.#settledVote(from, vote, message);
+    if (message.state === PeerState.OBSERVING || !this.#mayLead(from)) return undefined;
+    this.#settled.delete(from);
+    if (vote === undefined || !this.#mayLead(vote.leader)) {
+      this.#votes.delete(from);
+      // A voter that has stood down supports only candidates in its round. An empty one joins the round of the others.
+      const isAhead = isLooking && message.electionEpoch > this.round && message.extension?.empty === undefined;
+      return isAhead && this.#probes(from) ? this.#enterRound(message.electionEpoch) : this.#reconsider();
+    }
+    return isLooking ? this.#looking(from, vote, message) : this.#settledVote(from, vote, message);
   }
 
   /**
@@ -93,7 +98,7 @@ export class FastElection implements Election {
     }
     this.#votes.delete(peer);
     this.#settled.delete(peer);
-    return this.#tally();
+    return this.#reconsider();
   }
 
   tick(): Decision | undefined {
@@ -105,7 +110,7 @@ export class FastElection implements Election {
       if (leading !== undefined) return { vote: leading, round: leading.round };
       this.#resendWait = Math.min(this.#resendWait * 2, MAX_RESEND_DELAY);
       if (this.#resendWait === MAX_RESEND_DELAY) this.#ctx.screen.logWaitReason();
-      if (this.#isCutOff(this.proposal))
+      if (this.#candidacy.isCutOff)
         this.#ctx.screen.warn('not standing for election: the reachable voters do not form a quorum');
       out.act({ kind: 'reconnectElection' });
       this.#broadcast();
@@ -113,47 +118,62 @@ export class FastElection implements Election {
     return undefined;
   }
 
+  probe(): Decision | undefined {
+    const { id, quorum } = this.#ctx.config;
+    const candidacy = this.#candidacy;
+    candidacy.probes++;
+    const decision = this.#reconsider();
+    if (decision !== undefined) return decision;
+    const lacksVotes = this.#offer.leader === id && this.#finalizeAt === Number.POSITIVE_INFINITY;
+    const longer = lacksVotes ? candidacy.historyToFetch : undefined;
+    if (longer !== undefined) return { vote: longer, round: this.round, isFetch: true };
+    for (const peer of quorum.ids) if (peer !== id && this.#probes(peer)) this.#sendTo(peer);
+    return undefined;
+  }
+
   #looking(from: number, vote: Vote, n: Notification): Decision | undefined {
     // A server without a vote might be in a later round than all voters. Members that only their logs contain might
     // still need its support, and no voter follows it into its round.
-    const isAlone = this.#votes.size === 0 || this.#ctx.screen.abstains;
-    if (n.electionEpoch < this.round && !isAlone) {
+    const isIgnored = this.#ctx.screen.abstains || (!this.#probes(from) && this.#offer === NO_VOTE);
+    if (n.electionEpoch < this.round && this.#votes.size > 0 && !isIgnored) {
+      this.#votes.delete(from);
       this.#reply(from);
-      return undefined;
+      return this.#reconsider();
     }
-    if (n.electionEpoch !== this.round) {
-      this.round = n.electionEpoch;
-      // Rounds can follow each other faster than a long backoff expires. This server would then never resend, and so
-      // never learn that the others have a leader.
-      this.#resendWait = MIN_RESEND_DELAY;
-      this.#votes.clear();
-      const better = this.#prefers(vote, this.#own) ? vote : this.#own;
-      this.#votes.set(from, vote);
-      return this.#propose(better, true);
-    }
+    if (n.electionEpoch !== this.round) return this.#enterRound(n.electionEpoch, [from, vote]);
     const before = this.#votes.get(from);
     this.#votes.set(from, vote);
-    if (this.#prefers(vote, this.proposal)) return this.#propose(vote, true);
     // The sender might have started looking after this server's broadcast. Without a reply, both would wait for the
     // next resend. Each vote gets only one reply: a server that cannot adopt this vote, because it does not know that
     // member, would respond to every one of them.
-    if (this.#prefers(this.proposal, vote) && (before === undefined || !sameVote(before, vote))) this.#reply(from);
-    return this.#tally();
+    const isNew = before === undefined || !sameVote(before, vote);
+    if (isNew && sameVote(this.#best, this.proposal) && this.#prefers(this.proposal, vote)) this.#reply(from);
+    return this.#reconsider();
+  }
+
+  #enterRound(round: number, first?: readonly [from: number, vote: Vote]): Decision | undefined {
+    this.round = round;
+    // Rounds can follow each other faster than a long backoff expires. This server would then never resend, and so
+    // never learn that the others have a leader.
+    this.#resendWait = MIN_RESEND_DELAY;
+    this.#finalizeAt = Number.POSITIVE_INFINITY;
+    this.#votes.clear();
+    if (first !== undefined) this.#votes.set(...first);
+    return this.#reconsider(true);
   }
 
   #settledVote(from: number, vote: Vote, n: Notification): Decision | undefined {
     this.#settled.set(from, { ...vote, round: n.electionEpoch, state: n.state });
+    if (n.electionEpoch === this.round) this.#votes.set(from, vote);
+    else this.#votes.delete(from);
+    if (this.#isProvenLeader(from, vote, n)) return { vote, round: n.electionEpoch };
+    // A leader gives up for a learner with a longer history, so a server that cannot lead waits until it is established.
+    const wouldDepose = this.#probes(vote.leader) && compareHistories(vote, this.#own) < 0 && this.#candidacy.isCutOff;
+    if (wouldDepose) return this.#reconsider();
     if (n.electionEpoch === this.round) {
-      this.#votes.set(from, vote);
-      // The proposal might have lost its quorum to a leader that this server did not learn about in time.
-      const loyal = this.#supporters(this.#votes, this.proposal, (a, b) => a.leader === b.leader);
-      if (!this.#ctx.config.quorum.isQuorum(loyal)) this.#finalizeAt = Number.POSITIVE_INFINITY;
       const inRound = this.#supporters(this.#votes, vote, sameLeader);
       const isElected = this.#ctx.config.quorum.isQuorum(inRound) && this.#maySupport(vote);
       if (isElected && this.#leaderConfirmed(vote, n.electionEpoch)) return { vote, round: this.round };
-      // That server leads in this round and might lack only this server's vote.
-      if (n.state === PeerState.LEADING && from === vote.leader && this.#prefers(vote, this.proposal))
-        return this.#propose(vote, true);
     }
     const { quorum, ensemble } = this.#ctx.config;
     const rules = ensemble.agreedQuorum ?? quorum;
@@ -164,7 +184,20 @@ export class FastElection implements Election {
       this.round = n.electionEpoch;
       return { vote, round: this.round };
     }
-    return undefined;
+    return this.#reconsider();
+  }
+
+  /**
+   * Whether the word of a leader is enough to follow it, because it has counted a quorum itself. This server might reach
+   * none of the others.
+   */
+  #isProvenLeader(from: number, vote: Vote, n: Notification): boolean {
+    const { screen, history } = this.#ctx;
+    if (n.state !== PeerState.LEADING || vote.leader !== from || !this.#probes(from)) return false;
+    if (screen.isExcluded(from)) return false;
+    if (n.extension?.established === true) return vote.peerEpoch >= history.reachedEpoch;
+    const isAcceptable = compareHistories(vote, this.#own) >= 0 && !this.#candidacy.avoids(from);
+    return n.electionEpoch >= this.round && isAcceptable && this.#maySupport(vote);
   }
 
   /**
@@ -178,12 +211,17 @@ export class FastElection implements Election {
   }
 
   #maySupport(vote: Vote): boolean {
-    return !this.#isCutOff(vote) && this.#ctx.screen.maySupport(vote, this.#supporters(this.#votes, vote, sameLeader));
+    if (vote.leader === this.#ctx.config.id && this.#candidacy.isCutOff) return false;
+    return this.#ctx.screen.maySupport(vote, this.#supporters(this.#votes, vote, sameLeader));
   }
 
-  /** Whether the vote is for this server, which cannot gather a quorum. */
-  #isCutOff(vote: Vote): boolean {
-    return vote.leader === this.#ctx.config.id && this.#reachability.isPartial(this.#votes);
+  /** What this server announces. */
+  get #offer(): Vote {
+    return this.#maySupport(this.proposal) ? this.proposal : NO_VOTE;
+  }
+
+  #probes(server: number): boolean {
+    return this.#ctx.reachability.probes(server) === true;
   }
 
   #mayLead(id: number): boolean {
@@ -207,16 +245,43 @@ export class FastElection implements Election {
     const { quorum, ensemble } = this.#ctx.config;
     if (ensemble.weight(a.leader) === 0 || ensemble.weight(b.leader) === 0) return ensemble.weight(a.leader) !== 0;
     const isPresent = quorum.isCurrentVoter(a.leader);
-    if (isPresent === quorum.isCurrentVoter(b.leader) || !hasSameHistory(a, b)) return compareVotes(a, b) > 0;
+    if (isPresent === quorum.isCurrentVoter(b.leader) || compareHistories(a, b) !== 0) return compareVotes(a, b) > 0;
     return isPresent;
   }
 
-  #propose(vote: Vote, broadcast = false): Decision | undefined {
+  /** The best candidate that this server could follow. Without one it is this server, even if that does not stand. */
+  get #best(): Vote {
+    const own = this.#own;
+    const { isCutOff } = this.#candidacy;
+    let best = isCutOff ? undefined : own;
+    for (const [from, vote] of this.#votes) {
+      if (!this.#mayAdopt(from, vote) || (isCutOff && vote.leader === own.leader)) continue;
+      const isBetter =
+        best === undefined ? compareHistories(vote, own) === 0 || this.#prefers(vote, own) : this.#prefers(vote, best);
+      if (isBetter) best = vote;
+    }
+    return best ?? own;
+  }
+
+  /**
+   * A candidate that probes must ask for the vote itself, which shows that it is reachable and still stands. Votes that
+   * involve other servers are passed on as in ZooKeeper, where no server changes to a worse vote within a round.
+   */
+  #mayAdopt(from: number, { leader }: Vote): boolean {
+    const { config, reachability } = this.#ctx;
+    if (from === config.id) return false;
+    if (leader === from) return this.#candidacy.reaches(from) && !this.#candidacy.avoids(from);
+    return !this.#settled.has(from) && (!this.#probes(from) || reachability.probes(leader) === false);
+  }
+
+  /** Updates the proposal after anything has changed, announces it if it is new, and counts the votes. */
+  #reconsider(mustAnnounce = false): Decision | undefined {
     const { id, quorum } = this.#ctx.config;
-    this.proposal = vote;
-    this.#finalizeAt = Number.POSITIVE_INFINITY;
-    if (quorum.isVoter(id)) this.#votes.set(id, vote);
-    if (broadcast) this.#broadcast();
+    const best = this.#best;
+    if (!sameVote(best, this.proposal)) this.#finalizeAt = Number.POSITIVE_INFINITY;
+    this.proposal = best;
+    if (quorum.isVoter(id)) this.#votes.set(id, best);
+    if (mustAnnounce || !sameVote(this.#offer, this.#announced)) this.#broadcast();
     return this.#tally();
   }
 
@@ -234,7 +299,6 @@ export class FastElection implements Election {
   #tally(): Decision | undefined {
     const { quorum, finalizeWait } = this.#ctx.config;
     const maySupport = this.#maySupport(this.proposal);
-    if (maySupport && this.#hasWithheld) this.#broadcast();
     if (!maySupport || !quorum.isQuorum(this.#supporters(this.#votes, this.proposal, sameVote))) {
       this.#finalizeAt = Number.POSITIVE_INFINITY;
       return undefined;
@@ -255,7 +319,7 @@ export class FastElection implements Election {
 
   #broadcast(): void {
     this.#resendAt = this.#ctx.now + this.#resendWait;
-    this.#hasWithheld = false;
+    this.#announced = this.#offer;
     for (const peer of this.#recipients) this.#sendTo(peer);
   }
 
@@ -269,37 +333,8 @@ export class FastElection implements Election {
   }
 
   #sendTo(peer: number): void {
-    const vote = this.#maySupport(this.proposal) ? this.proposal : NO_VOTE;
-    if (vote !== this.proposal) this.#hasWithheld = true;
-    this.#ctx.out.act({
-      kind: 'election',
-      peer,
-      message: notification(this.#ctx, peer, PeerState.LOOKING, vote, this.round),
-    });
+    const fields = this.#candidacy.avoids(peer) ? { declines: true } : undefined;
+    const message = notification(this.#ctx, peer, PeerState.LOOKING, this.#offer, this.round, fields);
+    this.#ctx.out.act({ kind: 'election', peer, message });
   }
-}
-
-/** This server's notification (docs/internals/protocol/election.md#notifications). */
-export function notification(
-  ctx: ZabContext,
-  to: number,
-  state: PeerStateCode,
-  vote: Vote,
-  round: number,
-): Notification {
-  return {
-    kind: 'notification',
-    state,
-    leader: vote.leader,
-    zxid: vote.zxid,
-    electionEpoch: round,
-    peerEpoch: vote.peerEpoch,
-    version: 2,
-    config: ctx.config.ensemble.announcedTo(to),
-    extension: {
-      ensemble: ctx.identity.committed,
-      empty: ctx.history.empty,
-      leaderTimeout: ctx.config.leaderTimeout || undefined,
-    },
-  };
 }

@@ -379,6 +379,8 @@ export class Leader {
     const { config } = this.#ctx;
     const isParticipant = m.type === Packet.FOLLOWERINFO;
     if (handle.phase !== 'connected') return this.#drop(handle, 'duplicate FOLLOWERINFO');
+    if (m.extension?.transfer === true)
+      return this.#drop(handle, 'it asks for a history transfer, but this server leads');
     handle.extension = m.extension;
     if (this.#ctx.screen.refusesForeign(m.serverId, m.extension)) return this.#refuse(handle);
     const fault = learnerInfoFault(this.#ctx, m);

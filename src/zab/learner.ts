@@ -73,7 +73,7 @@ export abstract class Learner {
   abstract readonly kind: 'following' | 'observing';
   protected readonly ctx: ZabContext;
   #phase: JoinPhase = 'connecting';
-  protected link: LinkToken | null = null;
+  link: LinkToken | null = null;
   #epoch = 0;
   /** A DIFF, TRUNC or SNAP has arrived. */
   #syncStarted = false;
@@ -137,6 +137,11 @@ export abstract class Learner {
     return this.#epoch;
   }
 
+  /** Whether the leader has responded on the quorum port. */
+  get isConnected(): boolean {
+    return this.#phase !== 'connecting';
+  }
+
   /** When the last message arrived on the link, monotonic ms. */
   get lastHeard(): number {
     return this.#lastHeard;
@@ -175,8 +180,12 @@ export abstract class Learner {
       protocolVersion: PROTOCOL_VERSION,
       configVersion: config.ensemble.version,
       takesLeaderAcks: this.takesLeaderAcks,
-      extension: describeHistory(this.ctx),
+      extension: this.introduction,
     });
+  }
+
+  protected get introduction(): Extension {
+    return describeHistory(this.ctx);
   }
 
   /**
@@ -195,9 +204,15 @@ export abstract class Learner {
     this.link = null;
     if (this.#phase !== 'connecting') return this.ctx.restartElection(`lost the connection to the leader: ${reason}`);
     // A leader opens its port once it knows that it leads. A leader without an election link is most likely dead.
-    if (!this.ctx.electionLinkUp(this.leaderId) || this.ctx.now >= this.#dialUntil)
-      return this.ctx.restartElection(`cannot reach the leader: ${reason}`);
+    if (!this.ctx.electionLinkUp(this.leaderId)) return this.ctx.restartElection(`cannot reach the leader: ${reason}`);
+    if (this.ctx.now >= this.#dialUntil) return this.blocked(reason);
     this.#redialAt = this.ctx.now + DIAL_RETRY_DELAY;
+  }
+
+  /** The leader responds on its election port, but its quorum port does not work. */
+  blocked(reason: string): void {
+    this.ctx.reachability.setBlocked(this.leaderId, true);
+    this.ctx.restartElection(`cannot reach the leader: ${reason}`);
   }
 
   /**
@@ -364,10 +379,11 @@ export abstract class Learner {
     const { history, out } = this.ctx;
     if (this.#phase !== 'connecting' || this.link === null) return this.fail('unexpected LEADERINFO');
     if (version < PROTOCOL_VERSION) return this.fail(`unsupported protocol version 0x${version.toString(16)}`);
-    if (epoch < history.promisedEpoch)
-      return this.fail(`its epoch ${epoch} is older than the accepted epoch ${history.promisedEpoch}`);
+    this.ctx.reachability.setBlocked(this.leaderId, false);
+    const objection = this.objectionTo(epoch, this.#extension);
+    if (objection !== undefined) return this.fail(objection);
     if (epoch > MAX_EPOCH) return this.fail(`epoch ${epoch} exceeds the maximum ${MAX_EPOCH}`);
-    const known = epoch === history.acceptedEpoch;
+    const isPromise = this.isNewPromise(epoch);
     if (epoch > history.promisedEpoch) {
       history.promise(epoch);
       out.setAcceptedEpoch(epoch);
@@ -378,7 +394,18 @@ export abstract class Learner {
     this.#snapshotOnly = history.wantsSnapshot;
     history.wantsSnapshot = false;
     const zxid = this.#snapshotOnly ? makeZxid(epoch, 0) : history.lastLogged;
-    out.sendDurable(this.link, { type: Packet.ACKEPOCH, zxid, currentEpoch: known ? -1 : history.reachedEpoch });
+    out.sendDurable(this.link, { type: Packet.ACKEPOCH, zxid, currentEpoch: isPromise ? history.reachedEpoch : -1 });
+  }
+
+  /** Why this server must not adopt the history of the server that has sent LEADERINFO; undefined if it may. */
+  protected objectionTo(epoch: number, extension: Extension | undefined): string | undefined {
+    const { promisedEpoch } = this.ctx.history;
+    if (extension?.transfer === true) return 'it does not lead';
+    return epoch < promisedEpoch ? `its epoch ${epoch} is older than the accepted epoch ${promisedEpoch}` : undefined;
+  }
+
+  protected isNewPromise(epoch: number): boolean {
+    return epoch !== this.ctx.history.acceptedEpoch;
   }
 
   /**

@@ -3,8 +3,11 @@ import type { Request } from '../model/records.ts';
 import type { LogEntry } from './entry.ts';
 import type { ElectionMessage, QuorumMessage } from './messages.ts';
 
-/** A quorum link as the protocol sees it: an opaque token to use in effects. */
-export type LinkToken = object;
+/** A quorum link as the protocol sees it: a token to use in effects, with its traffic if the transport counts it. */
+export interface LinkToken {
+  readonly bytesSent?: number;
+  readonly bytesReceived?: number;
+}
 
 export type PersistOp =
   | { readonly kind: 'append'; readonly entries: LogEntry[]; seq: number }
@@ -19,6 +22,8 @@ export type Action =
   | { readonly kind: 'closeLink'; readonly link: LinkToken; readonly reason: string; readonly level: 'debug' | 'info' }
   | { readonly kind: 'election'; readonly peer: number; readonly message: ElectionMessage }
   | { readonly kind: 'reconnectElection' }
+  /** The election link to this server has gone silent, and must be replaced. */
+  | { readonly kind: 'dropElection'; readonly peer: number }
   | { readonly kind: 'streamSnapshot'; readonly link: LinkToken }
   /** Work for this link resumes in a later turn of the event loop, when the link has capacity. */
   | { readonly kind: 'nextSlice'; readonly link: LinkToken }

@@ -9,9 +9,11 @@ import { describeConfig, isSameVoter } from './ensemble-config.ts';
 import type { LogRange } from './entry.ts';
 import type { Extension } from './extension.ts';
 import { FailureDetector } from './failure-detector.ts';
-import { FastElection, notification } from './fast-election.ts';
+import { FastElection } from './fast-election.ts';
 import { Follower } from './follower.ts';
 import type { History } from './history.ts';
+import { HistoryFetch } from './history-fetch.ts';
+import { HistorySource, isTransferRequest } from './history-source.ts';
 import type { Identity } from './identity.ts';
 import { Leader } from './leader.ts';
 import type { Learner } from './learner.ts';
@@ -24,8 +26,10 @@ import {
   type RequestMessage,
   type RevalidateMessage,
 } from './messages.ts';
+import { notification } from './notification.ts';
 import { Observer } from './observer.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
+import { probePeriodOf, Reachability } from './reachability.ts';
 import { compareVotes, NO_VOTE, type Vote, voteOf } from './vote.ts';
 import { VoteScreen } from './vote-screen.ts';
 import { SlowLeadership, Withdrawal } from './withdrawal.ts';
@@ -54,12 +58,16 @@ type PeerRole = { kind: 'looking'; election: Election } | { kind: 'stopped' } | 
 export class Peer implements ZabContext {
   now = 0;
   readonly screen: VoteScreen = new VoteScreen(this);
+  readonly reachability: Reachability = new Reachability(this);
+  readonly #source: HistorySource = new HistorySource(this);
   readonly #detector: FailureDetector = new FailureDetector(this, (to, fields) => this.#sendHeartbeat(to, fields));
   readonly #slowLeadership: SlowLeadership = new SlowLeadership(this);
   #isDiskOverdue = false;
   #role: PeerRole = { kind: 'stopped' };
   #vote: Vote = NO_VOTE;
   #round = 0;
+  /** When a looking server next probes the voters, monotonic ms. */
+  #probeAt = 0;
   #leaveReason: string | null = null;
   /** The server that leads when the role has ended. Null: an election finds one. */
   #nextLeader: number | null = null;
@@ -119,11 +127,15 @@ export class Peer implements ZabContext {
     if (role.kind === 'stopped') return Number.POSITIVE_INFINITY;
     const [early] = this.#early.values();
     const [handedOver = Number.POSITIVE_INFINITY] = this.#handedOver.values();
-    const own = role.kind === 'looking' ? role.election.deadline : role.deadline;
+    const own = role.kind === 'looking' ? Math.min(role.election.deadline, this.#probeAt) : role.deadline;
     return Math.min(own, early?.until ?? Number.POSITIVE_INFINITY, handedOver, this.#detector.deadline);
   }
 
   // ---- ZabContext ----
+
+  get isDurable(): boolean {
+    return this.#slowLeadership.durableSeq === this.out.seq;
+  }
 
   restartElection(reason: string): void {
     this.#leaveReason ??= reason;
@@ -179,8 +191,17 @@ export class Peer implements ZabContext {
     this.#closeExpiredLinks();
     if (role.kind === 'looking') this.#decide(role.election.tick());
     else if (role.kind !== 'stopped') role.tick();
+    if (this.#role.kind === 'looking' && this.now >= this.#probeAt) this.#probe(this.#role.election);
     this.#detector.tick();
     this.#settle();
+  }
+
+  #probe(election: Election): void {
+    const { id, quorum } = this.config;
+    this.#probeAt = this.now + probePeriodOf(this.config);
+    this.#source.tick();
+    for (const voter of quorum.ids) if (voter !== id) this.reachability.probed(voter);
+    this.#decide(election.probe());
   }
 
   /**
@@ -206,8 +227,11 @@ export class Peer implements ZabContext {
   electionMessage(from: number, message: ElectionMessage): void {
     const { id, serverIds, ensemble } = this.config;
     if (from === id || !(serverIds.has(from) || ensemble.learnsFromVotes)) return;
-    if (message.kind === 'notification' && !this.identity.isForeign(message.extension)) {
-      this.#detector.notified(from, message);
+    const isForeign = message.kind === 'notification' && this.identity.isForeign(message.extension);
+    if (message.kind === 'notification' && !isForeign) this.#detector.logMissingTimeout(from, message);
+    this.reachability.heard(from, message, isForeign);
+    if (message.kind === 'notification' && !isForeign) {
+      this.#detector.notified(from, message, () => this.#linkTo(from));
       this.#settle();
     }
     if (message.kind === 'notification' && message.extension?.heartbeat !== undefined) return;
@@ -228,6 +252,12 @@ export class Peer implements ZabContext {
     this.#settle();
   }
 
+  /** The link on which this server synchronises or leads another. */
+  #linkTo(server: number): LinkToken | undefined {
+    for (const { serverId, link } of this.#sender.learners.values()) if (serverId === server) return link;
+    return undefined;
+  }
+
   /**
    * A rejected server still learns who leads, so that it can report the conflict too. Only settled servers reply, and
    * only to looking ones, so replies never cause replies.
@@ -239,8 +269,10 @@ export class Peer implements ZabContext {
 
   electionLink(peer: number, up: boolean): void {
     this.screen.linkChanged(peer);
-    if (up) this.#upLinks.add(peer);
-    else {
+    if (up) {
+      this.#upLinks.add(peer);
+      this.reachability.linkOpened(peer);
+    } else {
       if (this.history.empty !== undefined) this.#failedLinks.add(peer);
       this.#upLinks.delete(peer);
       this.#lookingPeers.delete(peer);
@@ -274,7 +306,8 @@ export class Peer implements ZabContext {
   message(link: LinkToken, message: QuorumMessage): void {
     const role = this.#role;
     if (this.#early.size !== 0 && this.#early.has(link)) this.#earlyMessage(link, message);
-    else if (role.kind !== 'looking' && role.kind !== 'stopped') role.message(link, message);
+    else if (role.kind === 'looking') this.#source.message(link, message);
+    else if (role.kind !== 'stopped') role.message(link, message);
     if (this.#lookingPeers.size !== 0) this.#notifyLookingPeers();
     if (this.#leaveReason !== null) this.#settle();
   }
@@ -289,8 +322,8 @@ export class Peer implements ZabContext {
     this.#early.delete(link);
     this.#handedOver.delete(link);
     const role = this.#role;
-    if (role.kind === 'leading') role.closed(link);
-    else if (role.kind === 'following' || role.kind === 'observing') role.closed(link, reason);
+    if (role.kind === 'following' || role.kind === 'observing') role.closed(link, reason);
+    else this.#sender.closed(link);
     this.#settle();
   }
 
@@ -303,21 +336,26 @@ export class Peer implements ZabContext {
     this.#settle();
   }
 
+  /** What sends this server's history to others. */
+  get #sender(): Leader | HistorySource {
+    return this.#role.kind === 'leading' ? this.#role : this.#source;
+  }
+
   snapshotStreamed(link: LinkToken): void {
-    if (this.#role.kind === 'leading') this.#role.snapshotStreamed(link);
+    this.#sender.snapshotStreamed(link);
   }
 
   /** The turn that a `nextSlice` effect requested. */
   nextSlice(link: LinkToken): void {
     const role = this.#role;
-    if (role.kind === 'looking' || role.kind === 'stopped') return;
+    if (role.kind === 'looking' || role.kind === 'stopped') return this.#source.nextSlice(link);
     role.nextSlice(link);
     this.#notifyLookingPeers();
     this.#settle();
   }
 
   streamProgress(link: LinkToken): void {
-    if (this.#role.kind === 'leading') this.#role.streamProgress(link);
+    this.#sender.streamProgress(link);
   }
 
   /** While this server leads: all connected learners. */
@@ -339,7 +377,7 @@ export class Peer implements ZabContext {
   }
 
   logRead(link: LinkToken, entries: LogRange | null): void {
-    if (this.#role.kind === 'leading') this.#role.logRead(link, entries);
+    this.#sender.logRead(link, entries);
   }
 
   /** A local write or sync. Returns false if it was not accepted, in which case nothing was sent. */
@@ -395,6 +433,7 @@ export class Peer implements ZabContext {
 
   #startElection(): void {
     const { ensemble } = this.config;
+    this.#probeAt = this.now + probePeriodOf(this.config);
     if (ensemble.setLogged(this.app.configIn(this.history.tail))) {
       this.out.act({ kind: 'serversChanged' });
       const text = describeConfig(ensemble.pending ?? '');
@@ -413,8 +452,7 @@ export class Peer implements ZabContext {
     const election = new Withdrawal(this, this.#round + 1, isFast);
     this.#role = { kind: 'looking', election };
     this.out.log('warn', 'withdrawing from elections until the overdue write completes');
-    for (const link of this.#early.keys()) this.out.closeLink(link, 'this server is not the leader', 'debug');
-    this.#early.clear();
+    this.#refuseLinks();
     election.start();
   }
 
@@ -425,32 +463,43 @@ export class Peer implements ZabContext {
   #decide(decision: Decision | undefined): void {
     if (decision === undefined) return;
     this.#round = Math.max(this.#round, decision.round);
-    this.#startRole(decision.vote);
+    if (decision.isFetch) this.#startLearner(new HistoryFetch(this, decision.vote.leader), NO_VOTE);
+    else this.#startRole(decision.vote);
   }
 
   /** Starts leading or following. `dialTimeout`: how long the leader can refuse connections, in ms. */
   #startRole(vote: Vote, dialTimeout?: number): void {
-    this.#vote = vote;
-    const leaderId = vote.leader;
+    const { id, ensemble, quorum } = this.config;
+    if (vote.leader !== id)
+      return this.#startLearner(new (ensemble.isObserver ? Observer : Follower)(this, vote.leader, dialTimeout), vote);
     const early = [...this.#early];
     this.#early.clear();
-    if (leaderId !== this.config.id) {
-      for (const [link] of early) this.out.closeLink(link, 'this server is not the leader', 'debug');
-      const learner = this.config.ensemble.isObserver
-        ? new Observer(this, leaderId, dialTimeout)
-        : new Follower(this, leaderId, dialTimeout);
-      this.#role = learner;
-      this.#detector.watch(learner);
-      return learner.start();
-    }
+    this.#source.stop();
     const leader = new Leader(this);
+    this.#vote = vote;
     this.#role = leader;
     this.#detector.watch(leader);
+    // They might not reach each other, and so never see the quorum.
+    for (const voter of quorum.ids) if (this.reachability.probes(voter) === true) this.#sendVote(voter);
     leader.start();
     for (const [link, { messages }] of early) {
       leader.incoming(link);
       for (const message of messages) leader.message(link, message);
     }
+  }
+
+  #startLearner(learner: Learner, vote: Vote): void {
+    this.#refuseLinks();
+    this.#vote = vote;
+    this.#role = learner;
+    this.#detector.watch(learner);
+    learner.start();
+  }
+
+  #refuseLinks(): void {
+    for (const link of this.#early.keys()) this.out.closeLink(link, 'this server is not the leader', 'debug');
+    this.#early.clear();
+    this.#source.stop();
   }
 
   /** Leaves the role if a step has requested it. The new role can immediately request the same. */
@@ -462,7 +511,8 @@ export class Peer implements ZabContext {
       this.#leaveReason = null;
       this.#nextLeader = null;
       if (role.kind === 'stopped') return;
-      if (role.kind !== 'looking') this.out.log('warn', `stopped ${role.kind}: ${reason}`);
+      if (role instanceof HistoryFetch) this.out.log('info', `stopped fetching a history: ${reason}`);
+      else if (role.kind !== 'looking') this.out.log('warn', `stopped ${role.kind}: ${reason}`);
       if (next !== null && role.kind !== 'looking') this.#handOver(role, next);
       else {
         this.#endRole();
@@ -494,6 +544,7 @@ export class Peer implements ZabContext {
     const role = this.#role;
     if (this.serving) this.#slowLeadership.served();
     this.#detector.watch(null);
+    this.#source.stop();
     if (role.kind !== 'looking' && role.kind !== 'stopped') role.stop();
   }
 
@@ -528,6 +579,10 @@ export class Peer implements ZabContext {
   #earlyMessage(link: LinkToken, message: QuorumMessage): void {
     const messages = this.#early.get(link)?.messages;
     if (messages === undefined) return;
+    if (this.#role.kind === 'looking' && isTransferRequest(message)) {
+      this.#early.delete(link);
+      return this.#source.requested(link, message);
+    }
     messages.push(message);
     if (messages.length <= MAX_EARLY_MESSAGES) return;
     this.#early.delete(link);
@@ -583,10 +638,12 @@ export class Peer implements ZabContext {
 
   /**
    * Whether a voter is past the election that produced this role: in a later round, or with a better vote in the same
-   * one.
+   * one. So is the elected server if it has stood down.
    */
   #overtakes(from: number, n: Notification): boolean {
-    if (!this.config.quorum.isVoter(from) || n.electionEpoch < this.#round) return false;
+    if (this.#role instanceof HistoryFetch || !this.config.quorum.isVoter(from)) return false;
+    if (from === this.#vote.leader && n.leader !== from && this.reachability.probes(from) === true) return true;
+    if (n.electionEpoch < this.#round) return false;
     const vote = voteOf(n);
     if (n.electionEpoch > this.#round) return true;
     return vote !== undefined && this.config.ensemble.weight(vote.leader) !== 0 && compareVotes(vote, this.#vote) > 0;
@@ -614,7 +671,8 @@ export class Peer implements ZabContext {
           : PeerState.OBSERVING;
     if (role.kind === 'stopped' || role.kind === 'looking') return undefined;
     const vote = role.serving ? { ...this.#vote, peerEpoch: role.epoch } : this.#vote;
-    return notification(this, to, state, vote, this.#round);
+    const fields = role.kind === 'leading' && role.serving ? { established: true } : undefined;
+    return notification(this, to, state, vote, this.#round, fields);
   }
 
   #sendHeartbeat(to: number, fields: Extension): void {

@@ -195,9 +195,18 @@ export class VoteScreen {
     if (candidate.peerEpoch === 0 && candidate.zxid.isZero() && this.#survivor !== undefined) return false;
     if (!this.abstains) return true;
     const { quorum } = this.#host.config.ensemble;
-    let vouching = 0;
-    for (const [id, { extension }] of this.#heard) if (this.canVouch(extension?.empty)) vouching |= quorum.bit(id);
-    return quorum.intersectsEveryQuorum(supporters & vouching);
+    let heard = 0;
+    for (const id of this.#heard.keys()) heard |= quorum.bit(id);
+    return quorum.intersectsEveryQuorum(supporters & heard & this.vouchers);
+  }
+
+  /** The voters that are not known to be unable to vouch. */
+  get vouchers(): VoterSet {
+    const { config, history } = this.#host;
+    const { quorum } = config.ensemble;
+    const emptyOf = (id: number): Extension['empty'] =>
+      id === config.id ? history.empty : this.#heard.get(id)?.extension?.empty;
+    return quorum.ids.reduce((set, id) => (this.canVouch(emptyOf(id)) ? set | quorum.bit(id) : set), 0);
   }
 
   /** Logs why this server has no leader, if a missing history is the reason. */

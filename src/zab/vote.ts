@@ -16,13 +16,11 @@ export const NO_VOTE: Vote = { leader: NON_VOTER, zxid: makeZxid(0x80000000, 0),
  * The order of votes (docs/internals/protocol/election.md#fast-election): epoch, then zxid, then server id.
  * Positive when `a` is better.
  */
-export function compareVotes(a: Vote, b: Vote): number {
-  if (a.peerEpoch !== b.peerEpoch) return a.peerEpoch - b.peerEpoch;
-  return compareZxid(a.zxid, b.zxid) || a.leader - b.leader;
-}
+export const compareVotes = (a: Vote, b: Vote): number => compareHistories(a, b) || a.leader - b.leader;
 
-export const hasSameHistory = (a: Vote, b: Vote): boolean =>
-  a.peerEpoch === b.peerEpoch && compareZxid(a.zxid, b.zxid) === 0;
+/** Positive when `a` has the longer history. */
+export const compareHistories = (a: Omit<Vote, 'leader'>, b: Omit<Vote, 'leader'>): number =>
+  a.peerEpoch - b.peerEpoch || compareZxid(a.zxid, b.zxid);
 
 /** Equality while a LOOKING server is involved. The caller compares the round. */
 export const sameVote = (a: Vote, b: Vote): boolean => compareVotes(a, b) === 0;

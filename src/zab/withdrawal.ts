@@ -2,9 +2,9 @@ import type Long from 'long';
 import { compareZxid, counterOf, epochOf, zxidEquals } from '../model/zxid.ts';
 import type { ZabConfig, ZabContext } from './context.ts';
 import type { Election } from './election.ts';
-import { notification } from './fast-election.ts';
 import type { Leader } from './leader.ts';
 import { PeerState } from './messages.ts';
+import { notification } from './notification.ts';
 import { NO_VOTE } from './vote.ts';
 
 /**
@@ -31,16 +31,19 @@ export class Withdrawal implements Election {
 
   /** Retracts the last vote, which the transport would otherwise repeat on each new connection. */
   start(): undefined {
-    const { config, out } = this.ctx;
-    if (!this.hasNotifications) return;
-    for (const peer of config.quorum.ids) {
-      if (peer !== config.id)
-        out.act({
-          kind: 'election',
-          peer,
-          message: notification(this.ctx, peer, PeerState.LOOKING, NO_VOTE, this.round),
-        });
-    }
+    for (const peer of this.ctx.config.quorum.ids) this.#decline(peer);
+  }
+
+  probe(): undefined {
+    const { config, reachability } = this.ctx;
+    for (const peer of config.quorum.ids) if (reachability.probes(peer) === true) this.#decline(peer);
+  }
+
+  #decline(peer: number): void {
+    const { ctx } = this;
+    if (!this.hasNotifications || peer === ctx.config.id) return;
+    const message = notification(ctx, peer, PeerState.LOOKING, NO_VOTE, this.round, { declines: true });
+    ctx.out.act({ kind: 'election', peer, message });
   }
 
   message(): undefined {}

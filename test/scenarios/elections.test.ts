@@ -114,6 +114,8 @@ test('ZOOKEEPER-3109: a leader whose only supporter changes its mind at the last
   sim.filterVotes((from, to, message, send) => {
     if (from === 3) return to === 1 ? better.keep(send) : false;
     if (!linked) return first.keep(send);
+    // Server 1 changes its mind before it learns that server 2 leads.
+    if (sim.isUp(3) && message.state === PeerState.LEADING) return false;
     votes.push(`${from}>${to} ${describeElection(message)}`);
     return true;
   });

@@ -9,6 +9,7 @@ import { Identity } from '../../src/zab/identity.ts';
 import type { QuorumMessage } from '../../src/zab/messages.ts';
 import { Packet } from '../../src/zab/messages.ts';
 import { Outbox } from '../../src/zab/outbox.ts';
+import { Reachability } from '../../src/zab/reachability.ts';
 import { VoteScreen } from '../../src/zab/vote-screen.ts';
 
 /** What roles are tested with: a context whose outbox can be read as text, one line per effect. */
@@ -116,6 +117,8 @@ export class FakeContext implements ZabContext {
   readonly app = new FakeState();
   identity = new Identity(this.out, null);
   readonly screen = new VoteScreen(this);
+  readonly reachability = new Reachability(this);
+  isDurable = true;
   readonly up = new Set<number>();
   /** Why the role wants to end. */
   left: string | null = null;

@@ -6,6 +6,10 @@ import { NoopProbe } from '../probes/probe.ts';
 import type { EpochRules } from './epochs.ts';
 import type { Ledger } from './ledger.ts';
 
+/** Whether the message starts a history transfer between two looking servers. */
+export const isTransferOffer = (message: QuorumMessage): boolean =>
+  message.type === Packet.LEADERINFO && message.extension?.transfer === true;
+
 /** What a learner has received over one link. */
 class Link {
   /** From LEADERINFO, 0 before it. */
@@ -14,6 +18,7 @@ class Link {
   acceptedBefore = 0;
   /** The end of the history that it received before NEWLEADER. Null if it received none. */
   synced: Long | null = null;
+  isTransfer = false;
   newLeader = false;
   acknowledged = false;
 
@@ -69,6 +74,7 @@ export class Acks extends NoopProbe {
       case Packet.LEADERINFO: {
         const link = this.#link(to, number);
         link.epoch = epochOf(message.zxid);
+        link.isTransfer = isTransferOffer(message);
         link.acceptedBefore = this.#epochs.of(to).accepted;
         return;
       }
@@ -135,7 +141,8 @@ export class Acks extends NoopProbe {
     const { accepted, current } = this.#epochs.of(server);
     if (accepted < link.epoch)
       this.#violated(`server ${server} sends ACKEPOCH of epoch ${link.epoch}, but its accepted epoch is ${accepted}`);
-    if (link.acceptedBefore > link.epoch)
+    // A transfer promises nothing, so its epoch can be older.
+    if (link.acceptedBefore > link.epoch && !(link.isTransfer && currentEpoch === -1))
       this.#ledger.violated(
         'EpochsNeverGoBack',
         `server ${server} accepts epoch ${link.epoch} after ${link.acceptedBefore}`,

@@ -4,6 +4,7 @@ import { getOrAdd } from '../../util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { VoterSet } from '../../zab/quorum.ts';
 import { NoopProbe } from '../probes/probe.ts';
+import { isTransferOffer } from './acks.ts';
 import type { Electorate } from './electorate.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -29,6 +30,8 @@ export class Leadership extends NoopProbe {
   readonly #promises = new Map<number, Map<number, number>>();
   /** The last epoch that each server has sent in LEADERINFO. */
   readonly #offers = new Map<number, number>();
+  /** The links on which a server transfers its history without claiming to lead, by server, process and number. */
+  readonly #transfers = new Set<string>();
   /** The server, and its process, that has sent NEWLEADER of an epoch. */
   readonly #newLeaders = new Map<number, { server: number; life: number }>();
   /** The server that has shown itself as the leader of an epoch. */
@@ -71,9 +74,11 @@ export class Leadership extends NoopProbe {
   }
 
   override sent(from: number, _to: number, link: number, message: QuorumMessage): void {
-    if (message.type === Packet.LEADERINFO) this.#offers.set(from, epochOf(message.zxid));
-    else if (message.type === Packet.NEWLEADER) this.#newLeader(from, epochOf(message.zxid));
-    else if (message.type === Packet.UPTODATE) this.#established.set(this.#offers.get(from) ?? 0, from);
+    if (isTransferOffer(message)) this.#transfers.add(`${from} ${this.#life(from)} ${link}`);
+    else if (message.type === Packet.LEADERINFO) this.#offers.set(from, epochOf(message.zxid));
+    else if (message.type === Packet.NEWLEADER) {
+      if (!this.#transfers.delete(`${from} ${this.#life(from)} ${link}`)) this.#newLeader(from, epochOf(message.zxid));
+    } else if (message.type === Packet.UPTODATE) this.#established.set(this.#offers.get(from) ?? 0, from);
     else if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
       this.#observing.get(from)?.set(link, message.type === Packet.OBSERVERINFO);
     else if (

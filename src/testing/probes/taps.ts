@@ -125,6 +125,9 @@ class TappedTransport implements OpenTransport {
   backOffElection(peer: number): void {
     this.open.backOffElection?.(peer);
   }
+  dropElection(peer: number): void {
+    this.open.dropElection?.(peer);
+  }
   get setServers(): OpenTransport['setServers'] {
     return this.open.setServers?.bind(this.open);
   }
@@ -148,6 +151,12 @@ class TappedLink implements QuorumLink, QuorumLinkHandler {
   }
   get buffered(): number {
     return this.link.buffered;
+  }
+  get bytesSent(): number | undefined {
+    return this.link.bytesSent;
+  }
+  get bytesReceived(): number | undefined {
+    return this.link.bytesReceived;
   }
   send(message: QuorumMessage, isUrgent?: boolean): void {
     const { id, filter } = this.tapped;
