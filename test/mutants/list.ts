@@ -2,6 +2,7 @@ import type { Mutant } from './mutant.ts';
 import { accidentMutants } from './of-accidents.ts';
 import { backpressureMutants } from './of-backpressure.ts';
 import { memberMutants } from './of-members.ts';
+import { partitionMutants } from './of-partitions.ts';
 import { portMutants } from './of-port.ts';
 import { protocolMutants } from './of-protocol.ts';
 import { recipeMutants } from './of-recipes.ts';
@@ -15,6 +16,7 @@ import { treeMutants } from './of-tree.ts';
 /** Every mutant. Those that need the most seeds come first, so that none is left running alone at the end. */
 export const mutants: readonly Mutant[] = [
   ...protocolMutants,
+  ...partitionMutants,
   ...synchronisationMutants,
   ...memberMutants,
   ...accidentMutants,

@@ -14,7 +14,8 @@ function planFor(seed: number): PlanName {
 }
 
 for (const seed of seeds.map(Number)) {
-  const { failure } = await (name === 'fleet-liveness' ? runLiveness(seed) : runSeed(seed, runOf(seed, planFor(seed))));
+  const run = name === 'fleet-liveness' ? runLiveness(seed) : runSeed(seed, runOf(seed, planFor(seed)));
+  const { failure } = await run;
   const report: Report = { seed, failure: failure === null ? null : failure.message };
   console.log(JSON.stringify(report));
 }

@@ -67,6 +67,24 @@ export const ELECTION_CASES: TransportCases = {
     }
   },
 
+  async 'a link that either side drops is re-established'(bench) {
+    const [a, b] = await bench.pair();
+    if (a.open.dropElection === undefined) return;
+    a.sendElection(2, vote(1));
+    b.sendElection(1, vote(2));
+    for (const [one, other] of [
+      [a, b],
+      [b, a],
+    ]) {
+      await bothUp(bench, a, b);
+      const before = one.ups.length;
+      one.referee.call(() => one.open.dropElection?.(other.self.id));
+      await bench.until(() => one.ups.slice(before).includes(`${other.self.id} down`), 'the link is reported as down');
+      one.sendElection(other.self.id, vote(9));
+      await newest(bench, other, one.self.id, 9);
+    }
+  },
+
   async 'notifications of every form arrive as they were sent'(bench) {
     const [a, b] = await bench.pair();
     await carries(bench, a, b, notifications());

@@ -31,6 +31,18 @@ export const LINK_CASES: TransportCases = {
     same(counters(out.got), numbers(1, 200), 'messages at the dialling side');
   },
 
+  async 'if a link counts its bytes, the counts of both ends agree'(bench) {
+    const [a, b] = await bench.pair();
+    const [out, inn] = await bench.link(a, b);
+    if (out.link.bytesSent === undefined) return;
+    const before = out.link.bytesSent;
+    out.send(...acks(1, 100));
+    inn.send(ack(1));
+    check(out.link.bytesSent > before, 'messages sent in this turn are not counted');
+    await bench.until(() => inn.got.length >= 100 && out.got.length >= 1, 'everything has arrived');
+    same([inn.link.bytesReceived, out.link.bytesReceived], [out.link.bytesSent, inn.link.bytesSent], 'bytes received');
+  },
+
   async 'messages may be sent from inside every call of a handler'(bench) {
     const [a, b] = await bench.pair();
     b.react.incoming = (log) => {
