@@ -1,4 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
+import { AutopilotService } from './fleet/autopilot-service.ts';
 import { checkedNodeOptions, servicesOf, withDefaults } from './host/defaults.ts';
 import { markReplicaThread } from './host/file-storage.ts';
 import type { EnsembleNodeOptions } from './host/options.ts';
@@ -62,11 +63,16 @@ async function run(start: ThreadStart): Promise<void> {
   const options = { ...(await optionsOf(start)), logger, audit };
   if (start.search !== undefined) return search(start.search, withDefaults(options, false));
   const resolved = resolveOptions(withDefaults(withThreadDefaults(options), options.standalone === true));
-  const { hangTimeout } = start;
+  const { hangTimeout, hasAutopilot } = start;
+  let replica: Replica;
+  const autopilot = hasAutopilot ? [new AutopilotService(resolved.clock, () => replica.surveyed)] : [];
   new ReplicaHost(resolved, {
     link,
-    engine: (hooks) => new Replica(resolved, hooks),
-    services: servicesOf(options),
+    engine: (hooks) => {
+      replica = new Replica(resolved, hooks);
+      return replica;
+    },
+    services: [...servicesOf(options), ...autopilot],
     hangTimeout,
     lines,
   });

@@ -1,77 +1,45 @@
-import type Long from 'long';
-import type { ServerSpec } from '../api/members.ts';
 import type { EnsembleNode } from '../api/node.ts';
-import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
-import type { Guided } from '../replica/guidance.ts';
+import type { Surveyed } from '../replica/survey.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import { asError } from '../util/assert.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
-import type { ResolvedFleet } from './options.ts';
-import type { Peers } from './peers.ts';
-import {
-  type Change,
-  type CopyHealth,
-  type FleetView,
-  failuresTolerated,
-  isHandoverPending,
-  nextChange,
-  voterIds,
-} from './policy.ts';
-import { specOf } from './status.ts';
+import { HealthHistory } from './health.ts';
+import { type Change, type FleetView, failuresTolerated, isHandoverPending, nextChange, voterIds } from './policy.ts';
 import { Wakeup } from './wakeup.ts';
 
-/** How often the leader looks at its learners, in ms. */
+/** How often the leader looks at its learners, and how often while a change waits for them, in ms. */
 const PERIOD = 100;
+const CONFIRM_PERIOD = 10;
 /** The delay after a reconfiguration has failed, in ms. */
 const RETRY_DELAY = 200;
 
 export interface AutopilotHost {
-  readonly fleet: ResolvedFleet;
+  /** The node in the replica's thread. */
   readonly node: EnsembleNode;
-  readonly replica: Guided;
-  readonly peers: Peers;
+  readonly replica: Surveyed;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The leader's own entry, and whether it is shutting down. */
-  self(): { readonly spec: ServerSpec | undefined; readonly isLeaving: boolean };
-  /** `failuresTolerated` has changed. */
-  changed(): void;
 }
 
 /** Observes the learners during one term of a leader, and carries out the changes of the policy, one at a time. */
 export class Autopilot {
-  failuresTolerated = 0;
   readonly #host: AutopilotHost;
   readonly #wakeup: Wakeup;
   readonly #stop = new AbortController();
   readonly #throttle = new LogThrottle();
-  /** Whether each copy is up, and since when, in monotonic ms. */
-  readonly #states = new Map<number, { readonly isUp: boolean; readonly since: number }>();
+  readonly #history = new HealthHistory();
   /** When the next change can start; Infinity while one is in flight. */
   #changeAt = 0;
-  /** The version of the last change. The node can report its membership slightly later than its result. */
-  #version: Long = ZXID_NONE;
-  /** The voters of the last change; empty if it did not alter them. */
+  /** The voters of the change in flight; empty if it does not alter them. */
   #nextVoters: readonly number[] = [];
+  /** The verdict, and the connections that were last pinged with it. */
+  #announced = '';
 
   constructor(host: AutopilotHost) {
     this.#host = host;
     this.#wakeup = new Wakeup(host.clock);
-    this.failuresTolerated = failuresTolerated(this.#view());
     void this.#run();
-  }
-
-  /** The copies that must not stop yet, because they might be about to lose their vote or to get one. */
-  get needed(): readonly number[] {
-    const isChanging = this.#changeAt === Number.POSITIVE_INFINITY || this.#isBehind;
-    const next = isChanging ? this.#nextVoters : [];
-    if (next.length === 0 && !isHandoverPending(this.#view())) return [];
-    return [...voterIds(this.#host.node.members.servers), ...next];
-  }
-
-  get #isBehind(): boolean {
-    return compareZxid(this.#host.node.members.version, this.#version) < 0;
   }
 
   stop(): void {
@@ -80,14 +48,34 @@ export class Autopilot {
   }
 
   async #run(): Promise<void> {
+    const { node, replica, clock } = this.#host;
     for (await this.#wakeup.wait(0); !this.#stop.signal.aborted; await this.#wakeup.wait(PERIOD)) {
-      const view = this.#view();
-      const change = this.#host.clock.now() < this.#changeAt || this.#isBehind ? null : nextChange(view);
+      const survey = replica.survey();
+      const { guidance } = replica;
+      const members = node.members.servers;
+      const copies = this.#history.update(survey, members, guidance);
+      const view: FleetView = { ...guidance.autopilot, leaderId: node.id, members, copies };
+      const change = clock.now() < this.#changeAt ? null : nextChange(view);
       if (change !== null) void this.#apply(change);
-      const before = this.failuresTolerated;
-      this.failuresTolerated = failuresTolerated(view);
-      if (this.failuresTolerated !== before) this.#host.changed();
+      const verdict = { failuresTolerated: failuresTolerated(view), released: this.#released(view) };
+      replica.publish(verdict);
+      const before = this.#announced;
+      this.#announced = JSON.stringify([verdict, survey.progress.map(({ id, connection }) => [id, connection < 0])]);
+      if (this.#announced !== before) this.#ping();
     }
+  }
+
+  /** A sync makes the leader ping its learners at once. */
+  #ping(): void {
+    this.#host.node.sync().catch(() => {});
+  }
+
+  /** A copy that is shutting down must not stop while it might be about to lose its vote or to get one. */
+  #released(view: FleetView): number[] {
+    const isPending = this.#nextVoters.length > 0 || isHandoverPending(view);
+    const needed = isPending ? [...voterIds(view.members), ...this.#nextVoters] : [];
+    const leaving = [...view.copies, ...this.#host.replica.guidance.copies].filter(({ isLeaving }) => isLeaving);
+    return [...new Set(leaving.map(({ id }) => id))].filter((id) => !needed.includes(id));
   }
 
   /** The change is conditional on the membership from which it was computed, and is abandoned when the term ends. */
@@ -102,7 +90,7 @@ export class Autopilot {
       const added = voters.find((id) => !current.includes(id));
       if (this.#nextVoters.length > 0) await this.#confirm(voters, added);
       logger('info', `autopilot: ${reason}`, { server: node.id });
-      this.#version = (await node.reconfigure({ servers }, { version, signal })).version;
+      await node.reconfigure({ servers }, { version, signal });
       this.#changeAt = 0;
       this.#wakeup.notify();
     } catch (error) {
@@ -110,49 +98,34 @@ export class Autopilot {
       const { message } = asError(error);
       if (!signal.aborted && this.#throttle.admits(message, clock.now()))
         logger('warn', `autopilot: ${reason} failed, and will be retried: ${message}`, { server: node.id });
+    } finally {
+      this.#nextVoters = [];
     }
   }
 
   /**
-   * Rejects unless a majority of `voters` responds, and a new voter is staying. A dead machine looks healthy for some
-   * seconds, and a logged reconfiguration whose voters lack a quorum blocks the ensemble until they return.
+   * Rejects unless a new write is stored by a majority of `voters` and by the one that is added. A dead machine or a
+   * hung disk looks healthy for some seconds, and a logged reconfiguration whose voters lack a quorum blocks the
+   * ensemble until they return.
    */
   async #confirm(voters: readonly number[], added: number | undefined): Promise<void> {
-    const { peers } = this.#host;
-    const [hasMajority, status] = await Promise.all([peers.reachesMajority(voters), peers.query(added)]);
-    if (!hasMajority) throw new Error('most of the new voters do not respond');
-    if (added === undefined || (status !== undefined && !status.isLeaving)) return;
-    // It has to prove stable again, so the next attempt prefers another spare.
-    this.#states.delete(added);
-    throw new Error(`server ${added} does not respond, or is shutting down`);
-  }
-
-  #view(): FleetView {
-    const { fleet, node, replica, peers, clock } = this.#host;
-    const { servers: members } = node.members;
-    const learners = new Map(replica.healthyLearners.map((learner) => [learner.id, learner]));
-    const now = clock.now();
-    const copies: CopyHealth[] = [{ id: node.id, isUp: true, duration: 0, isFollower: true, ...this.#host.self() }];
-    for (const id of new Set([...members.map((server) => server.id), ...learners.keys(), ...this.#states.keys()])) {
-      if (id === node.id) continue;
-      const isUp = learners.has(id);
-      const before = this.#states.get(id);
-      const state = before?.isUp === isUp ? before : { isUp, since: now };
-      const duration = now - state.since;
-      if (isUp || duration < fleet.replaceAfter || members.some((server) => server.id === id))
-        this.#states.set(id, state);
-      else this.#states.delete(id);
-      const peer = peers.get(id);
-      copies.push({
-        id,
-        isUp,
-        duration,
-        isFollower: learners.get(id)?.isFollower === true,
-        isLeaving: peer?.status.isLeaving === true,
-        spec: peer && specOf(id, peer.address, peer.status.client),
-      });
+    const { node, replica, clock } = this.#host;
+    const { signal } = this.#stop;
+    const session = await node.openSession({ signal, transparentFailover: false });
+    session.close().catch(() => session.detach().catch(() => {}));
+    const writtenAt = replica.survey().now;
+    this.#ping();
+    for (const pause = new Wakeup(clock); ; await pause.wait(CONFIRM_PERIOD)) {
+      signal.throwIfAborted();
+      const timely = replica.survey().progress.filter(({ id, isTimely }) => isTimely && voters.includes(id));
+      const isMajority = (some: typeof timely): boolean =>
+        some.filter(({ isFollower }) => isFollower).length > voters.length / 2;
+      const hasAdded = (some: typeof timely): boolean =>
+        added === undefined || some.some(({ id, report }) => id === added && report?.isLeaving !== true);
+      if (!isMajority(timely)) throw new Error('most of the new voters do not acknowledge writes');
+      if (!hasAdded(timely)) throw new Error(`server ${added} does not acknowledge writes, or is shutting down`);
+      const stored = timely.filter(({ behindSince }) => behindSince > writtenAt);
+      if (isMajority(stored) && hasAdded(stored)) return;
     }
-    const { voters, replaceAfter, stableAfter } = fleet;
-    return { leaderId: node.id, members, copies, voters, replaceAfter, stableAfter };
   }
 }

@@ -310,6 +310,7 @@ class Copy {
     const membership = new Membership({ ...parts, node, replica, ensemble, isNew });
     this.#node = node;
     this.#membership = membership;
+    node.shutdownSequence.begun = () => membership.leave();
     node.shutdownSequence.beforeStop = (signal) => membership.handOver(signal);
     this.#logger('info', `starting as a copy of ensemble ${ensemble.id}`, { server: id });
     // The founders tell the others. If every copy did, the number of messages would be quadratic.

@@ -1,13 +1,11 @@
-import type { ServerSpec } from '../api/members.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import { DataError } from '../model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
-import type { Guided } from '../replica/guidance.ts';
+import { type Guided, NO_VERDICT } from '../replica/guidance.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { configText, versionOf } from '../zab/ensemble-config.ts';
-import { Autopilot } from './autopilot.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import type { ResolvedFleet } from './options.ts';
 import type { Peers } from './peers.ts';
@@ -15,7 +13,7 @@ import { voterIds } from './policy.ts';
 import { type Address, type CopyState, formatAddress, specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
 
-/** How often a copy that shuts down queries the leader, and how long it waits for there to be one, in ms. */
+/** How often a copy that shuts down checks whether it can stop, and how long it waits for there to be one, in ms. */
 const HANDOVER_PERIOD = 100;
 const ELECTION_WAIT = 3000;
 
@@ -35,11 +33,13 @@ export interface MembershipHost {
   address(): Address;
 }
 
-/** The part of a copy that runs alongside its node: it guides the replica, and runs the autopilot on the leader. */
+/** The part of a copy that runs alongside the application's node: it connects discovery with the replica. */
 export class Membership {
   readonly #host: MembershipHost;
   readonly #throttle = new LogThrottle();
-  #autopilot: Autopilot | null = null;
+  readonly #handover: Wakeup;
+  #wasLeader = false;
+  #isStopped = false;
   #failuresTolerated = 0;
   #guidance = '';
   #isLeaving = false;
@@ -48,6 +48,8 @@ export class Membership {
   constructor(host: MembershipHost) {
     this.#host = host;
     this.#isNew = host.isNew;
+    this.#handover = new Wakeup(host.clock);
+    host.replica.verdictChanged = () => host.clock.defer(() => this.update());
     this.update();
   }
 
@@ -60,13 +62,24 @@ export class Membership {
   get state(): Omit<CopyState, 'id'> {
     const { node, ensemble } = this.#host;
     const { version, servers } = node.members;
-    const autopilot = this.#autopilot;
     const config = version.isZero() ? ensemble.config : configText(servers, version);
     return {
       ensemble: { id: this.ensembleId, config },
-      ...(autopilot && { leader: { failuresTolerated: autopilot.failuresTolerated, needed: autopilot.needed } }),
+      ...(this.#isLeader && { leader: this.#leaderState }),
       isLeaving: this.#isLeaving,
     };
+  }
+
+  get #isLeader(): boolean {
+    const { node } = this.#host;
+    return node.serving && node.role === 'leading';
+  }
+
+  /** The verdict in the form in which copies of release 0.3.0 read it. */
+  get #leaderState(): CopyState['leader'] {
+    const { failuresTolerated, released } = this.#host.replica.verdict ?? NO_VERDICT;
+    const leaving = this.#host.peers.all.filter(({ status }) => status.isLeaving).map(({ status }) => status.id);
+    return { failuresTolerated, needed: leaving.filter((id) => !released.includes(id)) };
   }
 
   get ensembleId(): string {
@@ -75,65 +88,85 @@ export class Membership {
 
   /** Must be called when the node or a peer has changed. */
   update(): void {
-    const { node, peers } = this.#host;
-    const isLeader = node.serving && node.role === 'leading';
-    const wasLeader = this.#autopilot !== null;
-    if (isLeader && !wasLeader) this.#autopilot = this.#newAutopilot();
-    else if (!isLeader) this.stop();
+    if (this.#isStopped) return;
+    const { node, peers, replica } = this.#host;
+    const [isLeader, wasLeader] = [this.#isLeader, this.#wasLeader];
+    this.#wasLeader = isLeader;
     this.#isNew &&= !node.serving;
     const before = this.#failuresTolerated;
-    const reported = node.serving ? peers.get(node.leaderId)?.status.leader : undefined;
-    this.#failuresTolerated = (this.#autopilot ?? reported)?.failuresTolerated ?? 0;
+    const verdict = replica.verdict ?? peers.get(node.leaderId)?.status.leader;
+    this.#failuresTolerated = node.serving ? (verdict?.failuresTolerated ?? 0) : 0;
     const hasChanged = this.#failuresTolerated !== before;
     this.#guide();
     this.#reportConflicts();
     if (isLeader && (hasChanged || !wasLeader)) peers.announce();
+    if (replica.verdict?.released.includes(node.id)) this.#handover.notify();
     if (hasChanged) node.emit('failuresTolerated', this.#failuresTolerated);
   }
 
-  /** Reports the shutdown to the leader, and waits until that has passed this copy's vote on, if it can. */
+  /** Reports the shutdown to the leader, which then passes this copy's vote on, if it can. */
+  leave(): void {
+    const { node, peers, replica } = this.#host;
+    this.#isLeaving = true;
+    this.update();
+    // The report travels with the answer to a ping, which a sync causes at once.
+    if (node.serving) node.sync().catch(() => {});
+    if (replica.verdict === null) void peers.query(node.leaderId);
+  }
+
+  /** After {@link leave}, waits until the leader no longer needs this copy, or no leader can be expected. */
   async handOver(signal: AbortSignal): Promise<void> {
     const { node, peers, clock } = this.#host;
-    const pause = new Wakeup(clock);
-    signal.addEventListener('abort', pause.notify);
-    this.#isLeaving = true;
-    for (let ledAt = clock.now(); !signal.aborted; await pause.wait(HANDOVER_PERIOD)) {
-      const leader = this.#autopilot ?? (await peers.query(node.leaderId))?.leader;
-      if (leader !== undefined) {
-        if (!leader.needed.includes(node.id)) return;
-        ledAt = clock.now();
-      } else if (clock.now() - ledAt >= ELECTION_WAIT || !(await peers.reachesMajority(voterIds(node.members.servers))))
-        return;
+    signal.addEventListener('abort', this.#handover.notify);
+    let hasMajority = true;
+    for (let ledAt = clock.now(); !signal.aborted; await this.#handover.wait(HANDOVER_PERIOD)) {
+      const isNeeded = await this.#isNeeded();
+      if (isNeeded === false) return;
+      if (isNeeded) [ledAt, hasMajority] = [clock.now(), true];
+      else if (!hasMajority || clock.now() - ledAt >= ELECTION_WAIT) return;
+      else {
+        // Not awaited, because the replicas can elect a leader while their applications do not respond.
+        void peers.reachesMajority(voterIds(node.members.servers)).then((result) => {
+          hasMajority = result;
+        });
+      }
     }
   }
 
-  stop(): void {
-    this.#autopilot?.stop();
-    this.#autopilot = null;
+  /** Undefined if there is no leader to ask. */
+  async #isNeeded(): Promise<boolean | undefined> {
+    const { node, peers, replica } = this.#host;
+    if (!node.serving) return undefined;
+    if (replica.verdict !== null) return !replica.verdict.released.includes(node.id);
+    return (await peers.query(node.leaderId))?.leader?.needed.includes(node.id);
   }
 
-  #newAutopilot(): Autopilot {
-    const { node, peers, client } = this.#host;
-    const self = (): { spec: ServerSpec | undefined; isLeaving: boolean } => ({
-      spec: peers.ownAddress && specOf(node.id, peers.ownAddress, client),
-      isLeaving: this.#isLeaving,
-    });
-    return new Autopilot({ ...this.#host, self, changed: () => this.update() });
+  stop(): void {
+    this.#isStopped = true;
   }
 
   #guide(): void {
-    const { fleet, node, replica, peers, ensemble } = this.#host;
+    const { fleet, node, replica, peers, ensemble, client } = this.#host;
     const others = peers.all.map(({ status, address }) => specOf(status.id, address));
     const addresses = [specOf(node.id, this.#host.address()), ...others];
     const reported = peers.all.flatMap(({ status: { ensemble } }) =>
       ensemble?.id === this.ensembleId ? ensemble.config : [],
     );
     const config = [...new Set(reported)].reduce((a, b) => (isNewer(b, a) ? b : a), ensemble.config);
-    const { name, secret } = fleet;
-    const guidance = { isNew: this.#isNew, addresses, config, failuresTolerated: this.#failuresTolerated };
+    const copies = [
+      { id: node.id, spec: peers.ownAddress && specOf(node.id, peers.ownAddress, client), isLeaving: this.#isLeaving },
+      ...peers.all.map(({ status: { id, client, isLeaving = false }, address }) => ({
+        id,
+        spec: specOf(id, address, client),
+        isLeaving,
+      })),
+    ];
+    const { name, secret, voters, replaceAfter, stableAfter } = fleet;
+    const guidance = { isNew: this.#isNew, addresses, config, copies, failuresTolerated: this.#failuresTolerated };
     const before = this.#guidance;
     this.#guidance = JSON.stringify(guidance);
-    if (this.#guidance !== before) replica.guide({ ...guidance, name, secret });
+    if (this.#guidance !== before)
+      replica.guide({ ...guidance, name, secret, autopilot: { voters, replaceAfter, stableAfter } });
   }
 
   #reportConflicts(): void {

@@ -1,4 +1,5 @@
 import type { ServerSpec } from '../api/members.ts';
+import type { AutopilotOptions } from '../replica/guidance.ts';
 
 /* The autopilot's decisions, as pure functions of what the leader knows. */
 
@@ -8,7 +9,7 @@ const MIN_VOTERS = 3;
 /** The state of a member, or of a copy that follows the leader without being one. */
 export interface CopyHealth {
   readonly id: number;
-  /** Whether it is the leader, or a synchronised learner that responds. */
+  /** Whether it is the leader or a synchronised learner, and acknowledges pings and writes in time. */
   readonly isUp: boolean;
   /** How long `isUp` has had its value, in ms. */
   readonly duration: number;
@@ -16,21 +17,19 @@ export interface CopyHealth {
   readonly isFollower: boolean;
   /** Whether it has announced its shutdown. */
   readonly isLeaving: boolean;
+  /** Whether it has failed repeatedly, and has not stayed up for long since. */
+  readonly isFlapping: boolean;
+  /** Whether it has closed its connection, as a process does when it exits, and has not reconnected. */
+  readonly hasDeparted: boolean;
   /** Its current addresses, if known. */
   readonly spec?: ServerSpec;
 }
 
-export interface FleetView {
+export interface FleetView extends AutopilotOptions {
   readonly leaderId: number;
   readonly members: readonly ServerSpec[];
   /** Contains at least the members. */
   readonly copies: readonly CopyHealth[];
-  /** The target number of voters. */
-  readonly voters: number;
-  /** How long a member is down before it counts as dead, in ms. */
-  readonly replaceAfter: number;
-  /** How long a copy is up before it can get a vote, in ms. */
-  readonly stableAfter: number;
 }
 
 /** The next membership, and the reason for the log. */
@@ -39,8 +38,10 @@ export interface Change {
   readonly reason: string;
 }
 
-/** How many more voters can fail before the quorum is lost. */
-export const failuresTolerated = (view: FleetView): number => Math.max(0, marginOf(view.members, view));
+/** How many more voters can fail before the quorum is lost. One that is flapping or shutting down counts as failed. */
+export function failuresTolerated(view: FleetView): number {
+  return Math.max(0, marginOf(view.members, { ...view, copies: view.copies.filter(isSound) }));
+}
 
 /**
  * The most urgent change after which the connected followers still form a quorum; null if there is nothing to do. It
@@ -63,8 +64,10 @@ export function isHandoverPending(view: FleetView): boolean {
   const isPresent = ({ isUp, duration }: CopyHealth): boolean => isUp || duration < view.stableAfter;
   const hasSpare = view.copies.some((copy) => !voters.includes(copy) && !copy.isLeaving && isPresent(copy));
   const canShrink = voters.length > MIN_VOTERS && voters.every(isPresent);
-  return voters.some(({ isUp, isLeaving }) => isUp && isLeaving) && (hasSpare || canShrink);
+  return voters.some((voter) => voter.isLeaving && isPresent(voter)) && (hasSpare || canShrink);
 }
+
+const isSound = ({ isUp, isFlapping, isLeaving }: CopyHealth): boolean => isUp && !isFlapping && !isLeaving;
 
 const votersOf = ({ members, copies }: FleetView): CopyHealth[] =>
   copies.filter(({ id }) => has(members.filter(isVoter), id));
@@ -74,7 +77,7 @@ function* candidateChanges(view: FleetView): Generator<Change> {
   const voters = votersOf(view);
   const others = copies.filter((copy) => !voters.includes(copy));
   const spares = others.filter(({ isUp, isLeaving, spec }) => isUp && !isLeaving && spec !== undefined);
-  spares.sort((a, b) => b.duration - a.duration || a.id - b.id);
+  spares.sort((a, b) => Number(a.isFlapping) - Number(b.isFlapping) || b.duration - a.duration || a.id - b.id);
   yield* voterChanges(view, voters, spares);
   yield { servers: members, reason: 'updating the addresses of members that have moved' };
   for (const copy of others) {
@@ -82,7 +85,7 @@ function* candidateChanges(view: FleetView): Generator<Change> {
       yield { servers: without(members, copy), reason: `removing observer ${copy.id}, which ${stateOf(copy)}` };
   }
   // A new copy reports that it is ready once it is a member, so it is not admitted while its vote might be needed.
-  if (voters.length < view.voters || voters.some(({ isUp, isLeaving }) => !isUp || isLeaving)) return;
+  if (voters.length < view.voters || !voters.every(isSound)) return;
   for (const copy of spares) {
     if (!has(members, copy.id))
       yield { servers: withRole(members, copy, 'observer'), reason: `adding server ${copy.id} as an observer` };
@@ -92,17 +95,17 @@ function* candidateChanges(view: FleetView): Generator<Change> {
 function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth[]): Generator<Change> {
   const { members, leaderId } = view;
   // The leader is last, because replacing it interrupts the service and the other changes.
-  const rank = ({ id, isUp }: CopyHealth): number => (id === leaderId ? 2 : isUp ? 1 : 0);
+  const rank = ({ id, isUp, isFlapping }: CopyHealth): number => (id === leaderId ? 3 : !isUp ? 0 : isFlapping ? 1 : 2);
   voters.sort((a, b) => rank(a) - rank(b));
   const gone = voters.filter((voter) => isGone(voter, view));
-  const stable = spares.filter(({ duration }) => duration >= view.stableAfter);
+  const stable = spares.filter(({ duration, isFlapping }) => duration >= view.stableAfter && !isFlapping);
   if (voters.length > view.voters) {
     for (const voter of gone) yield removal(members, voter);
     for (const voter of voters)
       yield { servers: withRole(members, voter, 'observer'), reason: `demoting voter ${voter.id}, which is surplus` };
     return;
   }
-  for (const voter of gone) {
+  for (const voter of voters.filter((one) => gone.includes(one) || isUnfit(one, view))) {
     // A voter that is shutting down cannot wait for a spare to prove stable.
     for (const spare of voter.isLeaving ? spares : stable) {
       const reason = `replacing voter ${voter.id}, which ${stateOf(voter)}, with server ${spare.id}`;
@@ -131,6 +134,10 @@ function isGone({ id, isUp, duration, isLeaving }: CopyHealth, view: FleetView):
   const isDisplaced = view.members.some((member) => member.id === id && collides(member, running));
   return duration >= (isDisplaced ? view.stableAfter : view.replaceAfter);
 }
+
+/** Whether a stable spare is better than this voter, although the voter might return. */
+const isUnfit = ({ isUp, duration, isFlapping, hasDeparted }: CopyHealth, { stableAfter }: FleetView): boolean =>
+  isFlapping || (!isUp && hasDeparted && duration >= stableAfter);
 
 /** Gives the running members their current addresses, unless the entry of another member would still have them. */
 function relocated(servers: readonly ServerSpec[], { copies }: FleetView): readonly ServerSpec[] {
@@ -178,8 +185,8 @@ function withRole(servers: readonly ServerSpec[], copy: CopyHealth, role: Server
   return [...without(servers, copy), { ...entry, role }];
 }
 
-const stateOf = ({ isLeaving, duration }: CopyHealth): string =>
-  isLeaving ? 'is shutting down' : `has been down for ${Math.round(duration)} ms`;
+const stateOf = ({ isLeaving, isFlapping, duration }: CopyHealth): string =>
+  isLeaving ? 'is shutting down' : isFlapping ? 'keeps failing' : `has been down for ${Math.round(duration)} ms`;
 
 const removal = (members: readonly ServerSpec[], voter: CopyHealth): Change => ({
   servers: without(members, voter),

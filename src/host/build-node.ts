@@ -1,3 +1,4 @@
+import { AutopilotService } from '../fleet/autopilot-service.ts';
 import { type Engine, LocalNode } from '../node/ensemble-node.ts';
 import type { Service } from '../node/service.ts';
 import type { Guided } from '../replica/guidance.ts';
@@ -13,8 +14,8 @@ import { startThread, threadStart } from './thread/replica-thread.ts';
 
 /** What a node gets in addition to its options. */
 export interface NodeExtras {
-  /** Runs in the application's thread, wherever the replica runs. */
-  readonly service?: Service;
+  /** Makes it a copy of a fleet. The service runs in the application's thread, and the autopilot in the replica's. */
+  readonly copy?: Service;
   /** The default of the session option. */
   readonly transparentFailover?: boolean;
 }
@@ -27,8 +28,8 @@ export interface BuiltNode {
 /** Creates a node from validated options. With `thread`, its replica runs in a worker thread, created on start. */
 export function buildNode(options: EnsembleNodeOptions, warn: Warn, extras: NodeExtras = {}): BuiltNode {
   const { id, standalone, audit, thread = false } = options;
-  const { service, transparentFailover = false } = extras;
-  const start = thread === false ? null : threadStart(options);
+  const { copy, transparentFailover = false } = extras;
+  const start = thread === false ? null : { ...threadStart(options), hasAutopilot: copy !== undefined };
   const local = withDefaults(start?.module ? withoutModuleParts(options) : options, standalone === true);
   // With a thread, this only reports invalid options of the HTTP ports now instead of on start.
   const ports = servicesOf(options);
@@ -43,6 +44,10 @@ export function buildNode(options: EnsembleNodeOptions, warn: Warn, extras: Node
     }
     return replica;
   };
-  const node = new LocalNode(own, engine, [...(start === null ? ports : []), ...(service ? [service] : [])]);
+  const autopilot = copy ? [new AutopilotService(own.clock, () => (replica as Replica).surveyed)] : [];
+  const node = new LocalNode(own, engine, [
+    ...(start === null ? [...ports, ...autopilot] : []),
+    ...(copy ? [copy] : []),
+  ]);
   return { node, replica };
 }

@@ -58,7 +58,7 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
   buildNode({ ...options, id: SOLE_SERVER.id, servers: [SOLE_SERVER] }, warn);
   checkOtherPorts(checked, fleet);
   const create: CopyHost['create'] = (own, service) =>
-    buildNode({ ...options, ...own }, warn, { service, transparentFailover: true });
+    buildNode({ ...options, ...own }, warn, { copy: service, transparentFailover: true });
   return startCopy(fleet, {
     ...options,
     fs: nodeFileSystem(),

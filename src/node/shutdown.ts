@@ -27,6 +27,8 @@ export type ShutdownStep = (signal: AbortSignal) => Promise<unknown>;
 
 /** The sequence of {@link EnsembleNode.shutdown}. */
 export class Shutdown {
+  /** Called first, to start what must not wait for the application's jobs. */
+  begun: () => void = () => {};
   /** Runs after the sessions are closed, unless the node has already ended. It can open a session of its own. */
   beforeStop: ShutdownStep = async () => {};
   readonly #options: ResolvedOptions;
@@ -65,6 +67,7 @@ export class Shutdown {
     const reserve = Math.min(timeout / 4, MAX_RESERVE);
     const reason = new ShutdownError();
     const ended = this.#ended.signal;
+    if (!ended.aborted) this.begun();
     const drained = host.sessions.drain.start(reason);
     await this.#step('waiting for jobs and locks', end - reserve, () => drained, ended);
     host.endKeptSession(reason);

@@ -40,6 +40,11 @@ export class DiskMonitor {
     return this.bytes > maxLearnerBacklog + THRESHOLDS.proposalWindowBytes + 2 * maxRequestBytes;
   }
 
+  /** When the oldest write began that has not completed; Infinity if there is none. */
+  get pendingSince(): number {
+    return this.#pending.peek()?.since ?? Number.POSITIVE_INFINITY;
+  }
+
   begin(what: string, bytes = 0): void {
     this.#pending.push({ what, bytes, since: this.#now() });
     this.bytes += bytes;

@@ -1,5 +1,23 @@
+import type { ServerSpec } from '../api/members.ts';
 import type { ServerAddress } from '../seams/transport.ts';
-import type { LearnerHandle } from '../zab/learner-handle.ts';
+
+/** What a copy of a fleet says about itself. */
+export interface CopyReport {
+  /** Its current addresses; undefined until it knows them. */
+  readonly spec?: ServerSpec;
+  /** Whether it is shutting down. */
+  readonly isLeaving: boolean;
+}
+
+/** The options of the autopilot. Times are in ms. */
+export interface AutopilotOptions {
+  /** The target number of voters. */
+  readonly voters: number;
+  /** How long a member is down before it counts as dead. */
+  readonly replaceAfter: number;
+  /** How long a copy is up before it can get a vote. */
+  readonly stableAfter: number;
+}
 
 /** What the fleet layer provides to a replica. It contains no functions, so that it can be sent to a thread. */
 export interface Guidance {
@@ -12,26 +30,35 @@ export interface Guidance {
   readonly addresses: readonly ServerAddress[];
   /** The latest committed configuration that another server of the ensemble has reported. */
   readonly config: string | undefined;
+  readonly autopilot: AutopilotOptions;
+  /** This copy, and what the others have said on the discovery port. */
+  readonly copies: readonly (CopyReport & { readonly id: number })[];
+  /** What the leader has said on the discovery port. It counts only if the leader sends no {@link Verdict}. */
   readonly failuresTolerated: number;
 }
 
-/** A learner that is synchronised with the leader and responds to its pings. */
-export interface HealthyLearner {
-  readonly id: number;
-  /** False for an observer, which does not acknowledge proposals. */
-  readonly isFollower: boolean;
+/** The conclusions of the leader's autopilot. */
+export interface Verdict {
+  readonly failuresTolerated: number;
+  /** The copies that are shutting down and need not wait any longer. A learner is told only about itself. */
+  readonly released: readonly number[];
 }
 
-/** The calls from the fleet layer into a replica. */
+export const NO_VERDICT: Verdict = { failuresTolerated: 0, released: [] };
+
+/** The calls from the fleet layer into a replica, which can be in another thread. */
 export interface Guided {
   /** Must first be called before the replica starts. */
   guide(guidance: Guidance): void;
-  /** Empty unless this server leads. */
-  readonly healthyLearners: readonly HealthyLearner[];
+  /** Null while it follows a leader of release 0.3.0, which reports only on the discovery port. */
+  readonly verdict: Verdict | null;
+  /** Can be called in the replica's turn. */
+  verdictChanged: () => void;
 }
 
-/** The synchronised learners that have sent a message since `since`, in monotonic ms. */
-export const healthyLearners = (learners: Iterable<LearnerHandle>, since: number): HealthyLearner[] =>
-  [...learners]
-    .filter(({ phase, lastHeard }) => phase === 'active' && lastHeard >= since)
-    .map(({ serverId, isParticipant }) => ({ id: serverId as number, isFollower: isParticipant }));
+/** The metrics that only a copy of a fleet has. */
+export const fleetMetrics = (
+  guidance: Guidance | undefined,
+  verdict: Verdict | null,
+): { readonly failuresTolerated?: number } =>
+  guidance === undefined ? {} : { failuresTolerated: (verdict ?? guidance).failuresTolerated };

@@ -18,7 +18,8 @@ import { Backpressure } from './backpressure.ts';
 import { DiskMonitor } from './disk-monitor.ts';
 import { DurableSends } from './durable-sends.ts';
 import type { SessionMessage } from './fair-queue.ts';
-import { type Guidance, type Guided, type HealthyLearner, healthyLearners } from './guidance.ts';
+import { FleetLinks } from './fleet-links.ts';
+import { fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from './guidance.ts';
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
 import { Integrity } from './integrity.ts';
 import { LearnerMetrics } from './learner-metrics.ts';
@@ -36,6 +37,7 @@ import { clockEpoch, epochAfterBackup } from './restored-state.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
 import { recoverStore } from './store-recovery.ts';
+import type { Surveyed } from './survey.ts';
 import { TransportManager } from './transport-manager.ts';
 import { UnbatchedWrites } from './unbatched-writes.ts';
 import { identityOf, zabConfigOf } from './zab-config.ts';
@@ -49,6 +51,7 @@ const MAX_FORWARDED = 1 << 30;
  * failure it does nothing more, because a late write could make the stored data inconsistent.
  */
 export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOwner, StreamHost {
+  verdictChanged = (): void => {};
   readonly #options: ResolvedOptions;
   readonly #hooks: ReplicaHooks;
   readonly #out = new Outbox();
@@ -74,7 +77,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   readonly #transport: TransportManager;
   readonly #releaseWait: ReleaseWait;
   readonly #integrity: Integrity;
-  #guidance: Guidance | undefined;
+  /** Only a copy of a fleet has it. */
+  #fleet: FleetLinks | undefined;
   #isRepairing = false;
   #restore: Restore | null = null;
   readonly #unbatchedWrites = new UnbatchedWrites();
@@ -245,22 +249,31 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   // ---- Guided ----
 
   guide(guidance: Guidance): void {
-    this.#guidance = guidance;
+    this.#fleet ??= new FleetLinks(this.#peer, guidance, {
+      now: () => Math.max(this.#peer.now, this.#time.now()),
+      writingSince: () => this.#writes.pendingSince,
+      verdictChanged: () => this.verdictChanged(),
+    });
+    this.#fleet.guidance = guidance;
     this.#transport.guide(guidance);
     this.#learnConfig();
   }
 
-  /** A learner is pinged twice per tick, so it can miss two pings. */
-  get healthyLearners(): readonly HealthyLearner[] {
-    return healthyLearners(this.#peer.learners.values(), this.#peer.now - 1.5 * this.#options.tickTime);
+  get verdict(): Verdict | null {
+    return this.#fleet === undefined ? NO_VERDICT : this.#fleet.verdict;
+  }
+
+  /** Available after the first {@link guide}. */
+  get surveyed(): Surveyed {
+    return this.#fleet as FleetLinks;
   }
 
   get #fleetMetrics(): { readonly failuresTolerated?: number } {
-    return this.#guidance === undefined ? {} : { failuresTolerated: this.#guidance.failuresTolerated };
+    return fleetMetrics(this.#fleet?.guidance, this.#serving ? this.verdict : NO_VERDICT);
   }
 
   #learnConfig(): void {
-    const text = this.#guidance?.config;
+    const text = this.#fleet?.guidance.config;
     if (text !== undefined && this.#peer.kind === 'looking') this.#step((peer) => peer.learnConfig(text));
   }
 
@@ -336,7 +349,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       state: this.#state,
       schedule: this.#schedule,
       measures: this.#replicaMetrics,
-      isNew: this.#guidance?.isNew === true,
+      isNew: this.#fleet?.guidance.isNew === true,
     };
     recoverStore(this.#options, parts, done);
   }
@@ -416,10 +429,12 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     if (!this.#enter()) return;
     try {
       for (let i = 0; i < batch.length; i++) {
-        this.#backpressure.received(link, batch[i]);
+        const message = batch[i];
+        if (message.type === Packet.PING && this.#links.has(link)) this.#fleet?.received(link, message);
+        this.#backpressure.received(link, message);
         // If this message starts or stops serving, that must take effect before the next message. So must a
         // revalidation result, because the next message might close that session.
-        if (this.#peer.serving !== this.#serving || batch[i].type === Packet.REVALIDATE) this.#drain();
+        if (this.#peer.serving !== this.#serving || message.type === Packet.REVALIDATE) this.#drain();
       }
       this.#learnerMetrics.received(link, batch);
     } catch (error) {
@@ -436,6 +451,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   linkClosed(link: QuorumLink, reason: string): void {
     if (reason.startsWith('bad input') && this.#warnings.admits('bad input', this.#peer.now))
       this.#log('warn', `closed the quorum link with ${link.remote}: ${reason}`);
+    this.#fleet?.closedByPeer(link);
     this.#forget(link);
     this.#counts.linksClosed++;
     this.#step((peer) => peer.linkClosed(link, reason));
@@ -491,6 +507,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       this.#nextMaintenance = peer.now + Math.min(this.#options.tickTime / 2, this.#options.containerCheckInterval);
       this.#dropSlow();
       this.#checkDisk();
+      this.#fleet?.check();
       this.#markCommitted();
       if (this.#serving)
         for (const request of this.#state.maintenanceRequests()) this.#backpressure.submitMaintenance(request);
@@ -583,7 +600,10 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#learnerMetrics.sending(sendLinks, sendMessages);
     // The last of several messages to a link flushes the others too.
     for (let i = 0; i < sendLinks.length; i++) {
-      (sendLinks[i] as QuorumLink).send(sendMessages[i], isUnbatched && sendLinks[i + 1] !== sendLinks[i]);
+      const link = sendLinks[i] as QuorumLink;
+      const message = sendMessages[i];
+      const extended = message.type === Packet.PING && this.#links.has(link) && this.#fleet?.sending(link, message);
+      link.send(extended || message, isUnbatched && sendLinks[i + 1] !== link);
     }
     this.#learnerMetrics.sent();
     sendLinks.length = 0;
@@ -709,6 +729,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   #forget(link: QuorumLink): void {
     this.#links.delete(link);
+    this.#fleet?.forget(link);
     this.#backpressure.forget(link);
     this.#streams.cancel(link);
     this.#pacer.wake(link);
@@ -754,7 +775,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     const old = this.#state.publishIncoming();
     if (this.#peer.kind === 'leading') this.#state.startLeading();
     // The founders of a fleet have adopted no configuration, and `members --force` needs a stored one.
-    if (this.#guidance?.isNew) this.#keepConfig();
+    if (this.#fleet?.guidance.isNew) this.#keepConfig();
     if (old !== null) this.#hooks.treeReplaced(old, this.#state.tree);
     if (old !== null) this.#integrity.watchDigests(this.#state.tree, () => this.#step((peer) => peer.digestMismatch()));
     if (this.#restore !== null) this.#options.clock.defer(() => this.#continueRestore());
@@ -771,6 +792,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#markCommitted();
     this.#serving = serving;
     this.#backpressure.clear();
+    this.#fleet?.servingChanged(serving);
     this.#hooks.servingChanged(serving);
   }
 

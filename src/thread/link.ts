@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { AuditEntry } from '../api/audit.ts';
 import type { EnsembleNode, Role } from '../api/node.ts';
-import type { Guidance, HealthyLearner } from '../replica/guidance.ts';
+import type { Guidance, Verdict } from '../replica/guidance.ts';
 import type { LogLevel } from '../seams/logger.ts';
 import type { Octets } from '../util/bytes.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
@@ -54,11 +54,8 @@ export type ToApplication =
   | { readonly kind: 'dataError'; readonly error: ErrorRecord }
   /** A client of the replica's port has taken over the session. */
   | { readonly kind: 'taken'; readonly sessionId: Long }
-  | {
-      readonly kind: 'metrics';
-      readonly metrics: Readonly<Record<string, number>>;
-      readonly learners: readonly HealthyLearner[];
-    }
+  | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>> }
+  | { readonly kind: 'verdict'; readonly verdict: Verdict | null }
   | {
       readonly kind: 'log';
       readonly level: LogLevel;

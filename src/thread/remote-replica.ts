@@ -6,7 +6,7 @@ import { type DataError, ZabError } from '../model/errors.ts';
 import type { Request, Txn } from '../model/records.ts';
 import { zxidEquals } from '../model/zxid.ts';
 import type { Engine } from '../node/ensemble-node.ts';
-import type { Guidance, Guided, HealthyLearner } from '../replica/guidance.ts';
+import { fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from '../replica/guidance.ts';
 import type { ReplicaHooks, ReplicaReport } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { RequestWindow } from '../replica/request-window.ts';
@@ -50,7 +50,8 @@ export class RemoteReplica implements Engine, Guided {
   tree = new ZnodeTree();
   servers: readonly ConfigServer[];
   readonly self: ConfigServer;
-  healthyLearners: readonly HealthyLearner[] = [];
+  verdict: Verdict | null = NO_VERDICT;
+  verdictChanged = (): void => {};
   ports: EnsembleNode['ports'] = {};
   readonly #options: ResolvedOptions;
   readonly #hooks: ReplicaHooks;
@@ -129,7 +130,7 @@ export class RemoteReplica implements Engine, Guided {
 
   metrics(): Record<string, number> {
     const queued = (this.#metrics.queued ?? 0) + this.#window.queue.length;
-    return { ...this.#metrics, queued, ...(this.#guidance && { failuresTolerated: this.#guidance.failuresTolerated }) };
+    return { ...this.#metrics, queued, ...fleetMetrics(this.#guidance, this.serving ? this.verdict : NO_VERDICT) };
   }
 
   guide(guidance: Guidance): void {
@@ -194,8 +195,10 @@ export class RemoteReplica implements Engine, Guided {
         return this.#hooks.taken(Long.fromValue(message.sessionId));
       case 'metrics':
         this.#metrics = message.metrics;
-        this.healthyLearners = message.learners;
         return this.#link?.post({ kind: 'metricsRead' });
+      case 'verdict':
+        this.verdict = message.verdict;
+        return this.verdictChanged();
       case 'log':
         this.#link?.post({ kind: 'lineRead' });
         return this.#options.logger(message.level, message.text, deserializeFields(message.fields));

@@ -64,6 +64,7 @@ export class ReplicaHost {
     );
     const newEngine = (hooks: ReplicaHooks): Engine => {
       this.#engine = engine(this.#feed.hooks(hooks));
+      this.#engine.verdictChanged = () => this.#feed.notify({ kind: 'verdict', verdict: this.#engine.verdict ?? null });
       return this.#engine;
     };
     const newGuests = (host: HolderHost): GuestSessions => {
@@ -133,11 +134,7 @@ export class ReplicaHost {
     this.#checkForHang();
     if (this.#feed.isRead && !this.#areMetricsUnread) {
       this.#areMetricsUnread = true;
-      this.#feed.notify({
-        kind: 'metrics',
-        metrics: this.#node.metrics(),
-        learners: this.#engine.healthyLearners ?? [],
-      });
+      this.#feed.notify({ kind: 'metrics', metrics: this.#node.metrics() });
     }
     this.#metricsTimer = this.#options.clock.setTimer(METRICS_PERIOD, () => this.#postMetrics());
   }

@@ -33,6 +33,10 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   fingerprint: isText,
   diverged: isText,
   established: isFlag,
+  leaving: isFlag,
+  entry: isText,
+  failuresTolerated: isUint32,
+  released: isFlag,
 };
 
 /** Undefined if the text is malformed. Unknown fields are dropped: a later release may have added them. */

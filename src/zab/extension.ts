@@ -60,4 +60,14 @@ export interface Extension {
   readonly fingerprint?: string;
   /** Why the learner's history is not a prefix of the leader's. */
   readonly diverged?: string;
+
+  // With a PING in a fleet, whenever it has changed. From a learner:
+  /** Whether the copy is shutting down. */
+  readonly leaving?: boolean;
+  /** Its current addresses, as a line of the configuration. */
+  readonly entry?: string;
+  // From the leader:
+  readonly failuresTolerated?: number;
+  /** Whether this learner is shutting down and need not wait any longer. */
+  readonly released?: boolean;
 }

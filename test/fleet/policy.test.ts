@@ -11,6 +11,8 @@ const voter: Row = { role: 'voter' };
 const observer: Row = { role: 'observer' };
 const outsider: Row = {};
 const leaving: Row = { ...voter, isLeaving: true };
+const flapping = (row: Row): Row => ({ ...row, isFlapping: true, duration: 5000 });
+const departed = (duration: number): Row => ({ ...voter, isUp: false, hasDeparted: true, duration });
 const down = (row: Row, duration = 5000): Row => ({ ...row, isUp: false, duration });
 
 /** Row i describes server i + 1. Server 1 leads. */
@@ -29,6 +31,8 @@ function viewOf(rows: readonly Row[], voters = 3): FleetView {
       duration: 60_000,
       isFollower: row.role !== 'observer',
       isLeaving: false,
+      isFlapping: false,
+      hasDeparted: false,
       spec: spec(row.id, row.at ?? row.id),
       ...row,
     })),
@@ -60,6 +64,19 @@ test.each<[string, Row[], string | undefined, number?]>([
   ['does not promote an unstable copy', [voter, voter, down(voter), { ...observer, duration: 999 }], undefined],
   ['does not promote a copy that is down', [voter, voter, down(voter), down(observer, 10)], undefined],
   ['does not promote a copy that is leaving', [voter, voter, down(voter), { ...observer, isLeaving: true }], undefined],
+  ['replaces a voter early that has closed its connection', [voter, voter, departed(1000), observer], '1 2 4'],
+  ['gives such a voter a moment to reconnect', [voter, voter, departed(999), observer], undefined],
+  ['does not remove such a voter early', [voter, voter, voter, voter, departed(1000)], undefined, 5],
+  ['replaces a flapping voter while it is up', [voter, voter, flapping(voter), observer], '1 2 4'],
+  ['replaces a dead voter before a flapping one', [voter, flapping(voter), down(voter), observer], '1 2 4'],
+  ['does not remove a flapping voter', [voter, voter, voter, voter, flapping(voter)], undefined, 5],
+  ['does not promote a flapping copy', [voter, voter, down(voter), flapping(observer)], undefined],
+  [
+    'gives the vote of a leaving voter to a flapping copy last',
+    [voter, voter, leaving, flapping(observer), { ...observer, duration: 0 }],
+    '1 2 4o 5',
+  ],
+  ['replaces a leader whose disk hangs', [down(voter), voter, voter, observer], '2 3 4'],
   ['keeps a dead voter of three that has no replacement', [voter, voter, down(voter)], undefined],
   [
     'removes a dead voter of five that has no replacement',
@@ -103,8 +120,9 @@ test('counts the voters that can still fail', () => {
     [voter, voter, down(voter, 0), observer],
     [voter, voter, voter, voter],
     [voter, voter, voter, voter, voter],
+    [voter, voter, voter, flapping(voter), leaving],
   ].map((rows) => failuresTolerated(viewOf(rows)));
-  expect(counts).toEqual([0, 1, 0, 1, 2]);
+  expect(counts).toEqual([0, 1, 0, 1, 2, 0]);
 });
 
 test('every change is a valid configuration, alters one voter at most, and keeps a quorum up', () => {

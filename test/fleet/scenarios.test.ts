@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { voterIds } from '../../src/fleet/policy.ts';
 import { type SimCopy, World, type WorldOptions } from '../sim/fleet/world.ts';
 
 /* Identical copies in simulated time. Every test also has the invariants of the world, such as OneEnsemble. */
@@ -208,15 +209,16 @@ test('votes do not move to machines that have just lost power', async () => {
   expect(world.proposals.some(({ servers }) => !servers.some(({ id }) => id === leader.id))).toBe(false);
 });
 
-test('a spare that the leader cannot reach does not keep another from getting the vote', async () => {
+test('a spare whose disk has just hung does not keep another from getting the vote', async () => {
   using world = await started(4);
-  world.blocked.add(`${withRole(world, 'observing').address}:2880`);
+  const hung = withRole(world, 'observing');
   const spare = world.add();
   world.boot(spare);
   await until(world, () => spare.isReady);
+  hung.disk.hang();
   world.destroy(withRole(world, 'following'));
-  await world.settle();
-  expect(spare.node!.role).toBe('following');
+  await until(world, () => spare.node!.role === 'following');
+  expect(world.proposals.some(({ servers }) => voterIds(servers).includes(hung.id!))).toBe(false);
 });
 
 test('a rolling restart changes the number of voters', async () => {

@@ -23,6 +23,8 @@ interface Course {
   readonly harm: Harm;
   /** Cuts the network. It is repeated whenever the network has been healed for another copy. */
   readonly cut?: () => void;
+  /** The machines that it keeps from following this copy. */
+  readonly severed?: readonly number[];
   readonly end?: () => void;
 }
 
@@ -32,7 +34,8 @@ const APPLICATION = ['busy application', 'hung application', 'slow lookups'] as 
 export const AILMENTS = [...NETWORK, ...MACHINE, ...APPLICATION];
 export type AilmentName = (typeof AILMENTS)[number];
 
-const PORTS = [2880, 2881, 2882];
+const DISCOVERY_PORT = 2880;
+const PORTS = [DISCOVERY_PORT, DISCOVERY_PORT + 1, DISCOVERY_PORT + 2];
 
 /** The lasting faults of a fleet, at most one per copy. */
 export class Ailments {
@@ -52,6 +55,11 @@ export class Ailments {
 
   harmOf(copy: SimCopy): Harm {
     return this.of(copy)?.harm ?? 'none';
+  }
+
+  /** Whether a fault of `leader` keeps `copy` from following it. */
+  severs(leader: SimCopy | undefined, copy: SimCopy): boolean {
+    return leader !== undefined && this.#active.get(leader)?.severed?.includes(copy.machine.id) === true;
   }
 
   /** Replaces the copy's fault, if it has one. */
@@ -109,15 +117,16 @@ export class Ailments {
         return { harm: 'total', cut: () => network.isolate(id) };
       case 'partial partition': {
         const some = others.slice(0, chance.between(1, others.length - 1));
-        return { harm: 'partial', cut: () => network.partition([id], some) };
+        return { harm: 'partial', severed: some, cut: () => network.partition([id], some) };
       }
       case 'one-way link': {
-        const [from, to] = chance.shuffle([[id], others.slice(0, chance.between(1, others.length))]);
-        return { harm: 'partial', cut: () => network.partition(from, to, { oneWay: true }) };
+        const severed = others.slice(0, chance.between(1, others.length));
+        const [from, to] = chance.shuffle([[id], severed]);
+        return { harm: 'partial', severed, cut: () => network.partition(from, to, { oneWay: true }) };
       }
       case 'blocked port': {
         const port = chance.pick(PORTS);
-        return { harm: 'partial', cut: () => network.block(id, port) };
+        return { harm: 'partial', severed: port === DISCOVERY_PORT ? [] : others, cut: () => network.block(id, port) };
       }
       case 'crash':
       case 'power loss':

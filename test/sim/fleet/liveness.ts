@@ -67,7 +67,7 @@ class Liveness {
     await this.#requireHealthyVoters();
     await this.#requireCalm();
     await this.#failOnceMore();
-    await this.#world.checkDurable(this.#healthy.filter(({ server }) => server?.serving));
+    await this.#world.checkDurable(this.#writers);
   }
 
   // ---- the phases ----
@@ -180,8 +180,17 @@ class Liveness {
 
   // ---- observations ----
 
+  /** The copies that must serve. A leader with a quorum stays in office even if it does not reach all others. */
   get #healthy(): SimCopy[] {
-    return this.#world.copies.filter((copy) => this.#ailments.harmOf(copy) === 'none');
+    const { copies, leader } = this.#world;
+    return copies.filter((copy) => this.#ailments.harmOf(copy) === 'none' && !this.#ailments.severs(leader, copy));
+  }
+
+  /** The healthy copies that serve, or else the leader. */
+  get #writers(): SimCopy[] {
+    const { leader } = this.#world;
+    const serving = this.#healthy.filter(({ server }) => server?.serving);
+    return this.#healthy.length > 0 || leader === undefined ? serving : [leader];
   }
 
   /** Whether a copy has served for some seconds, and has no history of interruptions. */
@@ -203,7 +212,7 @@ class Liveness {
   /** Writes at one healthy copy after another, in the thread of its replica. */
   #write(count = 0): void {
     const { kernel, acknowledged } = this.#world;
-    const serving = this.#healthy.filter(({ server }) => server?.serving);
+    const serving = this.#writers;
     const [path, sentAt] = [`/w-${count}`, kernel.now];
     const written = (): void => {
       acknowledged.push(path);

@@ -1,5 +1,6 @@
 import type { ServerSpec } from '../../../src/api/members.ts';
 import type { EnsembleNode } from '../../../src/api/node.ts';
+import { AutopilotService } from '../../../src/fleet/autopilot-service.ts';
 import { type CopyHost, startCopy } from '../../../src/fleet/copy.ts';
 import { resolveFleet } from '../../../src/fleet/options.ts';
 import { LocalNode } from '../../../src/node/ensemble-node.ts';
@@ -229,8 +230,12 @@ export class World implements Disposable {
         ...resolveOptions({ ...given, snapCount: 200, commitLogCount: 50 }),
         transparentFailover: true,
       };
-      const local = (hooks: ConstructorParameters<typeof Replica>[1]) => new Replica(resolved, hooks);
-      const services = [this.#observer(copy)];
+      let inner: Replica;
+      const local = (hooks: ConstructorParameters<typeof Replica>[1]): Replica => {
+        inner = new Replica(resolved, hooks);
+        return inner;
+      };
+      const services = [this.#observer(copy), new AutopilotService(clock, () => inner.surveyed)];
       const delay: Delay = (deliver, to) => void (to === 'replica' ? clock : applicationClock).setTimer(0.5, deliver);
       const engine = thread ? inTwoThreads(resolved, { engine: local, delay, services }) : local;
       let replica!: Guided;
@@ -252,7 +257,6 @@ export class World implements Disposable {
   #observe(copy: SimCopy, node: LocalNode): void {
     if ((copy.id ?? node.id) !== node.id) this.#fail('StableIdentity', `server ${copy.id} has become ${node.id}`);
     Object.assign(copy, { node, id: node.id });
-    if (this.hasThreads) this.#recordProposals(node);
   }
 
   /** Observes the node that has the replica. */
@@ -344,7 +348,9 @@ export class World implements Disposable {
       const { id } = copy;
       const node = copy.application.isBlocked ? copy.server : copy.node;
       const sync = (): Promise<unknown> => node!.sync().catch(() => node!.ready().then(sync));
+      const timeout = this.kernel.after(60_000, null, 'timeout', () => this.#fail('Syncs', `server ${id} cannot sync`));
       await this.kernel.keepRunning(sync());
+      this.kernel.cancel(timeout);
       const lost = expected.find((path) => node!.tree.exists(path) === undefined);
       if (lost !== undefined) throw new Violation('Durable', `server ${id} lacks the acknowledged ${lost}`);
     }

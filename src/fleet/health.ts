@@ -1,0 +1,74 @@
+import type { ServerSpec } from '../api/members.ts';
+import type { CopyReport, Guidance } from '../replica/guidance.ts';
+import type { Progress, Survey } from '../replica/survey.ts';
+import { type CopyHealth, voterIds } from './policy.ts';
+
+/** A copy's failures are forgotten when it has been up, or gone, for this long, in ms. */
+const MEMORY = 60_000;
+/** How long a copy must stay up for each failure but the first, and at most, to be trusted again, in ms. */
+const PROBATION = { step: 10_000, longest: 30_000 };
+
+interface Course {
+  /** Its progress while it is up; undefined while it is down. */
+  up: Progress | undefined;
+  /** When it came up or went down. */
+  since: number;
+  failures: number;
+  /** The last report on its connection. */
+  report?: CopyReport;
+}
+
+/** The recent history of each copy, as one leader has seen it. */
+export class HealthHistory {
+  readonly #courses = new Map<number, Course>();
+
+  /** Adds a survey. Returns the members, and the other copies that are connected or have just been. */
+  update(survey: Survey, members: readonly ServerSpec[], { copies, autopilot }: Guidance): CopyHealth[] {
+    const { now, progress, departed } = survey;
+    for (const { id } of [...members, ...progress.filter(({ isTimely }) => isTimely)])
+      if (!this.#courses.has(id)) this.#courses.set(id, { up: undefined, since: now, failures: 0 });
+    const result: CopyHealth[] = [];
+    for (const [id, course] of this.#courses) {
+      const member = members.find((server) => server.id === id);
+      const current = progress.find((one) => one.id === id);
+      advance(course, current, member, now);
+      const { up, report, failures } = course;
+      const duration = now - course.since;
+      if (up === undefined && member === undefined && duration >= MEMORY) this.#courses.delete(id);
+      if (up === undefined && member === undefined && duration >= autopilot.replaceAfter) continue;
+      const discovered = copies.find((copy) => copy.id === id);
+      const probation = Math.min((failures - 1) * PROBATION.step, PROBATION.longest);
+      result.push({
+        id,
+        isUp: up !== undefined,
+        duration,
+        isFollower: up?.isFollower === true,
+        isLeaving: (report ?? discovered)?.isLeaving === true,
+        isFlapping: failures > 1 && (up === undefined || duration < probation),
+        hasDeparted: departed.has(id),
+        spec: report?.spec ?? discovered?.spec ?? member,
+      });
+    }
+    if (isGeneralOutage(progress, members)) for (const course of this.#courses.values()) course.failures = 0;
+    return result;
+  }
+}
+
+/** If most voters fail together, as on shared storage, that says nothing about any one of them. */
+function isGeneralOutage(progress: readonly Progress[], members: readonly ServerSpec[]): boolean {
+  const voters = voterIds(members);
+  return progress.filter(({ id, isTimely }) => isTimely && voters.includes(id)).length <= voters.length / 2;
+}
+
+function advance(course: Course, current: Progress | undefined, member: ServerSpec | undefined, now: number): void {
+  const before = course.up;
+  const up = current?.isTimely ? current : undefined;
+  if (before?.connection !== up?.connection) {
+    // A copy reconnects when its role changes, and disconnects when it has shut down.
+    const isExpected = before?.isFollower === (member?.role === 'observer') || course.report?.isLeaving === true;
+    if (before !== undefined && !isExpected) course.failures++;
+    course.since = now;
+  } else if (up !== undefined && now - course.since >= MEMORY) course.failures = 0;
+  course.up = up;
+  if (up !== undefined || current?.report !== undefined) course.report = current?.report;
+}

@@ -1,0 +1,191 @@
+import type Long from 'long';
+import { ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { configText, serversIn } from '../zab/ensemble-config.ts';
+import type { Extension } from '../zab/extension.ts';
+import type { LearnerHandle } from '../zab/learner-handle.ts';
+import { Packet, type PingMessage } from '../zab/messages.ts';
+import type { LinkToken } from '../zab/outbox.ts';
+import type { Peer } from '../zab/peer.ts';
+import { type CopyReport, type Guidance, NO_VERDICT, type Verdict } from './guidance.ts';
+import { type Mark, Marks, type Progress, type Survey, type Surveyed } from './survey.ts';
+
+/** How many ticks a ping or a write can stay unanswered. There are two pings per tick. */
+const PATIENCE = 1.5;
+
+export interface FleetLinksHost {
+  /** The protocol's time. */
+  now(): number;
+  /** When the oldest write began that this server's disk has not completed; Infinity if there is none. */
+  writingSince(): number;
+  verdictChanged(): void;
+}
+
+/** One end of a quorum link, from its first incoming ping. */
+interface LinkState {
+  readonly connection: number;
+  pingedAt: number;
+  /** At a leader: the zxid of the last ping that was answered. At an observer: the last zxid that it acknowledged. */
+  zxid: Long;
+  report?: CopyReport;
+  joined?: Mark;
+}
+
+/**
+ * What the copies of a fleet add to the pings of the quorum port (docs/internals/protocol/extension.md#fleets). It
+ * involves only the replicas, so no application can delay it.
+ */
+export class FleetLinks implements Surveyed {
+  guidance: Guidance;
+  /** See {@link Guided.verdict}. */
+  verdict: Verdict | null = NO_VERDICT;
+  readonly #peer: Peer;
+  readonly #host: FleetLinksHost;
+  readonly #links = new Map<LinkToken, LinkState>();
+  /** What each link was last told. A ping repeats nothing, because every sync causes one. */
+  readonly #told = new Map<LinkToken, Guidance | Verdict | null>();
+  readonly #departed = new Set<number>();
+  readonly #marks = new Marks();
+  #connections = 0;
+  /** The link on which a leader has last pinged this server, and what it has said there. */
+  #leader: LinkState | undefined;
+  #heard: Verdict | null = null;
+
+  constructor(peer: Peer, guidance: Guidance, host: FleetLinksHost) {
+    this.#peer = peer;
+    this.guidance = guidance;
+    this.#host = host;
+  }
+
+  get #patience(): number {
+    return PATIENCE * this.#peer.config.tickTime;
+  }
+
+  get #isLeader(): boolean {
+    return this.#peer.kind === 'leading';
+  }
+
+  // ---- events of the replica ----
+
+  /** Returns the ping to send instead. */
+  sending(link: LinkToken, ping: PingMessage): PingMessage {
+    const isReply = ping.touches !== null;
+    const news = isReply ? this.guidance : this.verdict;
+    if (this.#told.get(link) === news) return ping;
+    this.#told.set(link, news);
+    return { ...ping, extension: { ...ping.extension, ...(isReply ? this.#ownReport() : this.#verdictFor(link)) } };
+  }
+
+  received(link: LinkToken, ping: PingMessage): void {
+    const { now } = this.#peer;
+    let state = this.#links.get(link);
+    if (state === undefined) {
+      state = { connection: ++this.#connections, pingedAt: now, zxid: ZXID_NONE };
+      this.#links.set(link, state);
+    }
+    state.pingedAt = now;
+    if (ping.touches === null) this.#pinged(link, state, ping.extension);
+    else this.#answered(link, state, ping);
+  }
+
+  /** The other end has closed a link. Must be called before the protocol is told. */
+  closedByPeer(link: LinkToken): void {
+    const { learners, leaderId, serving } = this.#peer;
+    const id = this.#isLeader
+      ? learners.get(link)?.serverId
+      : serving && this.#leader !== undefined && this.#links.get(link) === this.#leader
+        ? leaderId
+        : null;
+    if (typeof id === 'number') this.#departed.add(id);
+  }
+
+  forget(link: LinkToken): void {
+    if (this.#links.get(link) === this.#leader) this.#leader = undefined;
+    this.#links.delete(link);
+    this.#told.delete(link);
+  }
+
+  servingChanged(serving: boolean): void {
+    if (!serving) this.#setVerdict(NO_VERDICT);
+    // Only the leader sees who returns.
+    else if (!this.#isLeader) this.#departed.clear();
+    this.check();
+  }
+
+  /** Must be called regularly. A learner that does not hear from its leader cannot vouch for the fleet. */
+  check(): void {
+    if (this.#isLeader || !this.#peer.serving) return;
+    const isRecent = this.#leader !== undefined && this.#peer.now - this.#leader.pingedAt <= this.#patience;
+    this.#setVerdict(isRecent ? this.#heard : NO_VERDICT);
+  }
+
+  #setVerdict(verdict: Verdict | null): void {
+    if (verdict === this.verdict || JSON.stringify(verdict) === JSON.stringify(this.verdict)) return;
+    this.verdict = verdict;
+    this.#host.verdictChanged();
+  }
+
+  // ---- a learner ----
+
+  #ownReport(): Extension {
+    const { spec, isLeaving = false } = this.guidance.copies.find(({ id }) => id === this.#peer.config.id) ?? {};
+    return { leaving: isLeaving, entry: spec && configText([spec]).split('\n')[0] };
+  }
+
+  #pinged(link: LinkToken, state: LinkState, { failuresTolerated, released }: Extension = {}): void {
+    const { kind, config, history, out } = this.#peer;
+    if (this.#leader !== state) this.#heard = null;
+    this.#leader = state;
+    if (failuresTolerated !== undefined) this.#heard = { failuresTolerated, released: released ? [config.id] : [] };
+    this.check();
+    // An observer whose disk hangs must not get a vote, so it shows what it has stored.
+    if (kind !== 'observing' || this.#heard === null || zxidEquals(state.zxid, history.lastLogged)) return;
+    state.zxid = history.lastLogged;
+    out.sendDurable(link, { type: Packet.ACK, zxid: state.zxid });
+  }
+
+  // ---- the leader ----
+
+  #verdictFor(link: LinkToken): Extension {
+    const { failuresTolerated, released } = this.verdict ?? NO_VERDICT;
+    return { failuresTolerated, released: released.includes(this.#peer.learners.get(link)?.serverId as number) };
+  }
+
+  #answered(link: LinkToken, state: LinkState, { zxid, extension }: PingMessage): void {
+    state.zxid = zxid;
+    if (extension?.leaving === undefined) return;
+    const sender = this.#peer.learners.get(link)?.serverId;
+    const spec = serversIn(extension.entry ?? '')?.find(({ id }) => id === sender);
+    state.report = { spec, isLeaving: extension.leaving };
+  }
+
+  publish(verdict: Verdict): void {
+    if (this.#isLeader && this.#peer.serving) this.#setVerdict(verdict);
+  }
+
+  survey(): Survey {
+    const { learners, history, config } = this.#peer;
+    const now = this.#host.now();
+    const horizon = now - this.#patience;
+    const mark = this.#marks.add(history, now, horizon);
+    const behindSince = this.#host.writingSince();
+    const own = { id: config.id, connection: 0, isFollower: true, isTimely: behindSince >= horizon, behindSince };
+    const others = [...learners.values()].flatMap((learner) => this.#progressOf(learner, mark, horizon) ?? []);
+    for (const { serverId } of learners.values()) this.#departed.delete(serverId as number);
+    for (const id of this.#departed) if (!config.ensemble.ids.has(id)) this.#departed.delete(id);
+    return { now, progress: [own, ...others], departed: this.#departed };
+  }
+
+  #progressOf(learner: LearnerHandle, mark: Mark, horizon: number): Progress | undefined {
+    const { link, phase, serverId, isParticipant: isFollower } = learner;
+    if (phase !== 'active') return undefined;
+    const state = this.#links.get(link);
+    const id = serverId as number;
+    if (state === undefined) return { id, connection: -1, isFollower, isTimely: false, behindSince: 0 };
+    const { connection, report, pingedAt } = state;
+    state.joined ??= mark;
+    // An observer of release 0.3.0 acknowledges only pings.
+    const acked = isFollower || report !== undefined ? learner.acked : state.zxid;
+    const behindSince = this.#marks.exceededAt(acked, state.joined, isFollower);
+    return { id, connection, isFollower, isTimely: Math.min(behindSince, pingedAt) >= horizon, behindSince, report };
+  }
+}

@@ -1,0 +1,66 @@
+import type Long from 'long';
+import { compareZxid, maxZxid, zxidEquals } from '../model/zxid.ts';
+import type { History } from '../zab/history.ts';
+import type { CopyReport, Guidance, Verdict } from './guidance.ts';
+
+/** How the leader, or one of its synchronised learners, keeps up. */
+export interface Progress {
+  readonly id: number;
+  /** Differs for each connection. */
+  readonly connection: number;
+  /** False for an observer, whose acknowledgements commit nothing. */
+  readonly isFollower: boolean;
+  /** Whether it answers pings and acknowledges writes in time. */
+  readonly isTimely: boolean;
+  /** It has every write on disk that was made before this time. Infinity if it has them all. */
+  readonly behindSince: number;
+  /** What it has said on its connection. Undefined for the leader, and for a copy of release 0.3.0. */
+  readonly report?: CopyReport;
+}
+
+/** What a leader knows about the other servers. */
+export interface Survey {
+  /** Monotonic ms, without the pauses of this process. */
+  readonly now: number;
+  readonly progress: readonly Progress[];
+  /** The members whose connection was closed at their end, as when a process exits, and that have not reconnected. */
+  readonly departed: ReadonlySet<number>;
+}
+
+/** The calls from the autopilot into the replica, which is in the same thread. */
+export interface Surveyed {
+  readonly guidance: Guidance;
+  survey(): Survey;
+  /** Has no effect unless this server leads. The learners get it with their next ping. */
+  publish(verdict: Verdict): void;
+}
+
+/** The end of the leader's history at one time. Followers are sent what is logged, and observers what is committed. */
+export interface Mark {
+  readonly at: number;
+  readonly logged: Long;
+  readonly committed: Long;
+}
+
+/** The recent growth of the leader's history, which turns an acknowledged zxid into a time. */
+export class Marks {
+  readonly #marks: Mark[] = [];
+
+  /** Records the present, and returns it. Of the marks before `horizon`, only the last is kept. */
+  add({ lastLogged: logged, lastCommitted: committed }: History, at: number, horizon: number): Mark {
+    const marks = this.#marks;
+    const mark = { at, logged, committed };
+    const last = marks.at(-1);
+    if (last === undefined || !zxidEquals(last.logged, logged) || !zxidEquals(last.committed, committed))
+      marks.push(mark);
+    while (marks.length > 1 && marks[1].at < horizon) marks.shift();
+    return mark;
+  }
+
+  /** When the history first exceeded what a learner has acknowledged, or had when it `joined`. */
+  exceededAt(acked: Long, joined: Mark, isFollower: boolean): number {
+    const end = ({ logged, committed }: Mark): Long => (isFollower ? logged : committed);
+    const own = maxZxid(acked, end(joined));
+    return this.#marks.find((mark) => compareZxid(end(mark), own) > 0)?.at ?? Number.POSITIVE_INFINITY;
+  }
+}

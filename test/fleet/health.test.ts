@@ -1,0 +1,154 @@
+import { expect, test } from 'vitest';
+import { voterIds } from '../../src/fleet/policy.ts';
+import { Lock } from '../../src/recipes/index.ts';
+import { Ailments } from '../sim/fleet/ailments.ts';
+import { type SimCopy, World, type WorldOptions } from '../sim/fleet/world.ts';
+
+/* How the autopilot judges copies, and how soon it acts. All times are simulated. */
+
+/** Returns a fleet whose spares have been up for long enough to get a vote. */
+async function started(size: number, options: Partial<WorldOptions> = {}): Promise<World> {
+  const world = new World({ seed: 1, voters: 3, writes: true, ...options });
+  for (let i = 0; i < size; i++) world.boot(world.add());
+  await world.settle();
+  await world.kernel.sleep(2000);
+  return world;
+}
+
+const withRole = (world: World, role: string): SimCopy => world.copies.find(({ server }) => server?.role === role)!;
+const within = (world: World, ms: number, condition: () => boolean) =>
+  world.kernel.until(condition, ms, () => `${condition}`);
+const tolerated = ({ server }: SimCopy): number => server!.metrics().failuresTolerated;
+/** True while there is no leader. */
+const hasVote = (world: World, { id }: SimCopy): boolean =>
+  world.leader === undefined || voterIds(world.leader.server!.members.servers).includes(id!);
+
+async function writesAgain(world: World): Promise<void> {
+  const before = world.acknowledged.length;
+  await within(world, 5000, () => world.acknowledged.length > before + world.copies.length);
+}
+
+test.each(['following', 'leading'])('a %s copy whose disk hangs counts as failed, and loses its vote', async (role) => {
+  using world = await started(5);
+  const [hung, witness] = [withRole(world, role), withRole(world, 'observing')];
+  hung.disk.hang();
+  await within(world, 4000, () => tolerated(witness) === 0);
+  await within(world, 7000, () => !hasVote(world, hung) && tolerated(witness) === 1);
+  world.destroy(world.leader!);
+  await writesAgain(world);
+});
+
+test('a uniformly slow disk costs no copy its vote', async () => {
+  using world = await started(4);
+  const changes = world.proposals.length;
+  for (let i = 0; i < 5; i++) {
+    for (const { disk } of world.copies) disk.hang();
+    await world.kernel.sleep(4000);
+    for (const { disk } of world.copies) disk.resume();
+    await world.kernel.sleep(500);
+  }
+  await world.settle();
+  expect(world.proposals).toHaveLength(changes);
+});
+
+test('a vote does not move if the new voters would need a disk that has just hung', async () => {
+  using world = await started(4);
+  const [hung, leaving] = world.copies.filter(({ server }) => server!.role === 'following');
+  const changes = world.proposals.length;
+  hung.disk.hang();
+  void leaving.node!.shutdown();
+  await world.kernel.sleep(2500);
+  expect(world.proposals).toHaveLength(changes);
+});
+
+async function restart(world: World, copy: SimCopy): Promise<void> {
+  world.crash(copy);
+  world.boot(copy);
+  await within(world, 5000, () => copy.isReady);
+  await world.kernel.sleep(500);
+}
+
+test('a voter keeps its vote after one quick restart, and loses it after the second', async () => {
+  using world = await started(4);
+  const voter = withRole(world, 'following');
+  await restart(world, voter);
+  await world.kernel.sleep(5000);
+  expect([hasVote(world, voter), tolerated(voter)]).toEqual([true, 1]);
+  world.crash(voter);
+  world.boot(voter);
+  await within(world, 1000, () => !hasVote(world, voter));
+});
+
+test('a flapping spare gets a vote only when it has stayed up', async () => {
+  using world = await started(4);
+  const spare = withRole(world, 'observing');
+  for (let i = 0; i < 2; i++) await restart(world, spare);
+  world.destroy(withRole(world, 'following'));
+  await world.kernel.sleep(8000);
+  expect(hasVote(world, spare)).toBe(false);
+  await within(world, 3000, () => hasVote(world, spare));
+});
+
+test('a copy that does not hear from the leader tolerates no failure', async () => {
+  using world = await started(3);
+  const follower = withRole(world, 'following');
+  world.network.isolate(follower.machine.id);
+  await within(world, 4500, () => follower.node!.metrics().failuresTolerated === 0);
+});
+
+test.each([false, true])('voters that are killed 1.5 s apart are replaced in time (thread: %s)', async (thread) => {
+  using world = await started(6, { thread });
+  for (const voter of world.copies.filter((copy) => hasVote(world, copy))) {
+    world.destroy(voter);
+    await world.kernel.sleep(1500);
+    expect(hasVote(world, voter)).toBe(false);
+  }
+  await world.settle();
+});
+
+test('a voter that is only silent keeps its vote for replaceAfter', async () => {
+  using world = await started(4);
+  const voter = withRole(world, 'following');
+  world.destroy(voter, 'power');
+  await world.kernel.sleep(4900);
+  expect(hasVote(world, voter)).toBe(true);
+  await within(world, 4000, () => !hasVote(world, voter));
+});
+
+test('the autopilot works while all applications hang', async () => {
+  using world = await started(5, { thread: true });
+  const ailments = new Ailments(world);
+  for (const copy of world.copies) ailments.inflict(copy, 'hung application');
+  const witness = world.copies.findLast(({ server }) => server!.role === 'observing')!;
+  for (const role of ['following', 'leading']) {
+    const voter = world.copies.find((copy) => copy !== witness && copy.server?.role === role)!;
+    world.destroy(voter);
+    await within(world, 300, () => tolerated(witness) === 0);
+    await within(world, 1500, () => !hasVote(world, voter) && tolerated(witness) === 1);
+  }
+});
+
+test("copies join and leave while the leader's application hangs", async () => {
+  using world = await started(3, { thread: true });
+  new Ailments(world).inflict(world.leader!, 'hung application');
+  const spare = world.add();
+  world.boot(spare);
+  await within(world, 6000, () => spare.isReady);
+  const { node } = withRole(world, 'following');
+  void node!.shutdown();
+  await within(world, 1000, () => node!.role === 'stopped');
+  expect(hasVote(world, spare)).toBe(true);
+});
+
+test.each(['following', 'leading'])('a %s copy passes its vote on before it waits for its jobs', async (role) => {
+  using world = await started(4);
+  const voter = withRole(world, role);
+  const node = voter.node!;
+  const held = await world.kernel.keepRunning(new Lock(node.session, '/lock').acquire());
+  const done = node.shutdown({ timeout: 30_000 });
+  await within(world, 1000, () => !hasVote(world, voter) && node.serving);
+  await world.kernel.sleep(10_000);
+  await world.kernel.keepRunning(node.session.create('/result', 'x').then(() => held.release()));
+  await world.kernel.keepRunning(done);
+  expect(world.lines.filter((line) => line.includes('timed out'))).toEqual([]);
+});
