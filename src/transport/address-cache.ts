@@ -4,11 +4,10 @@ import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
 import { isIpAddress } from '../util/ip-address.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { DeferredSocket } from './deferred-socket.ts';
+import { LookupQueue } from './lookup-queue.ts';
 
 /** How long a connection waits for a lookup before it uses the last known address, ms. */
 const LOOKUP_WAIT = 100;
-/** A lookup that has been in flight this long no longer prevents another one, ms. */
-const LOOKUP_TIMEOUT = 5000;
 /** How often all names are resolved, ms. */
 const REFRESH_PERIOD = 60_000;
 
@@ -31,6 +30,7 @@ export class AddressCache implements Sockets {
   readonly #known: KnownAddresses;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #queue: LookupQueue;
   readonly #lookups = new Map<string, Lookup>();
   readonly #throttle = new LogThrottle();
   #names: ReadonlySet<string> = new Set();
@@ -42,6 +42,7 @@ export class AddressCache implements Sockets {
     { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
   ) {
     this.#sockets = sockets;
+    this.#queue = new LookupQueue(sockets, clock);
     this.#known = known;
     this.#clock = clock;
     this.#logger = logger;
@@ -55,6 +56,12 @@ export class AddressCache implements Sockets {
   }
 
   stop(): void {
+    this.#clearTimer();
+    this.#queue.clear();
+    this.#lookups.clear();
+  }
+
+  #clearTimer(): void {
     if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
     this.#timer = null;
   }
@@ -65,7 +72,7 @@ export class AddressCache implements Sockets {
   }
 
   #refreshAll(): void {
-    this.stop();
+    this.#clearTimer();
     for (const name of this.#names) this.#resolve(name);
     if (this.#names.size > 0) this.#timer = this.#clock.setTimer(REFRESH_PERIOD, () => this.#refreshAll());
   }
@@ -83,10 +90,7 @@ export class AddressCache implements Sockets {
 
   connect(host: string, port: number, handler: SocketHandler, name?: string, source?: string): ByteSocket {
     const known = this.#known.get(host);
-    if (known === undefined) {
-      this.refresh(host);
-      return this.#sockets.connect(host, port, handler, name, source);
-    }
+    if (known === undefined) return this.#connectUnknown(host, port, handler, name, source);
     const lookup = this.#resolve(host);
     const wait = lookup.startedAt + LOOKUP_WAIT - this.#clock.now();
     const timer = this.#clock.setTimer(wait, () => dial('DNS lookup timed out'));
@@ -101,6 +105,24 @@ export class AddressCache implements Sockets {
       socket.attach(this.#sockets.connect(target, port, handler, name ?? host, source));
     };
     lookup.waiters.push(dial);
+    return socket;
+  }
+
+  /** The sockets would look the name up for every attempt, so they share one lookup while the name is slow. */
+  #connectUnknown(host: string, port: number, handler: SocketHandler, name?: string, source?: string): ByteSocket {
+    const connect = (): ByteSocket => this.#sockets.connect(host, port, handler, name, source);
+    this.refresh(host);
+    const lookup = this.#lookups.get(host);
+    if (lookup === undefined) return connect();
+    if (this.#clock.now() - lookup.startedAt < LOOKUP_WAIT && !this.#queue.isSlow(host)) return connect();
+    let reason = '';
+    const socket = new DeferredSocket(`${host}:${port}`, () => this.#clock.defer(() => handler.closed(reason)));
+    lookup.waiters.push((failure) => {
+      if (!socket.isWaiting) return;
+      if (failure === null) return socket.attach(connect());
+      reason = failure;
+      socket.destroy();
+    });
     return socket;
   }
 
@@ -122,13 +144,12 @@ export class AddressCache implements Sockets {
 
   /** Starts a lookup unless one is in flight: a resolver that hangs would only queue them. */
   #resolve(name: string): Lookup {
-    const now = this.#clock.now();
     const inFlight = this.#lookups.get(name);
-    if (inFlight !== undefined && now - inFlight.startedAt < LOOKUP_TIMEOUT) return inFlight;
-    const lookup: Lookup = { startedAt: now, waiters: [] };
+    if (inFlight !== undefined) return inFlight;
+    const lookup: Lookup = { startedAt: this.#clock.now(), waiters: [] };
     this.#lookups.set(name, lookup);
-    this.#sockets.lookup(name, (error, address, all) => {
-      if (this.#lookups.get(name) === lookup) this.#lookups.delete(name);
+    this.#queue.lookup(name, (error, address, all) => {
+      this.#lookups.delete(name);
       if (address !== undefined) this.#remember(name, all ?? [address]);
       for (const waiter of lookup.waiters) waiter(error?.message ?? null);
     });

@@ -38,6 +38,10 @@ export class LookupQueue {
     this.#startNext();
   }
 
+  isSlow(name: string): boolean {
+    return this.#slow.has(name);
+  }
+
   /** Drops all lookups. Their callers get no answer. */
   clear(): void {
     for (const timer of this.#inFlight.values()) this.#clock.clearTimer(timer);
