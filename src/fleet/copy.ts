@@ -175,6 +175,8 @@ class Copy {
       port: this.#port,
       slot: this.#slot,
       run: random.below(0x7fffffff),
+      id: this.#record.id,
+      ensembleId: () => this.#membership?.ensembleId ?? this.#record.ensemble?.id,
       state: () => this.#state,
       changed: () => this.#update(),
     });
@@ -211,12 +213,19 @@ class Copy {
   async #poll(): Promise<void> {
     while (this.#closed === null) {
       // The members might be reachable although discovery fails.
-      const members = serversIn(this.#state.ensemble?.config ?? '') ?? [];
+      const members = this.#members;
       for (const server of members) this.#peers.add(addressOf(server));
       const pace = this.#paceAmong(members);
       const delays = [this.#discovery.poll(pace.discovery), this.#peers.poll(pace)];
       await this.#schedule.wait(Math.min(...delays, this.#graceLeft || Number.POSITIVE_INFINITY));
     }
+  }
+
+  /** Includes this copy only before it has a node, because another copy with its id might be at that address. */
+  get #members(): readonly ServerSpec[] {
+    const { id, ensemble } = this.#record;
+    const others = this.#node?.members.servers.filter((server) => server.id !== id);
+    return others ?? serversIn(ensemble?.config ?? '') ?? [];
   }
 
   /** The ms for which a member that has lost its leader still polls like a member. */
@@ -236,10 +245,11 @@ class Copy {
     const node = this.#node;
     if (node === null || !this.#membership?.isActive) {
       if (this.#graceLeft > 0) return pace('member');
-      const voters = members.filter(({ role }) => role !== 'observer');
+      const found = peers.round.peers.map(({ status }) => status.id);
+      const missing = members.filter((server) => server.role !== 'observer' && ![id, ...found].includes(server.id));
       return pace(
         'lost',
-        voters.map((voter) => peers.get(voter.id)?.address ?? addressOf(voter)),
+        missing.map((voter) => peers.get(voter.id)?.address ?? addressOf(voter)),
       );
     }
     if (node.role === 'leading') return pace('leader');

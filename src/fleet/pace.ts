@@ -5,7 +5,7 @@ import type { Address } from './status.ts';
 /** The periods of the copy that is agreeing on its proposal, of the one that will propose, and of the other roles. */
 const PERIODS = { proposing: 50, candidate: 250, lost: 500, leader: 5000, member: 20_000 };
 /** A copy queries one ordinary address per this time on average, so that the traffic grows linearly with the fleet. */
-const PER_ADDRESS = 200;
+const PER_ADDRESS = 500;
 
 /** `lost` is a copy that does not serve as a member. */
 export type PollRole = keyof typeof PERIODS;

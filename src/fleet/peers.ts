@@ -47,6 +47,8 @@ export interface PeersHost {
   readonly discovery: Discovery;
   readonly slot: Slot;
   readonly run: number;
+  readonly id: number;
+  ensembleId(): string | undefined;
   state(): CopyState;
   /** A status has arrived, or a query has failed. */
   changed(): void;
@@ -167,7 +169,7 @@ export class Peers {
 
   /** Resolves as soon as it is known whether a majority of these copies responds. This copy counts as responding. */
   reachesMajority(ids: readonly number[]): Promise<boolean> {
-    const own = this.#host.state().id;
+    const own = this.#host.id;
     return new Promise((resolve) => {
       let missing = Math.floor(ids.length / 2) + 1;
       const queries = ids.map(async (id) => {
@@ -253,8 +255,8 @@ export class Peers {
   }
 
   #isForeign({ ensemble }: CopyStatus): boolean {
-    const own = this.#host.state().ensemble;
-    return own !== undefined && ensemble !== undefined && ensemble.id !== own.id;
+    const own = this.#host.ensembleId();
+    return own !== undefined && ensemble !== undefined && ensemble.id !== own;
   }
 
   /** `host` is where the sender can be reached, if that is known. */
@@ -269,7 +271,7 @@ export class Peers {
     }
     if (peer === undefined) return;
     const before = this.#peers.get(status.id)?.status;
-    if (status.id === this.#host.state().id) this.twin = peer.address;
+    if (status.id === this.#host.id) this.twin = peer.address;
     else if (status.isTentative) return;
     else if (before?.run !== status.run || before.seq < status.seq) this.#peers.set(status.id, peer);
   }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { Sockets } from '../../src/seams/sockets.ts';
 import { type SimCopy, World } from '../sim/fleet/world.ts';
 
 /* How copies find each other and their own addresses, in simulated time. */
@@ -113,6 +114,36 @@ test('a new copy with a slow lookup does not join a fleet that remembers its add
   await until(world, () => fresh.node !== null);
   await until(world, () => fresh.isReady);
   expect(fresh.node!.ensembleId).toBe(world.ensembleId);
+});
+
+/** Makes every incoming connection of a copy arrive from `source`, as behind a proxy on its machine. */
+const behindProxy =
+  (source: (copy: SimCopy) => string) =>
+  (copy: SimCopy): void => {
+    const { listen, connect } = copy.sockets;
+    const proxied: Pick<Sockets, 'listen' | 'connect'> = {
+      listen: (host, port, accept, ...rest) =>
+        listen(host, port, (socket) => accept(Object.assign(socket, { remote: `${source(copy)}:40000` })), ...rest),
+      connect: (...route) => Object.assign(connect(...route), { localAddress: copy.address }),
+    };
+    Object.assign(copy.sockets, proxied);
+  };
+
+test.each([
+  ['loopback', behindProxy(() => '127.0.0.6')],
+  ['the address of their receiver', behindProxy(({ address }) => address)],
+])('unlisted copies join at their own addresses if connections arrive from %s', async (_, prepare) => {
+  using world = await started(3, 1, prepare);
+  const listed = world.copies.map(({ address }) => address);
+  world.dns = () => listed;
+  // The server with the lower id asks the other to connect to it.
+  const lowest = Math.min(...world.copies.map(({ id }) => id!));
+  do {
+    const copy = world.add();
+    prepare(copy);
+    world.boot(copy);
+    await world.settle(5000);
+  } while (world.copies.at(-1)!.id! > lowest);
 });
 
 test.each([30_000, 31_000, 32_000, 33_000])(
