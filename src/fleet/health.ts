@@ -14,6 +14,8 @@ interface Course {
   /** When it came up or went down. */
   since: number;
   failures: number;
+  /** Since when it has had strangers; undefined if it has none. */
+  estrangedAt?: number;
   /** The last report on its connection. */
   report?: CopyReport;
 }
@@ -27,6 +29,8 @@ export class HealthHistory {
     const { now, progress, departed } = survey;
     for (const { id } of [...members, ...progress.filter(({ isTimely }) => isTimely)])
       if (!this.#courses.has(id)) this.#courses.set(id, { up: undefined, since: now, failures: 0 });
+    const voters = voterIds(members);
+    const timelyVoters = progress.filter(({ id, isTimely }) => isTimely && voters.includes(id));
     const result: CopyHealth[] = [];
     for (const [id, course] of this.#courses) {
       const member = members.find((server) => server.id === id);
@@ -38,6 +42,10 @@ export class HealthHistory {
       if (up === undefined && member === undefined && duration >= autopilot.replaceAfter) continue;
       const discovered = copies.find((copy) => copy.id === id);
       const probation = Math.min((failures - 1) * PROBATION.step, PROBATION.longest);
+      const strangers = timelyVoters
+        .filter((voter) => up !== undefined && areCutOff(up, voter))
+        .map((voter) => voter.id);
+      course.estrangedAt = strangers.length === 0 ? undefined : (course.estrangedAt ?? now);
       result.push({
         id,
         isUp: up !== undefined,
@@ -46,19 +54,19 @@ export class HealthHistory {
         isLeaving: (report ?? discovered)?.isLeaving === true,
         isFlapping: failures > 1 && (up === undefined || duration < probation),
         hasDeparted: departed.has(id),
+        strangers,
+        estrangedFor: now - (course.estrangedAt ?? now),
         spec: report?.spec ?? discovered?.spec ?? member,
       });
     }
-    if (isGeneralOutage(progress, members)) for (const course of this.#courses.values()) course.failures = 0;
+    // If most voters fail together, as on shared storage, that says nothing about any one of them.
+    if (timelyVoters.length <= voters.length / 2) for (const course of this.#courses.values()) course.failures = 0;
     return result;
   }
 }
 
-/** If most voters fail together, as on shared storage, that says nothing about any one of them. */
-function isGeneralOutage(progress: readonly Progress[], members: readonly ServerSpec[]): boolean {
-  const voters = voterIds(members);
-  return progress.filter(({ id, isTimely }) => isTimely && voters.includes(id)).length <= voters.length / 2;
-}
+const areCutOff = (a: Progress, b: Progress): boolean =>
+  a.report?.unreached.includes(b.id) === true || b.report?.unreached.includes(a.id) === true;
 
 function advance(course: Course, current: Progress | undefined, member: ServerSpec | undefined, now: number): void {
   const before = course.up;

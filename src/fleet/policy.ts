@@ -5,6 +5,8 @@ import type { AutopilotOptions } from '../replica/guidance.ts';
 
 /** A voter without a replacement is removed only if this many remain. With fewer, a failure would stop the ensemble. */
 const MIN_VOTERS = 3;
+/** How long a copy needs to find out which voters it does not reach, in ms. */
+const CONTACT_TIME = 5000;
 
 /** The state of a member, or of a copy that follows the leader without being one. */
 export interface CopyHealth {
@@ -21,6 +23,9 @@ export interface CopyHealth {
   readonly isFlapping: boolean;
   /** Whether it has closed its connection, as a process does when it exits, and has not reconnected. */
   readonly hasDeparted: boolean;
+  /** The voters that are up but cut off from it, and for how many ms there have been any. */
+  readonly strangers: readonly number[];
+  readonly estrangedFor: number;
   /** Its current addresses, if known. */
   readonly spec?: ServerSpec;
 }
@@ -38,9 +43,12 @@ export interface Change {
   readonly reason: string;
 }
 
-/** How many more voters can fail before the quorum is lost. One that is flapping or shutting down counts as failed. */
+/** How many more voters can fail before the quorum is lost. Only sound voters that all reach each other count. */
 export function failuresTolerated(view: FleetView): number {
-  return Math.max(0, marginOf(view.members, { ...view, copies: view.copies.filter(isSound) }));
+  const copies: CopyHealth[] = [];
+  for (const voter of votersOf(view).filter(isSound).sort(byStrangers).reverse())
+    if (!copies.some(({ id }) => voter.strangers.includes(id))) copies.push(voter);
+  return Math.max(0, marginOf(view.members, { ...view, copies }));
 }
 
 /**
@@ -77,7 +85,8 @@ function* candidateChanges(view: FleetView): Generator<Change> {
   const voters = votersOf(view);
   const others = copies.filter((copy) => !voters.includes(copy));
   const spares = others.filter(({ isUp, isLeaving, spec }) => isUp && !isLeaving && spec !== undefined);
-  spares.sort((a, b) => Number(a.isFlapping) - Number(b.isFlapping) || b.duration - a.duration || a.id - b.id);
+  const flaws = ({ isFlapping, strangers }: CopyHealth): number => (isFlapping ? voters.length : strangers.length);
+  spares.sort((a, b) => flaws(a) - flaws(b) || b.duration - a.duration || a.id - b.id);
   yield* voterChanges(view, voters, spares);
   yield { servers: members, reason: 'updating the addresses of members that have moved' };
   for (const copy of others) {
@@ -115,6 +124,7 @@ function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth
   const isShort = voters.length < view.voters;
   for (const spare of isShort ? stable : [])
     yield { servers: withRole(members, spare, 'participant'), reason: `promoting server ${spare.id} to a voter` };
+  yield* reunions(view, voters, stable);
   // With one voter, the next quorum depends on the spare, and an observer cannot acknowledge its own promotion. Once it
   // is not a member, it reconnects as a follower.
   const isReconnecting = view.copies.some(({ id, isLeaving }) => !has(members, id) && !isLeaving);
@@ -126,6 +136,21 @@ function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth
   // A voter that is shutting down might return, and would be needed if one that is down does not.
   for (const voter of gone) if (!voter.isUp || voters.every(({ isUp }) => isUp)) yield removal(members, voter);
 }
+
+/** Replaces a voter that is cut off from another with a spare that reaches all that remain. */
+function* reunions(view: FleetView, voters: CopyHealth[], spares: CopyHealth[]): Generator<Change> {
+  const patience = Math.max(view.replaceAfter, CONTACT_TIME);
+  for (const voter of voters.filter(({ estrangedFor }) => estrangedFor >= patience).sort(byStrangers)) {
+    for (const spare of spares) {
+      if (spare.duration < CONTACT_TIME || spare.strangers.some((id) => id !== voter.id)) continue;
+      const cause = `is cut off from server ${voter.strangers.join(' and ')}`;
+      const reason = `replacing voter ${voter.id}, which ${cause}, with server ${spare.id}`;
+      yield { servers: withRole(without(view.members, voter), spare, 'participant'), reason };
+    }
+  }
+}
+
+const byStrangers = (a: CopyHealth, b: CopyHealth): number => b.strangers.length - a.strangers.length;
 
 /** Whether a member is shutting down, has been down for long, or is down and has lost its address to another copy. */
 function isGone({ id, isUp, duration, isLeaving }: CopyHealth, view: FleetView): boolean {

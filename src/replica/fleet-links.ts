@@ -6,8 +6,9 @@ import type { LearnerHandle } from '../zab/learner-handle.ts';
 import { Packet, type PingMessage } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
 import type { Peer } from '../zab/peer.ts';
-import { type CopyReport, type Guidance, NO_VERDICT, type Verdict } from './guidance.ts';
+import { type Guidance, NO_VERDICT, type Verdict } from './guidance.ts';
 import { type Mark, Marks, type Progress, type Survey, type Surveyed } from './survey.ts';
+import { VoterContacts } from './voter-contacts.ts';
 
 /** How many ticks a ping or a write can stay unanswered. There are two pings per tick. */
 const PATIENCE = 1.5;
@@ -26,7 +27,7 @@ interface LinkState {
   pingedAt: number;
   /** At a leader: the zxid of the last ping that was answered. At an observer: the last zxid that it acknowledged. */
   zxid: Long;
-  report?: CopyReport;
+  report?: Progress['report'];
   joined?: Mark;
 }
 
@@ -38,11 +39,12 @@ export class FleetLinks implements Surveyed {
   guidance: Guidance;
   /** See {@link Guided.verdict}. */
   verdict: Verdict | null = NO_VERDICT;
+  readonly contacts: VoterContacts;
   readonly #peer: Peer;
   readonly #host: FleetLinksHost;
   readonly #links = new Map<LinkToken, LinkState>();
   /** What each link was last told. A ping repeats nothing, because every sync causes one. */
-  readonly #told = new Map<LinkToken, Guidance | Verdict | null>();
+  readonly #told = new Map<LinkToken, readonly unknown[]>();
   readonly #departed = new Set<number>();
   readonly #marks = new Marks();
   #connections = 0;
@@ -54,6 +56,7 @@ export class FleetLinks implements Surveyed {
     this.#peer = peer;
     this.guidance = guidance;
     this.#host = host;
+    this.contacts = new VoterContacts(peer);
   }
 
   get #patience(): number {
@@ -69,8 +72,8 @@ export class FleetLinks implements Surveyed {
   /** Returns the ping to send instead. */
   sending(link: LinkToken, ping: PingMessage): PingMessage {
     const isReply = ping.touches !== null;
-    const news = isReply ? this.guidance : this.verdict;
-    if (this.#told.get(link) === news) return ping;
+    const news = isReply ? [this.guidance, this.contacts.unreached] : [this.verdict];
+    if (this.#told.get(link)?.every((told, i) => told === news[i])) return ping;
     this.#told.set(link, news);
     return { ...ping, extension: { ...ping.extension, ...(isReply ? this.#ownReport() : this.#verdictFor(link)) } };
   }
@@ -108,11 +111,17 @@ export class FleetLinks implements Surveyed {
     if (!serving) this.#setVerdict(NO_VERDICT);
     // Only the leader sees who returns.
     else if (!this.#isLeader) this.#departed.clear();
-    this.check();
+    this.#adoptVerdict();
   }
 
-  /** Must be called regularly. A learner that does not hear from its leader cannot vouch for the fleet. */
+  /** Must be called twice per tick. */
   check(): void {
+    if (!this.#isLeader && this.#peer.serving) this.contacts.probe(this.#patience);
+    this.#adoptVerdict();
+  }
+
+  /** A learner that does not hear from its leader cannot vouch for the fleet. */
+  #adoptVerdict(): void {
     if (this.#isLeader || !this.#peer.serving) return;
     const isRecent = this.#leader !== undefined && this.#peer.now - this.#leader.pingedAt <= this.#patience;
     this.#setVerdict(isRecent ? this.#heard : NO_VERDICT);
@@ -128,7 +137,8 @@ export class FleetLinks implements Surveyed {
 
   #ownReport(): Extension {
     const { spec, isLeaving = false } = this.guidance.copies.find(({ id }) => id === this.#peer.config.id) ?? {};
-    return { leaving: isLeaving, entry: spec && configText([spec]).split('\n')[0] };
+    const entry = spec && configText([spec]).split('\n')[0];
+    return { leaving: isLeaving, entry, unreached: this.contacts.unreached };
   }
 
   #pinged(link: LinkToken, state: LinkState, { failuresTolerated, released }: Extension = {}): void {
@@ -136,7 +146,7 @@ export class FleetLinks implements Surveyed {
     if (this.#leader !== state) this.#heard = null;
     this.#leader = state;
     if (failuresTolerated !== undefined) this.#heard = { failuresTolerated, released: released ? [config.id] : [] };
-    this.check();
+    this.#adoptVerdict();
     // An observer whose disk hangs must not get a vote, so it shows what it has stored.
     if (kind !== 'observing' || this.#heard === null || zxidEquals(state.zxid, history.lastLogged)) return;
     state.zxid = history.lastLogged;
@@ -155,7 +165,7 @@ export class FleetLinks implements Surveyed {
     if (extension?.leaving === undefined) return;
     const sender = this.#peer.learners.get(link)?.serverId;
     const spec = serversIn(extension.entry ?? '')?.find(({ id }) => id === sender);
-    state.report = { spec, isLeaving: extension.leaving };
+    state.report = { spec, isLeaving: extension.leaving, unreached: extension.unreached ?? [] };
   }
 
   publish(verdict: Verdict): void {

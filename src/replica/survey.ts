@@ -15,7 +15,7 @@ export interface Progress {
   /** It has every write on disk that was made before this time. Infinity if it has them all. */
   readonly behindSince: number;
   /** What it has said on its connection. Undefined for the leader, and for a copy of release 0.3.0. */
-  readonly report?: CopyReport;
+  readonly report?: CopyReport & { readonly unreached: readonly number[] };
 }
 
 /** What a leader knows about the other servers. */

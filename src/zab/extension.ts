@@ -66,6 +66,8 @@ export interface Extension {
   readonly leaving?: boolean;
   /** Its current addresses, as a line of the configuration. */
   readonly entry?: string;
+  /** The voters that do not answer it on their election ports. */
+  readonly unreached?: readonly number[];
   // From the leader:
   readonly failuresTolerated?: number;
   /** Whether this learner is shutting down and need not wait any longer. */

@@ -71,6 +71,11 @@ export class FailureDetector {
     this.#beatAt = this.#ctx.now;
   }
 
+  /** Sends one heartbeat outside the schedule, which the server answers. */
+  greet(to: number): void {
+    this.#send(to, { heartbeat: 'request', suspects: this.#suspects });
+  }
+
   /** Must be called before a notification is recorded as the sender's last. */
   logMissingTimeout(from: number, n: Notification): void {
     const { config, reachability, out } = this.#ctx;

@@ -267,6 +267,11 @@ export class Peer implements ZabContext {
     if (message.state === PeerState.LOOKING) this.#sendVote(from);
   }
 
+  /** See {@link FailureDetector.greet}. */
+  greet(to: number): void {
+    this.#detector.greet(to);
+  }
+
   electionLink(peer: number, up: boolean): void {
     this.screen.linkChanged(peer);
     if (up) {

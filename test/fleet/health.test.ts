@@ -96,6 +96,17 @@ test('a copy that does not hear from the leader tolerates no failure', async () 
   await within(world, 4500, () => follower.node!.metrics().failuresTolerated === 0);
 });
 
+test('two followers that are cut off from each other tolerate no failure, until a spare replaces one', async () => {
+  using world = await started(4);
+  const [a, b] = world.copies.filter(({ server }) => server!.role === 'following');
+  const leader = world.leader!;
+  world.network.partition([a.machine.id], [b.machine.id]);
+  await within(world, 6000, () => tolerated(leader) === 0);
+  await within(world, 6000, () => tolerated(leader) === 1);
+  world.destroy(leader);
+  await writesAgain(world);
+});
+
 test.each([false, true])('voters that are killed 1.5 s apart are replaced in time (thread: %s)', async (thread) => {
   using world = await started(6, { thread });
   for (const voter of world.copies.filter((copy) => hasVote(world, copy))) {

@@ -13,6 +13,7 @@ const outsider: Row = {};
 const leaving: Row = { ...voter, isLeaving: true };
 const flapping = (row: Row): Row => ({ ...row, isFlapping: true, duration: 5000 });
 const departed = (duration: number): Row => ({ ...voter, isUp: false, hasDeparted: true, duration });
+const cutOff = (row: Row, from: number, estrangedFor = 5000): Row => ({ ...row, strangers: [from], estrangedFor });
 const down = (row: Row, duration = 5000): Row => ({ ...row, isUp: false, duration });
 
 /** Row i describes server i + 1. Server 1 leads. */
@@ -33,6 +34,8 @@ function viewOf(rows: readonly Row[], voters = 3): FleetView {
       isLeaving: false,
       isFlapping: false,
       hasDeparted: false,
+      strangers: [],
+      estrangedFor: 0,
       spec: spec(row.id, row.at ?? row.id),
       ...row,
     })),
@@ -76,6 +79,22 @@ test.each<[string, Row[], string | undefined, number?]>([
     [voter, voter, leaving, flapping(observer), { ...observer, duration: 0 }],
     '1 2 4o 5',
   ],
+  [
+    'replaces one of two voters that are cut off from each other',
+    [voter, cutOff(voter, 3), cutOff(voter, 2), cutOff(observer, 3)],
+    '1 2 4',
+  ],
+  [
+    'waits for a link that has just broken',
+    [voter, cutOff(voter, 3, 4999), cutOff(voter, 2, 4999), observer],
+    undefined,
+  ],
+  [
+    'keeps such voters if the spare reaches neither',
+    [voter, cutOff(voter, 3), cutOff(voter, 2), { ...observer, strangers: [2, 3] }],
+    undefined,
+  ],
+  ['prefers a spare that reaches the voters', [voter, voter, down(voter), cutOff(observer, 2), observer], '1 2 4o 5'],
   ['replaces a leader whose disk hangs', [down(voter), voter, voter, observer], '2 3 4'],
   ['keeps a dead voter of three that has no replacement', [voter, voter, down(voter)], undefined],
   [
@@ -121,8 +140,9 @@ test('counts the voters that can still fail', () => {
     [voter, voter, voter, voter],
     [voter, voter, voter, voter, voter],
     [voter, voter, voter, flapping(voter), leaving],
+    [voter, cutOff(voter, 3), cutOff(voter, 2), voter, voter],
   ].map((rows) => failuresTolerated(viewOf(rows)));
-  expect(counts).toEqual([0, 1, 0, 1, 2, 0]);
+  expect(counts).toEqual([0, 1, 0, 1, 2, 0, 1]);
 });
 
 test('every change is a valid configuration, alters one voter at most, and keeps a quorum up', () => {
