@@ -71,7 +71,7 @@ const areCutOff = (a: Progress, b: Progress): boolean =>
 function advance(course: Course, current: Progress | undefined, member: ServerSpec | undefined, now: number): void {
   const before = course.up;
   const up = current?.isTimely ? current : undefined;
-  if (before?.connection !== up?.connection) {
+  if (before?.connection !== up?.connection || before?.report?.pauses !== up?.report?.pauses) {
     // A copy reconnects when its role changes, and disconnects when it has shut down.
     const isExpected = before?.isFollower === (member?.role === 'observer') || course.report?.isLeaving === true;
     if (before !== undefined && !isExpected) course.failures++;

@@ -7,7 +7,7 @@ import { Packet, type PingMessage } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
 import type { Peer } from '../zab/peer.ts';
 import { type Guidance, NO_VERDICT, type Verdict } from './guidance.ts';
-import { type Mark, Marks, type Progress, type Survey, type Surveyed } from './survey.ts';
+import { type LinkReport, type Mark, Marks, type Progress, type Survey, type Surveyed } from './survey.ts';
 import { VoterContacts } from './voter-contacts.ts';
 
 /** How many ticks a ping or a write can stay unanswered. There are two pings per tick. */
@@ -27,7 +27,7 @@ interface LinkState {
   pingedAt: number;
   /** At a leader: the zxid of the last ping that was answered. At an observer: the last zxid that it acknowledged. */
   zxid: Long;
-  report?: Progress['report'];
+  report?: LinkReport;
   joined?: Mark;
 }
 
@@ -48,6 +48,9 @@ export class FleetLinks implements Surveyed {
   readonly #departed = new Set<number>();
   readonly #marks = new Marks();
   #connections = 0;
+  #pauses = 0;
+  /** When the replica's timer last fired while it served, in ms of the host's clock. */
+  #tickedAt = Number.POSITIVE_INFINITY;
   /** The link on which a leader has last pinged this server, and what it has said there. */
   #leader: LinkState | undefined;
   #heard: Verdict | null = null;
@@ -72,7 +75,7 @@ export class FleetLinks implements Surveyed {
   /** Returns the ping to send instead. */
   sending(link: LinkToken, ping: PingMessage): PingMessage {
     const isReply = ping.touches !== null;
-    const news = isReply ? [this.guidance, this.contacts.unreached] : [this.verdict];
+    const news = isReply ? [this.guidance, this.contacts.unreached, this.#pauses] : [this.verdict];
     if (this.#told.get(link)?.every((told, i) => told === news[i])) return ping;
     this.#told.set(link, news);
     return { ...ping, extension: { ...ping.extension, ...(isReply ? this.#ownReport() : this.#verdictFor(link)) } };
@@ -108,10 +111,23 @@ export class FleetLinks implements Surveyed {
   }
 
   servingChanged(serving: boolean): void {
+    this.#tickedAt = Number.POSITIVE_INFINITY;
     if (!serving) this.#setVerdict(NO_VERDICT);
     // Only the leader sees who returns.
     else if (!this.#isLeader) this.#departed.clear();
     this.#adoptVerdict();
+  }
+
+  /**
+   * The replica's timer has fired, as it does for each heartbeat. A leader that depended on this server would step down
+   * during a pause of `leaderTimeout`.
+   */
+  ticked(clockTime: number): void {
+    const { config, serving, app } = this.#peer;
+    if (config.leaderTimeout === 0 || !serving) return;
+    const gap = clockTime - this.#tickedAt;
+    if (gap > config.leaderTimeout && gap > app.longestStall()) this.#pauses++;
+    this.#tickedAt = clockTime;
   }
 
   /** Must be called twice per tick. */
@@ -138,7 +154,7 @@ export class FleetLinks implements Surveyed {
   #ownReport(): Extension {
     const { spec, isLeaving = false } = this.guidance.copies.find(({ id }) => id === this.#peer.config.id) ?? {};
     const entry = spec && configText([spec]).split('\n')[0];
-    return { leaving: isLeaving, entry, unreached: this.contacts.unreached };
+    return { leaving: isLeaving, entry, unreached: this.contacts.unreached, pauses: this.#pauses };
   }
 
   #pinged(link: LinkToken, state: LinkState, { failuresTolerated, released }: Extension = {}): void {
@@ -165,7 +181,8 @@ export class FleetLinks implements Surveyed {
     if (extension?.leaving === undefined) return;
     const sender = this.#peer.learners.get(link)?.serverId;
     const spec = serversIn(extension.entry ?? '')?.find(({ id }) => id === sender);
-    state.report = { spec, isLeaving: extension.leaving, unreached: extension.unreached ?? [] };
+    const { leaving: isLeaving, unreached = [], pauses = 0 } = extension;
+    state.report = { spec, isLeaving, unreached, pauses };
   }
 
   publish(verdict: Verdict): void {

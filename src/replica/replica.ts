@@ -501,6 +501,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   /** Time has passed. This runs after the I/O of the turn. */
   #tick(): void {
+    this.#fleet?.ticked(this.#options.clock.now());
     this.#learnConfig();
     this.#step((peer) => {
       peer.tick();

@@ -3,6 +3,14 @@ import { compareZxid, maxZxid, zxidEquals } from '../model/zxid.ts';
 import type { History } from '../zab/history.ts';
 import type { CopyReport, Guidance, Verdict } from './guidance.ts';
 
+/** What a learner says about itself on its quorum link. */
+export interface LinkReport extends CopyReport {
+  /** The voters that do not answer it. */
+  readonly unreached: readonly number[];
+  /** How often its event loop has been blocked for longer than `leaderTimeout`. */
+  readonly pauses: number;
+}
+
 /** How the leader, or one of its synchronised learners, keeps up. */
 export interface Progress {
   readonly id: number;
@@ -15,7 +23,7 @@ export interface Progress {
   /** It has every write on disk that was made before this time. Infinity if it has them all. */
   readonly behindSince: number;
   /** What it has said on its connection. Undefined for the leader, and for a copy of release 0.3.0. */
-  readonly report?: CopyReport & { readonly unreached: readonly number[] };
+  readonly report?: LinkReport;
 }
 
 /** What a leader knows about the other servers. */

@@ -35,6 +35,7 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   established: isFlag,
   leaving: isFlag,
   entry: isText,
+  pauses: isUint32,
   unreached: (value) => Array.isArray(value) && value.every(isUint32),
   failuresTolerated: isUint32,
   released: isFlag,

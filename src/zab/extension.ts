@@ -68,6 +68,8 @@ export interface Extension {
   readonly entry?: string;
   /** The voters that do not answer it on their election ports. */
   readonly unreached?: readonly number[];
+  /** How often its event loop has been blocked for longer than `leaderTimeout`. */
+  readonly pauses?: number;
   // From the leader:
   readonly failuresTolerated?: number;
   /** Whether this learner is shutting down and need not wait any longer. */

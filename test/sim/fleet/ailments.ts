@@ -15,12 +15,13 @@ export type Harm = 'none' | 'partial' | 'unsteady' | 'total';
 export interface Ailment {
   readonly name: AilmentName;
   readonly harm: Harm;
+  /** How long each turn of the replica's event loop takes, in ms. */
+  readonly turn?: number;
   /** Simulated ms. */
   readonly since: number;
 }
 
-interface Course {
-  readonly harm: Harm;
+interface Course extends Pick<Ailment, 'harm' | 'turn'> {
   /** Cuts the network. It is repeated whenever the network has been healed for another copy. */
   readonly cut?: () => void;
   /** The machines that it keeps from following this copy. */
@@ -34,6 +35,8 @@ const APPLICATION = ['busy application', 'hung application', 'slow lookups'] as 
 export const AILMENTS = [...NETWORK, ...MACHINE, ...APPLICATION];
 export type AilmentName = (typeof AILMENTS)[number];
 
+/** The default without a thread, in ms. */
+const LEADER_TIMEOUT = 1000;
 const DISCOVERY_PORT = 2880;
 const PORTS = [DISCOVERY_PORT, DISCOVERY_PORT + 1, DISCOVERY_PORT + 2];
 
@@ -185,7 +188,8 @@ export class Ailments {
       machine.pause(pause);
       return period;
     });
-    return { harm: slice === null ? 'total' : 'partial', end };
+    if (slice === null) return { harm: 'total', end };
+    return slice > LEADER_TIMEOUT ? { harm: 'unsteady', end } : { harm: 'partial', turn: slice, end };
   }
 
   /** Calls `step` after `delay` ms, and then after the ms that it returns. Returns a function that ends this. */

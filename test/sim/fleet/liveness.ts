@@ -14,6 +14,8 @@ export const BOUNDS = {
   start: 2000,
   /** Added for each hung disk, because a server withdraws from elections only when a write is overdue. */
   hungDisk: 11_000,
+  /** Added for a replica that shares a busy event loop, as a number of its turns: an election takes that many. */
+  turns: 15,
   /** Until `failuresTolerated` reflects a failure, on every copy. */
   detection: 7000,
   /** From the first write until healthy copies have the votes. A spare that has failed often waits longest. */
@@ -199,8 +201,10 @@ class Liveness {
   }
 
   get #writeBound(): number {
-    const hung = this.#world.copies.filter((copy) => this.#ailments.of(copy)?.name === 'hung disk');
-    return BOUNDS.write + hung.length * BOUNDS.hungDisk;
+    const ailments = this.#world.copies.flatMap((copy) => this.#ailments.of(copy) ?? []);
+    const hung = ailments.filter(({ name }) => name === 'hung disk');
+    const turn = Math.max(0, ...ailments.map(({ turn = 0 }) => turn));
+    return BOUNDS.write + hung.length * BOUNDS.hungDisk + turn * BOUNDS.turns;
   }
 
   async #require(rule: string, bound: number, defect: () => string | null): Promise<void> {

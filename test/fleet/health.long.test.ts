@@ -79,6 +79,16 @@ test('a voter keeps its vote after one quick restart, and loses it after the sec
   await within(world, 1000, () => !hasVote(world, voter));
 });
 
+test('a voter loses its vote if its event loop is blocked for leaderTimeout again and again', async () => {
+  using world = await started(4);
+  const voter = withRole(world, 'following');
+  voter.machine.pause(1300);
+  await world.kernel.sleep(5000);
+  expect([hasVote(world, voter), tolerated(voter)]).toEqual([true, 1]);
+  voter.machine.pause(1300);
+  await within(world, 3000, () => !hasVote(world, voter));
+});
+
 test('a flapping spare gets a vote only when it has stayed up', async () => {
   using world = await started(4);
   const spare = withRole(world, 'observing');
