@@ -3,9 +3,6 @@ export function addressOf(remote: string): string {
   return remote.slice(0, remote.lastIndexOf(':')).replace(/^::ffff:(?=\d+\.)/, '');
 }
 
-/** Takes a result of {@link addressOf}. */
-export const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.');
-
 /** Address and port, with brackets around an IPv6 address. */
 export function shownAddress(remote: string): string {
   const address = addressOf(remote);

@@ -2,7 +2,7 @@ import { connect } from 'node:net';
 import type { MemberState } from '../../admin/page-overview.ts';
 import type { ServerSpec } from '../../api/members.ts';
 import { clearTimeout, setTimeout } from '../../util/host-timers.ts';
-import { isLoopback } from './loopback.ts';
+import { isLoopback } from '../../util/ip-address.ts';
 
 /** The timeout for a member's response, in ms. */
 const QUERY_TIMEOUT = 1000;
