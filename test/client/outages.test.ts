@@ -6,9 +6,10 @@ import { Side } from '../testing/network-kit.ts';
 /* Clients on a network that drops packets, with the retransmission timers of TCP. */
 
 const BOUND = 3000;
+const SEEDS = Array.from({ length: Number(process.env.SEEDS ?? 1) }, (_, seed) => seed);
 
 async function start(seed: number, servers = 1): Promise<Simulation> {
-  const sim = createSimulation({ seed, servers, ensemble: { maxSessionTimeout: 200_000 } });
+  const sim = createSimulation({ seed, servers, ensemble: { maxSessionTimeout: 200_000, leaderTimeout: 1000 } });
   sim.network.backoff = true;
   await sim.start();
   return sim;
@@ -47,6 +48,25 @@ describe.each([
     const healedAt = sim.now;
     await sim.until(() => writer.writtenAt > healedAt, BOUND);
   });
+});
+
+describe.each([10_000, 40_000])('a kept session with a timeout of %d ms', (timeout) => {
+  test.each([1500, 3100, 7000, 13_000, 30_000, 120_000])(
+    'writes within 3 s after the servers too were cut off for %d ms',
+    async (ms) => {
+      for (const seed of SEEDS) {
+        using sim = await start(seed, 3);
+        const writer = startWriter(sim, { timeout });
+        await sim.until(() => writer.writtenAt > 0);
+        await sim.advance(1000);
+        for (const id of sim.servers) sim.isolate(id);
+        await sim.advance(ms + sim.chance.below(1000));
+        sim.heal();
+        const healedAt = sim.now;
+        await sim.until(() => writer.writtenAt > healedAt, BOUND);
+      }
+    },
+  );
 });
 
 test('a kept session does not pause longer with each attempt that timed out', async () => {

@@ -124,7 +124,7 @@ function cellOf(outcome: Outcome | null): string {
   if (outcome === null) return 'has no such port';
   const { lasted, gap, afterHeal, lateElections } = outcome;
   const elections = lateElections > 0 ? `, ${lateElections} late elections` : '';
-  return `${gap === Infinity ? `no write in ${lasted / 1000} s` : seconds(gap)} / ${seconds(afterHeal)}${elections}`;
+  return `${gap === Infinity ? `down for all ${lasted / 1000} s` : seconds(gap)} / ${seconds(afterHeal)}${elections}`;
 }
 
 function missedBounds({ kind }: Fault, { gap, afterHeal, lateElections }: Outcome): string[] {
