@@ -648,7 +648,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       case 'election':
         return this.#transport.current?.sendElection(action.peer, action.message);
       case 'reconnectElection':
-        return this.#transport.current?.reconnectElection();
+        return this.#transport.current?.reconnectElection(action.only);
       case 'dropElection':
         return this.#transport.current?.dropElection?.(action.peer);
       case 'backOffElection':

@@ -141,8 +141,10 @@ export interface OpenTransport {
   /**
    * Immediately tries to connect to every peer without an election link, even if nothing was sent to it yet. Links that
    * are up are not affected.
+   *
+   * @param only the peers that are needed, if not all are. A transport can ignore it.
    */
-  reconnectElection(): void;
+  reconnectElection(only?: readonly number[]): void;
   /**
    * The election link to `peer` leads to a server of another ensemble. If it breaks, it should be re-established only
    * after a backoff, because each new link displaces that of a real member with the same id.

@@ -110,6 +110,7 @@ interface Peer {
  */
 class ElectionConnection implements SocketHandler {
   socket!: ByteSocket;
+  hasOpened = false;
   /** The handler of the current phase. */
   phase: Partial<SocketHandler> = {};
   readonly #socketClosed: ElectionManagerOptions['socketClosed'];
@@ -119,6 +120,7 @@ class ElectionConnection implements SocketHandler {
   }
 
   opened(): void {
+    this.hasOpened = true;
     this.phase.opened?.();
   }
 
@@ -239,10 +241,11 @@ export class ElectionManager {
     return (this.#peers.get(id)?.link ?? null) !== null;
   }
 
-  /** Connects to every server without a link immediately, skipping the backoff. */
-  reconnect(): void {
+  /** See {@link OpenTransport.reconnectElection}. */
+  reconnect(only?: readonly number[]): void {
     if (this.#closed) return;
-    for (const peer of this.#peers.values()) {
+    for (const [id, peer] of this.#peers) {
+      if (only?.includes(id) === false) continue;
       peer.wanted = true;
       peer.retryAfter = RETRY_FIRST;
       if (peer.link === null) this.#connect(peer);
@@ -394,6 +397,7 @@ export class ElectionManager {
         break;
       }
     this.#anonymous.add(connection);
+    const acceptedAt = clock.now();
     const timer = clock.setTimer(connectTimeout, () => this.#reject(connection, 'timed out waiting for the header'));
     const leave = (): void => {
       clock.clearTimer(timer);
@@ -412,7 +416,7 @@ export class ElectionManager {
         }
         const introduce = (rest: Uint8Array): void => {
           leave();
-          this.#introduced(connection, header, rest);
+          this.#introduced(connection, header, rest, acceptedAt);
         };
         const rest = input.buf.subarray(r.pos, input.end);
         if (logins === null) introduce(rest);
@@ -462,7 +466,7 @@ export class ElectionManager {
     if (rest.length > 0) connection.data(rest);
   }
 
-  #introduced(connection: ElectionConnection, header: ElectionHeader, rest: Uint8Array): void {
+  #introduced(connection: ElectionConnection, header: ElectionHeader, rest: Uint8Array, acceptedAt: number): void {
     const { sid } = header;
     const peer = this.#peers.get(sid) ?? this.#addNonMember(header, connection.socket.remote);
     if (peer === undefined)
@@ -479,8 +483,9 @@ export class ElectionManager {
       peer.knockedFrom = this.#dialAddressOf(header, connection.socket.remote);
       peer.wanted = true;
       if (peer.link !== null) {
-        // But if our link is new, the knock might be older than the link. Dropping the link could then repeat forever.
-        if (this.#options.clock.now() - peer.linkSince < KNOCK_TIMEOUT) return;
+        // But the knock might be older than the link, however long its authentication has taken. Dropping the link could
+        // then repeat forever.
+        if (acceptedAt - peer.linkSince < KNOCK_TIMEOUT) return;
         this.#drop(peer, 'the other server has lost its connection');
       }
       return this.#connect(peer);
@@ -537,6 +542,8 @@ export class ElectionManager {
     peer.link = connection;
     peer.linkSince = this.#options.clock.now();
     old?.socket.destroy();
+    // A knock that connects later would end this link.
+    if (peer.attempt?.hasOpened === false) peer.attempt.socket.destroy();
     peer.reachedSince = null;
     this.#peerLogThrottle.forget(`none ${peer.address.id}`);
     if (peer.isReportedDown) this.#options.logger('info', `Opened channel to ${nameOf(peer.address)}`);

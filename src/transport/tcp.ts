@@ -326,8 +326,8 @@ class TcpTransport implements OpenTransport {
     return this.#election.isUp(peer);
   }
 
-  reconnectElection(): void {
-    this.#election.reconnect();
+  reconnectElection(only?: readonly number[]): void {
+    this.#election.reconnect(only);
   }
 
   backOffElection(peer: number): void {

@@ -112,10 +112,19 @@ export class FastElection implements Election {
       if (this.#resendWait === MAX_RESEND_DELAY) this.#ctx.screen.logWaitReason();
       if (this.#candidacy.isCutOff)
         this.#ctx.screen.warn('not standing for election: the reachable voters do not form a quorum');
-      out.act({ kind: 'reconnectElection' });
+      out.act({ kind: 'reconnectElection', only: this.#needsObservers ? undefined : config.quorum.ids });
       this.#broadcast();
     }
     return undefined;
+  }
+
+  /**
+   * Links between all observers would be quadratic in number. An observer needs them only if the voters that it knows do
+   * not respond, because it might have missed their replacement.
+   */
+  get #needsObservers(): boolean {
+    const { config, reachability } = this.#ctx;
+    return config.quorum.isVoter(config.id) || config.quorum.ids.every((voter) => reachability.isSilent(voter));
   }
 
   probe(): Decision | undefined {

@@ -21,7 +21,7 @@ export type Action =
   | { readonly kind: 'dial'; readonly peer: number }
   | { readonly kind: 'closeLink'; readonly link: LinkToken; readonly reason: string; readonly level: 'debug' | 'info' }
   | { readonly kind: 'election'; readonly peer: number; readonly message: ElectionMessage }
-  | { readonly kind: 'reconnectElection' }
+  | { readonly kind: 'reconnectElection'; readonly only?: readonly number[] }
   /** The election link to this server has gone silent, and must be replaced. */
   | { readonly kind: 'dropElection'; readonly peer: number }
   | { readonly kind: 'streamSnapshot'; readonly link: LinkToken }

@@ -130,3 +130,13 @@ test('a power loss at any step of a fetch loses no write', async () => {
     expect(names(sim, centre), `step ${step}`).toEqual(['a', 'x', 'y', 'z']);
   }
 }, 60_000);
+
+test('observers that wait for a leader open no links to each other while a voter responds', async () => {
+  const sim = createSimulation({ seed: 1, servers: 3, observers: 4 });
+  for (const id of sim.servers.slice(2)) sim.restart(id);
+  await sim.advance(20_000);
+  const pairs = () => sim.network.connections().filter(({ stands, from, to }) => stands && from > 3 && to > 3);
+  expect(pairs()).toEqual([]);
+  sim.crash(3);
+  await sim.until(() => pairs().length === 6, 10_000);
+});

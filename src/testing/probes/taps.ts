@@ -113,8 +113,8 @@ class TappedTransport implements OpenTransport {
   electionLinkUp(peer: number): boolean {
     return this.open.electionLinkUp(peer);
   }
-  reconnectElection(): void {
-    this.open.reconnectElection();
+  reconnectElection(only?: readonly number[]): void {
+    this.open.reconnectElection(only);
   }
   dial(peer: number, handler: QuorumLinkHandler): QuorumLink {
     const outer = new TappedLink(this.tapped, peer, this.ends.next());
