@@ -1,10 +1,8 @@
 import type { ServerSpec } from '../api/members.ts';
 import type { CopyReport, Guidance } from '../replica/guidance.ts';
-import type { Progress, Survey } from '../replica/survey.ts';
+import { FAILURE_MEMORY, type Progress, type Survey } from '../replica/survey.ts';
 import { type CopyHealth, voterIds } from './policy.ts';
 
-/** A copy's failures are forgotten when it has been up, or gone, for this long, in ms. */
-const MEMORY = 60_000;
 /** How long a copy must stay up for each failure but the first, and at most, to be trusted again, in ms. */
 const PROBATION = { step: 10_000, longest: 30_000 };
 
@@ -31,14 +29,16 @@ export class HealthHistory {
       if (!this.#courses.has(id)) this.#courses.set(id, { up: undefined, since: now, failures: 0 });
     const voters = voterIds(members);
     const timelyVoters = progress.filter(({ id, isTimely }) => isTimely && voters.includes(id));
+    const leaderRestarts = Math.max(...progress.map(({ report }) => report?.leaderRestarts ?? 0));
     const result: CopyHealth[] = [];
     for (const [id, course] of this.#courses) {
       const member = members.find((server) => server.id === id);
       const current = progress.find((one) => one.id === id);
       advance(course, current, member, now);
-      const { up, report, failures } = course;
+      const { up, report } = course;
+      const failures = course.failures + (id === survey.leaderId ? leaderRestarts : 0);
       const duration = now - course.since;
-      if (up === undefined && member === undefined && duration >= MEMORY) this.#courses.delete(id);
+      if (up === undefined && member === undefined && duration >= FAILURE_MEMORY) this.#courses.delete(id);
       if (up === undefined && member === undefined && duration >= autopilot.replaceAfter) continue;
       const discovered = copies.find((copy) => copy.id === id);
       const probation = Math.min((failures - 1) * PROBATION.step, PROBATION.longest);
@@ -76,7 +76,7 @@ function advance(course: Course, current: Progress | undefined, member: ServerSp
     const isExpected = before?.isFollower === (member?.role === 'observer') || course.report?.isLeaving === true;
     if (before !== undefined && !isExpected) course.failures++;
     course.since = now;
-  } else if (up !== undefined && now - course.since >= MEMORY) course.failures = 0;
+  } else if (up !== undefined && now - course.since >= FAILURE_MEMORY) course.failures = 0;
   course.up = up;
   if (up !== undefined || current?.report !== undefined) course.report = current?.report;
 }

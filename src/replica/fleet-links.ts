@@ -7,7 +7,15 @@ import { Packet, type PingMessage } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
 import type { Peer } from '../zab/peer.ts';
 import { type Guidance, NO_VERDICT, type Verdict } from './guidance.ts';
-import { type LinkReport, type Mark, Marks, type Progress, type Survey, type Surveyed } from './survey.ts';
+import {
+  FAILURE_MEMORY,
+  type LinkReport,
+  type Mark,
+  Marks,
+  type Progress,
+  type Survey,
+  type Surveyed,
+} from './survey.ts';
 import { VoterContacts } from './voter-contacts.ts';
 
 /** How many ticks a ping or a write can stay unanswered. There are two pings per tick. */
@@ -49,6 +57,10 @@ export class FleetLinks implements Surveyed {
   readonly #marks = new Marks();
   #connections = 0;
   #pauses = 0;
+  /** When the last pause ended. What was heard before it can be arbitrarily old. */
+  #resumedAt = Number.NEGATIVE_INFINITY;
+  /** The processes that this server has recently followed. A leader in a crash loop does not remember its past. */
+  #leaders: { readonly id: number | undefined; readonly run: number; readonly at: number }[] = [];
   /** When the replica's timer last fired while it served, in ms of the host's clock. */
   #tickedAt = Number.POSITIVE_INFINITY;
   /** The link on which a leader has last pinged this server, and what it has said there. */
@@ -126,8 +138,11 @@ export class FleetLinks implements Surveyed {
     const { config, serving, app } = this.#peer;
     if (config.leaderTimeout === 0 || !serving) return;
     const gap = clockTime - this.#tickedAt;
-    if (gap > config.leaderTimeout && gap > app.longestStall()) this.#pauses++;
     this.#tickedAt = clockTime;
+    if (gap <= config.leaderTimeout || gap <= app.longestStall()) return;
+    this.#pauses++;
+    this.#resumedAt = this.#host.now();
+    this.#adoptVerdict();
   }
 
   /** Must be called twice per tick. */
@@ -139,8 +154,11 @@ export class FleetLinks implements Surveyed {
   /** A learner that does not hear from its leader cannot vouch for the fleet. */
   #adoptVerdict(): void {
     if (this.#isLeader || !this.#peer.serving) return;
-    const isRecent = this.#leader !== undefined && this.#peer.now - this.#leader.pingedAt <= this.#patience;
-    this.#setVerdict(isRecent ? this.#heard : NO_VERDICT);
+    this.#setVerdict(this.#leader !== undefined && this.#isAlive(this.#leader) ? this.#heard : NO_VERDICT);
+  }
+
+  #isAlive({ pingedAt }: LinkState): boolean {
+    return pingedAt > this.#resumedAt && this.#host.now() - pingedAt <= this.#patience;
   }
 
   #setVerdict(verdict: Verdict | null): void {
@@ -154,11 +172,16 @@ export class FleetLinks implements Surveyed {
   #ownReport(): Extension {
     const { spec, isLeaving = false } = this.guidance.copies.find(({ id }) => id === this.#peer.config.id) ?? {};
     const entry = spec && configText([spec]).split('\n')[0];
-    return { leaving: isLeaving, entry, unreached: this.contacts.unreached, pauses: this.#pauses };
+    const leaderRestarts = Math.max(0, this.#leaders.filter(({ id }) => id === this.#peer.leaderId).length - 1);
+    return { leaving: isLeaving, entry, unreached: this.contacts.unreached, pauses: this.#pauses, leaderRestarts };
   }
 
-  #pinged(link: LinkToken, state: LinkState, { failuresTolerated, released }: Extension = {}): void {
-    const { kind, config, history, out } = this.#peer;
+  #pinged(link: LinkToken, state: LinkState, { failuresTolerated, released, run }: Extension = {}): void {
+    const { kind, config, history, out, leaderId, now } = this.#peer;
+    if (run !== undefined) {
+      const others = this.#leaders.filter((leader) => leader.run !== run && now - leader.at < FAILURE_MEMORY);
+      this.#leaders = [...others, { id: leaderId, run, at: now }];
+    }
     if (this.#leader !== state) this.#heard = null;
     this.#leader = state;
     if (failuresTolerated !== undefined) this.#heard = { failuresTolerated, released: released ? [config.id] : [] };
@@ -173,7 +196,8 @@ export class FleetLinks implements Surveyed {
 
   #verdictFor(link: LinkToken): Extension {
     const { failuresTolerated, released } = this.verdict ?? NO_VERDICT;
-    return { failuresTolerated, released: released.includes(this.#peer.learners.get(link)?.serverId as number) };
+    const { learners, nonce: run } = this.#peer;
+    return { run, failuresTolerated, released: released.includes(learners.get(link)?.serverId as number) };
   }
 
   #answered(link: LinkToken, state: LinkState, { zxid, extension }: PingMessage): void {
@@ -181,8 +205,8 @@ export class FleetLinks implements Surveyed {
     if (extension?.leaving === undefined) return;
     const sender = this.#peer.learners.get(link)?.serverId;
     const spec = serversIn(extension.entry ?? '')?.find(({ id }) => id === sender);
-    const { leaving: isLeaving, unreached = [], pauses = 0 } = extension;
-    state.report = { spec, isLeaving, unreached, pauses };
+    const { leaving: isLeaving, unreached = [], pauses = 0, leaderRestarts = 0 } = extension;
+    state.report = { spec, isLeaving, unreached, pauses, leaderRestarts };
   }
 
   publish(verdict: Verdict): void {
@@ -199,7 +223,7 @@ export class FleetLinks implements Surveyed {
     const others = [...learners.values()].flatMap((learner) => this.#progressOf(learner, mark, horizon) ?? []);
     for (const { serverId } of learners.values()) this.#departed.delete(serverId as number);
     for (const id of this.#departed) if (!config.ensemble.ids.has(id)) this.#departed.delete(id);
-    return { now, progress: [own, ...others], departed: this.#departed };
+    return { now, leaderId: config.id, progress: [own, ...others], departed: this.#departed };
   }
 
   #progressOf(learner: LearnerHandle, mark: Mark, horizon: number): Progress | undefined {
@@ -208,11 +232,18 @@ export class FleetLinks implements Surveyed {
     const state = this.#links.get(link);
     const id = serverId as number;
     if (state === undefined) return { id, connection: -1, isFollower, isTimely: false, behindSince: 0 };
-    const { connection, report, pingedAt } = state;
+    const { connection, report } = state;
     state.joined ??= mark;
     // An observer of release 0.3.0 acknowledges only pings.
     const acked = isFollower || report !== undefined ? learner.acked : state.zxid;
     const behindSince = this.#marks.exceededAt(acked, state.joined, isFollower);
-    return { id, connection, isFollower, isTimely: Math.min(behindSince, pingedAt) >= horizon, behindSince, report };
+    return {
+      id,
+      connection,
+      isFollower,
+      isTimely: this.#isAlive(state) && behindSince >= horizon,
+      behindSince,
+      report,
+    };
   }
 }

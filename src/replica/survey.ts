@@ -3,12 +3,17 @@ import { compareZxid, maxZxid, zxidEquals } from '../model/zxid.ts';
 import type { History } from '../zab/history.ts';
 import type { CopyReport, Guidance, Verdict } from './guidance.ts';
 
+/** For how long a failure counts against a copy, in ms. */
+export const FAILURE_MEMORY = 60_000;
+
 /** What a learner says about itself on its quorum link. */
 export interface LinkReport extends CopyReport {
   /** The voters that do not answer it. */
   readonly unreached: readonly number[];
   /** How often its event loop has been blocked for longer than `leaderTimeout`. */
   readonly pauses: number;
+  /** How many other processes with the leader's id it has followed within {@link FAILURE_MEMORY}. */
+  readonly leaderRestarts: number;
 }
 
 /** How the leader, or one of its synchronised learners, keeps up. */
@@ -30,6 +35,7 @@ export interface Progress {
 export interface Survey {
   /** Monotonic ms, without the pauses of this process. */
   readonly now: number;
+  readonly leaderId: number;
   readonly progress: readonly Progress[];
   /** The members whose connection was closed at their end, as when a process exits, and that have not reconnected. */
   readonly departed: ReadonlySet<number>;

@@ -36,6 +36,8 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   leaving: isFlag,
   entry: isText,
   pauses: isUint32,
+  leaderRestarts: isUint32,
+  run: isUint32,
   unreached: (value) => Array.isArray(value) && value.every(isUint32),
   failuresTolerated: isUint32,
   released: isFlag,

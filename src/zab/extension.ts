@@ -70,7 +70,11 @@ export interface Extension {
   readonly unreached?: readonly number[];
   /** How often its event loop has been blocked for longer than `leaderTimeout`. */
   readonly pauses?: number;
+  /** How many other processes with the leader's id it has recently followed. */
+  readonly leaderRestarts?: number;
   // From the leader:
+  /** A random number that identifies its process. */
+  readonly run?: number;
   readonly failuresTolerated?: number;
   /** Whether this learner is shutting down and need not wait any longer. */
   readonly released?: boolean;

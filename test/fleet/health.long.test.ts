@@ -89,6 +89,24 @@ test('a voter loses its vote if its event loop is blocked for leaderTimeout agai
   await within(world, 3000, () => !hasVote(world, voter));
 });
 
+test('voters that crash whenever they lead lose their votes', async () => {
+  using world = await started(5);
+  const founders = world.copies.filter((copy) => hasVote(world, copy));
+  for (let i = 0; i < 6 && founders.every((copy) => hasVote(world, copy)); i++) {
+    await restart(world, world.leader!);
+    await world.kernel.sleep(1000);
+  }
+  expect(founders.every((copy) => hasVote(world, copy))).toBe(false);
+});
+
+test('a leader that resumes from a pause does not rely on what it heard before', async () => {
+  using world = await started(3);
+  const leader = world.leader!;
+  for (const copy of world.copies) if (copy !== leader) world.crash(copy, 'power');
+  leader.machine.pause(8000);
+  await within(world, 8300, () => tolerated(leader) === 0);
+});
+
 test('a flapping spare gets a vote only when it has stayed up', async () => {
   using world = await started(4);
   const spare = withRole(world, 'observing');

@@ -25,6 +25,8 @@ export const BOUNDS = {
 };
 /** How long the leader must stay in office, in ms. */
 const CALM = 5000;
+/** How long a process must have run after a pause to report the present, in ms. */
+const REACTION = 300;
 const POLL = 100;
 
 /**
@@ -143,13 +145,16 @@ class Liveness {
     return `${holder ?? 'a vote is missing'}, beside the healthy machine ${spare.machine.id}`;
   }
 
-  /** One change of the leader is allowed: one with a fault might only now have to give way. */
+  /**
+   * One change of the leader is allowed: one with a fault might only now have to give way. A leader in a crash loop
+   * forces an election each time, as long as no spare can take its vote.
+   */
   async #requireCalm(): Promise<void> {
     const world = this.#world;
     for (let changes = 0; ; changes++) {
-      const { epoch } = world;
+      const { epoch, leader } = world;
       await world.kernel.sleep(CALM);
-      if (world.epoch === epoch) break;
+      if (world.epoch === epoch || (leader !== undefined && this.#ailments.of(leader)?.name === 'crash loop')) break;
       if (changes > 0) throw new Violation('Calm', `the elections continue, now in epoch ${world.epoch}`);
       await this.#requireWrite(this.#writeBound);
     }
@@ -238,7 +243,7 @@ class Liveness {
     };
     for (const copy of copies) {
       const { server, node, application, machine } = copy;
-      if (!server?.serving || machine.pausedUntil > kernel.now) continue;
+      if (!server?.serving || machine.pausedUntil + REACTION > kernel.now) continue;
       const { servers } = server.members;
       const sound = copies.filter((other) => isVoter(other, servers) && !isOverdue(other));
       const actual = Math.max(0, sound.length - majorityOf(servers));
