@@ -238,7 +238,7 @@ class Copy {
     const pace = (role: PollRole, awaited: readonly Address[] = []): Pace => paceOf(role, peers.addressCount, awaited);
     const { id, ensemble, promised } = this.#record;
     if (ensemble === undefined) {
-      const [lowest] = peers.all.toSorted((a, b) => a.status.id - b.status.id);
+      const [lowest] = peers.round.peers.toSorted((a, b) => a.status.id - b.status.id);
       if (promised?.by === id && obstacleOf(this.#view) === null) return pace('proposing');
       return lowest?.status.id < id ? pace('lost', [lowest.address]) : pace('candidate');
     }

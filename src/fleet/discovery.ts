@@ -119,5 +119,3 @@ async function discover({ source, port, resolver }: DiscoveryHost): Promise<Disc
     return { addresses: [], failures: [`discover failed: ${asError(error).message}`] };
   }
 }
-
-export const isLoopback = (host: string): boolean => /^(?:127\.[\d.]+|::1|localhost)$/i.test(host);

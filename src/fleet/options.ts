@@ -2,7 +2,8 @@ import { ZabError } from '../model/errors.ts';
 import type { Warn } from '../session/option-rules.ts';
 import { badOption, integerOption } from '../session/options.ts';
 import { asError } from '../util/assert.ts';
-import { type DiscoverySource, isLoopback, parseList } from './discovery.ts';
+import { isLoopback } from '../util/ip-address.ts';
+import { type DiscoverySource, parseList } from './discovery.ts';
 import { type Address, formatAddress, isHost, MAX_PORT, PORTS_PER_COPY } from './status.ts';
 
 const DEFAULT_PORT = 2880;

@@ -1,4 +1,4 @@
-import { isLoopback } from './discovery.ts';
+import { isLoopback } from '../util/ip-address.ts';
 
 /* How a copy without the option `host` finds the address at which the others reach it. */
 

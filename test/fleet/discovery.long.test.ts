@@ -146,15 +146,13 @@ test.each([
   } while (world.copies.at(-1)!.id! > lowest);
 });
 
-test.each([30_000, 31_000, 32_000, 33_000])(
+test.each([30_000, 31_000, 32_000, 33_000, 34_000, 120_500])(
   'voters that have moved during an outage of %i ms write within 3 s, beside a dead address',
   async (outage) => {
     using world = await started(3);
     const accurate = world.dns;
-    const dead = world.add();
-    world.copies.pop();
-    world.dns = (copy) => [...accurate(copy)!, dead.address];
-    world.network.crashed(dead.machine, 'power');
+    world.network.backoff = true;
+    world.dns = (copy) => [...accurate(copy)!, '10.9.9.9'];
     for (const copy of world.copies) {
       world.crash(copy, 'power');
       world.move(copy, world.newAddress());
