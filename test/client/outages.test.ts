@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { MemberSearch } from '../../src/node/member-search.ts';
 import { keepSession } from '../../src/recipes/kept-session.ts';
 import { type ClientOptions, createSimulation, Machine, type Simulation } from '../../src/testing/index.ts';
+import { tcpTransport } from '../../src/transport/tcp.ts';
 import { Side } from '../testing/network-kit.ts';
 
 /* Clients on a network that drops packets, with the retransmission timers of TCP. */
@@ -9,7 +11,8 @@ const BOUND = 3000;
 const SEEDS = Array.from({ length: Number(process.env.SEEDS ?? 1) }, (_, seed) => seed);
 
 async function start(seed: number, servers = 1): Promise<Simulation> {
-  const sim = createSimulation({ seed, servers, ensemble: { maxSessionTimeout: 200_000, leaderTimeout: 1000 } });
+  const ensemble = { maxSessionTimeout: 200_000, leaderTimeout: 1000, reconfigEnabled: true };
+  const sim = createSimulation({ seed, servers, ensemble });
   sim.network.backoff = true;
   await sim.start();
   return sim;
@@ -108,6 +111,29 @@ test.each([
   expect([writer.failures, sim.now - writer.writtenAt < 1000]).toEqual([0, true]);
   expect([sim.network.traffic.connections, sim.network.connections().length]).toEqual([1 + probes, 1]);
 });
+
+test.each([3100, 30_000, 300_000])(
+  'a joining server finds the members within 3 s after an outage of %d ms',
+  async (ms) => {
+    using sim = await start(ms, 3);
+    const machine = new Machine(sim.kernel, 99);
+    machine.boot();
+    const sockets = sim.network.attach(machine, 'joiner');
+    sim.network.isolate(machine.id);
+    const search = new MemberSearch(
+      {
+        servers: sim.specs.map(({ host, electionPort }) => ({ host, port: electionPort })),
+        self: { host: 'joiner', quorumPort: 2888, electionPort: 3888 },
+      },
+      { transport: tcpTransport({ sockets }), sockets, clock: machine.clock, random: sim.chance },
+    );
+    await sim.advance(ms);
+    sim.heal();
+    const healedAt = sim.now;
+    expect((await sim.run(search.found)).servers).toHaveLength(3);
+    expect(sim.now - healedAt).toBeLessThan(BOUND);
+  },
+);
 
 describe('the client port closes a connection', () => {
   async function dial(sim: Simulation): Promise<Side> {
