@@ -36,6 +36,18 @@ test('30 copies form one ensemble without a reconfiguration', async () => {
   expect(world.proposals).toEqual([]);
 });
 
+test.each([1, 2, 3, 4, 5, 6])(
+  '10 copies that start at random times all tolerate a failure soon (seed %i)',
+  async (seed) => {
+    using world = new World({ seed, voters: 3 });
+    for (let i = 0; i < 10; i++) {
+      const copy = world.add();
+      world.kernel.after(world.chance.below(300), null, 'start', () => world.boot(copy));
+    }
+    await world.settle(3000);
+  },
+);
+
 test('a refused clone does not become the address of its original', async () => {
   using world = await started(3);
   const original = follower(world);
