@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Host } from './hosts.ts';
+import { dropPackets, type Host } from './hosts.ts';
 import type { Status, System } from './systems.ts';
 
 /** How often each member gets a new write, whether or not it has answered the earlier ones, ms. */
@@ -17,10 +17,13 @@ interface Acknowledgement {
   readonly at: number;
 }
 
+const setOf = (hosts: readonly Host[]): string => `{ ${hosts.map(({ address }) => address)} }`;
+const between = (from: readonly Host[], to: readonly Host[]): string => `ip saddr ${setOf(from)} ip daddr ${setOf(to)}`;
+
 /** The members of one system, under a steady load of writes, with their faults. */
 export class Cluster {
   readonly #processes = new Map<Host, ChildProcess>();
-  readonly #dropped = new Map<Host, string[]>();
+  #dropped: string[] = [];
   readonly #acknowledged: Acknowledgement[] = [];
   #load: NodeJS.Timeout | undefined;
 
@@ -33,7 +36,7 @@ export class Cluster {
   ) {}
 
   async start(): Promise<void> {
-    this.heal();
+    await this.heal();
     let writes = 0;
     this.#load = setInterval(() => {
       const [host, key] = [this.hosts[writes % this.hosts.length], `key${writes++}`];
@@ -53,25 +56,21 @@ export class Cluster {
   // ---- faults ----
 
   /** Drops what any of `from` sends to any of `to`. */
-  cut(from: readonly Host[], to: readonly Host[]): void {
-    for (const host of to) {
-      const senders = from.filter((sender) => sender !== host).map(({ address }) => address);
-      if (senders.length > 0) this.#drop(host, `ip saddr { ${senders} }`);
-    }
+  cut(from: readonly Host[], to: readonly Host[]): Promise<void> {
+    return this.#drop(between(from, to));
   }
 
-  separate(a: readonly Host[], b: readonly Host[]): void {
-    this.cut(a, b);
-    if (a !== b) this.cut(b, a);
+  separate(a: readonly Host[], b: readonly Host[]): Promise<void> {
+    return this.#drop(between(a, b), between(b, a));
   }
 
-  block(host: Host, port: number): void {
-    this.#drop(host, `tcp dport ${port}`);
+  block(host: Host, port: number): Promise<void> {
+    return this.#drop(`ip daddr ${host.address} tcp dport ${port}`);
   }
 
-  #drop(host: Host, match: string): void {
-    this.#dropped.set(host, [...(this.#dropped.get(host) ?? []), match]);
-    host.drop(this.#dropped.get(host)!);
+  #drop(...matches: string[]): Promise<void> {
+    this.#dropped.push(...matches);
+    return dropPackets(this.name, this.#dropped);
   }
 
   async kill(host: Host): Promise<void> {
@@ -80,10 +79,10 @@ export class Cluster {
     if (member?.kill('SIGKILL')) await once(member, 'exit');
   }
 
-  /** Opens all firewalls, and starts the members that were killed. */
-  heal(): void {
-    for (const host of this.#dropped.keys()) host.drop([]);
-    this.#dropped.clear();
+  /** Ends the dropping of packets, and starts the members that were killed. */
+  async heal(): Promise<void> {
+    this.#dropped = [];
+    await this.#drop();
     for (const host of this.hosts.filter((member) => !this.#processes.has(member))) {
       const dataDir = join(this.directory, host.address);
       const [program, ...args] = this.system.command({ host, hosts: this.hosts, name: this.name, dataDir });

@@ -10,7 +10,7 @@ export interface Fault {
   readonly kind?: 'outage' | 'kill';
   /** A port that the system must have. */
   readonly needs?: keyof System['ports'];
-  inject(cluster: Cluster, leader: Host, followers: readonly Host[]): unknown;
+  inject(cluster: Cluster, leader: Host, followers: readonly Host[]): Promise<void>;
 }
 
 const blocked = (port: keyof System['ports']): Fault => ({
@@ -57,17 +57,17 @@ export const FAULTS: readonly Fault[] = [
     voters: 5,
     inject(cluster, leader, [, ...others]) {
       const leaves = [leader, ...others];
-      cluster.separate(leaves, leaves);
+      return cluster.cut(leaves, leaves);
     },
   },
   {
     name: 'constrained election: that follower is outdated, and the leader cut off',
     voters: 5,
     async inject(cluster, leader, [centre, ...leaves]) {
-      cluster.separate([leader], [centre]);
+      await cluster.separate([leader], [centre]);
       await sleep(300);
       const others = [leader, ...leaves];
-      cluster.separate(others, others);
+      await cluster.cut(others, others);
     },
   },
 ];

@@ -1,6 +1,7 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 
 /*
  * Hosts on a bridge, each a network namespace. This process must have network and mount namespaces of its own, so that
@@ -32,16 +33,18 @@ export class Host {
   spawn(program: string, args: readonly string[], log: number): ChildProcess {
     return spawn('ip', ['netns', 'exec', this.#name, program, ...args], { stdio: ['ignore', log, log] });
   }
+}
 
-  /**
-   * Replaces the firewall with one that drops the packets that match any of the expressions. It drops them on arrival,
-   * because a sender would get an error from its own firewall.
-   */
-  drop(matches: readonly string[]): void {
-    const rules = matches.map((match) => `${match} drop\n`).join('');
-    const table = `table ip faults { chain input { type filter hook input priority 0;\n${rules} }\n }`;
-    run(`ip netns exec ${this.#name} nft --file -`, `flush ruleset\n${table}\n`);
-  }
+/**
+ * Replaces the rules of one table in a single step. The bridge then drops the packets that match any of the
+ * expressions, so that neither sender nor receiver learns of it.
+ */
+export async function dropPackets(table: string, matches: readonly string[]): Promise<void> {
+  const rules = matches.map((match) => `${match} drop; `).join('');
+  const chain = `chain forward { type filter hook forward priority 0; ${rules}}`;
+  await promisify(execFile)('nft', [
+    `add table bridge ${table}; flush table bridge ${table}; table bridge ${table} { ${chain}; }`,
+  ]);
 }
 
 export class Network {

@@ -110,7 +110,7 @@ async function measure(cluster: Cluster, fault: Fault): Promise<Outcome | null> 
   await over;
   const lateElections = (await cluster.epoch()) - epoch;
   const gap = cluster.longestGap(began, performance.now());
-  cluster.heal();
+  await cluster.heal();
   const healedAt = performance.now();
   await cluster.whole();
   return { lasted, gap, afterHeal: cluster.allWriteAfter(healedAt), lateElections };
