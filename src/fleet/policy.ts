@@ -153,10 +153,10 @@ function* reunions(view: FleetView, voters: CopyHealth[], spares: CopyHealth[]):
 const byStrangers = (a: CopyHealth, b: CopyHealth): number => b.strangers.length - a.strangers.length;
 
 /** Whether a member is shutting down, has been down for long, or is down and has lost its address to another copy. */
-function isGone({ id, isUp, duration, isLeaving }: CopyHealth, view: FleetView): boolean {
+function isGone({ id, isUp, duration, isLeaving, spec }: CopyHealth, view: FleetView): boolean {
   if (isUp || isLeaving) return isLeaving;
   const running = view.copies.flatMap((copy) => (copy.isUp && copy.spec !== undefined ? [copy.spec] : []));
-  const isDisplaced = view.members.some((member) => member.id === id && collides(member, running));
+  const isDisplaced = view.members.some((member) => member.id === id && collides(spec ?? member, running));
   return duration >= (isDisplaced ? view.stableAfter : view.replaceAfter);
 }
 

@@ -125,6 +125,7 @@ test.each<[string, Row[], string | undefined, number?]>([
   ['promotes a released observer', [voter, observer, outsider], '1 2o 3'],
   ['updates addresses that were exchanged', [voter, { ...voter, at: 3 }, { ...voter, at: 2 }], '1 2@3 3@2'],
   ['replaces a voter early whose address is taken', [voter, voter, down(voter, 1000), { at: 3 }], '1 2 4@3'],
+  ['waits for such a voter if it has moved too', [voter, voter, { ...down(voter, 1000), at: 7 }, { at: 3 }], undefined],
   ['resolves a chain of reused addresses', [voter, { ...voter, at: 3 }, down(voter), { at: 2 }], '1 2@3 4@2'],
   ['keeps the address of a voter that might return', [voter, { ...voter, at: 3 }, down(voter)], undefined],
   ['makes no change that would lack a quorum', [voter, down(voter), down(voter), observer], undefined],
