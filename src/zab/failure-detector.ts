@@ -56,11 +56,7 @@ export class FailureDetector {
     this.#heard.clear();
     this.#suspicions.clear();
     this.#stalls = new StallDetector();
-    if (role === null) return;
-    const { config, reachability } = this.#ctx;
-    // Such voters learn the result at once, so a leader need not wait for them to connect before it misses them.
-    const expected = config.quorum.ids.filter((id) => reachability.probes(id) && this.#answersHeartbeats(id));
-    for (const id of role.kind === 'leading' ? expected : [role.leaderId]) this.#heard.set(id, this.#beat);
+    if (role !== null && role.kind !== 'leading') this.#heard.set(role.leaderId, this.#beat);
   }
 
   tick(): void {
@@ -131,6 +127,11 @@ export class FailureDetector {
   /** Only `syncLimit` applies to a follower that is not expected to send heartbeats, and has sent none. */
   #checkFollowers(leader: Leader): void {
     const { quorum, id } = this.#ctx.config;
+    // A voter that probes learns the result of the election at once, so its silence counts before it has connected.
+    for (const voter of quorum.ids) {
+      const isExpected = this.#ctx.reachability.probes(voter) === true && this.#answersHeartbeats(voter);
+      if (isExpected && !this.#heard.has(voter)) this.#heard.set(voter, this.#beat);
+    }
     let alive = quorum.bit(id);
     for (const { serverId, bit, lastHeard } of leader.learners.values()) {
       if (serverId === null || !this.#heard.has(serverId)) alive |= bit;

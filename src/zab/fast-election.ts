@@ -13,6 +13,7 @@ const MAX_RESEND_DELAY = 2000;
 interface SettledVote extends Vote {
   readonly round: number;
   readonly state: PeerStateCode;
+  readonly isEstablished: boolean;
 }
 
 /**
@@ -172,13 +173,15 @@ export class FastElection implements Election {
   }
 
   #settledVote(from: number, vote: Vote, n: Notification): Decision | undefined {
-    this.#settled.set(from, { ...vote, round: n.electionEpoch, state: n.state });
+    const isEstablished = n.extension?.established === true;
+    this.#settled.set(from, { ...vote, round: n.electionEpoch, state: n.state, isEstablished });
     if (n.electionEpoch === this.round) this.#votes.set(from, vote);
     else this.#votes.delete(from);
     if (this.#isProvenLeader(from, vote, n)) return { vote, round: n.electionEpoch };
-    // A leader gives up for a learner with a longer history, so a server that cannot lead waits until it is established.
-    const wouldDepose = this.#probes(vote.leader) && compareHistories(vote, this.#own) < 0 && this.#candidacy.isCutOff;
-    if (wouldDepose) return this.#reconsider();
+    // A new leader resigns for a learner with a longer history. The voters have passed this server over, and would do so
+    // again, so it waits until that leader is established. Only a leader without any history must not get that far.
+    const wouldDepose = this.#probes(vote.leader) && vote.peerEpoch > 0 && compareHistories(vote, this.#own) < 0;
+    if (wouldDepose && this.#settled.get(vote.leader)?.isEstablished !== true) return this.#reconsider();
     if (n.electionEpoch === this.round) {
       const inRound = this.#supporters(this.#votes, vote, sameLeader);
       const isElected = this.#ctx.config.quorum.isQuorum(inRound) && this.#maySupport(vote);
@@ -205,8 +208,7 @@ export class FastElection implements Election {
     if (n.state !== PeerState.LEADING || vote.leader !== from || !this.#probes(from)) return false;
     if (screen.isExcluded(from)) return false;
     if (n.extension?.established === true) return vote.peerEpoch >= history.reachedEpoch;
-    const isAcceptable = compareHistories(vote, this.#own) >= 0 && !this.#candidacy.avoids(from);
-    return n.electionEpoch >= this.round && isAcceptable && this.#maySupport(vote);
+    return compareHistories(vote, this.#own) >= 0 && !this.#candidacy.avoids(from) && this.#maySupport(vote);
   }
 
   /**
@@ -306,9 +308,14 @@ export class FastElection implements Election {
   }
 
   #tally(): Decision | undefined {
-    const { quorum, finalizeWait } = this.#ctx.config;
-    const maySupport = this.#maySupport(this.proposal);
-    if (!maySupport || !quorum.isQuorum(this.#supporters(this.#votes, this.proposal, sameVote))) {
+    const { id, quorum, finalizeWait } = this.#ctx.config;
+    // A candidate that probes announces its victory. Until then it might still change its own vote.
+    const isAwaited = this.proposal.leader !== id && this.#probes(this.proposal.leader);
+    if (
+      isAwaited ||
+      !this.#maySupport(this.proposal) ||
+      !quorum.isQuorum(this.#supporters(this.#votes, this.proposal, sameVote))
+    ) {
       this.#finalizeAt = Number.POSITIVE_INFINITY;
       return undefined;
     }

@@ -154,7 +154,9 @@ export class Peer implements ZabContext {
     const isSameLeader =
       designatedLeader === null ? isSameVoter(servers, ensemble.servers, leaderId) : designatedLeader === leaderId;
     // It might have learned about its vote in this reconfiguration after the role started.
-    if (isSameLeader && (this.#role.kind === 'observing') === ensemble.isObserver) return;
+    const isSameRole = (this.#role.kind === 'observing') === ensemble.isObserver;
+    // Learners that were kept in case this server was designated would otherwise wait for `initLimit`.
+    if (isSameLeader && isSameRole) return this.#refuseLinks();
     const next = designatedLeader === null ? 'the leader is no longer a voter' : `server ${designatedLeader} leads`;
     this.restartElection(`the membership has changed, and ${isSameLeader ? 'this server has a new role' : next}`);
     this.#nextLeader = designatedLeader;
@@ -243,9 +245,9 @@ export class Peer implements ZabContext {
     const role = this.#role;
     if (message.kind === 'voteRequest') this.#respondToVoteRequest(from, message.xid);
     else if (role.kind === 'looking') this.#decide(role.election.message(from, message));
-    else if (role.kind !== 'stopped' && message.kind === 'notification' && message.state === PeerState.LOOKING) {
+    else if (role.kind !== 'stopped' && message.kind === 'notification') {
       if (!role.serving && this.#overtakes(from, message)) role.overtaken(from);
-      if (this.#leaveReason === null) this.#sendVote(from);
+      if (this.#leaveReason === null && message.state === PeerState.LOOKING) this.#sendVote(from);
     }
     if (message.kind === 'notification' && message.state === PeerState.LOOKING && !this.serving)
       this.#lookingPeers.add(from);
@@ -643,11 +645,15 @@ export class Peer implements ZabContext {
 
   /**
    * Whether a voter is past the election that produced this role: in a later round, or with a better vote in the same
-   * one. So is the elected server if it has stood down.
+   * one. A voter that probes follows a new leader of any round, so it counts only if it cannot, or leads itself.
    */
   #overtakes(from: number, n: Notification): boolean {
     if (this.#role instanceof HistoryFetch || !this.config.quorum.isVoter(from)) return false;
-    if (from === this.#vote.leader && n.leader !== from && this.reachability.probes(from) === true) return true;
+    const isLooking = n.state === PeerState.LOOKING;
+    if (this.reachability.probes(from) !== true) {
+      if (!isLooking) return false;
+    } else if (from === this.#vote.leader) return isLooking;
+    else if (isLooking ? this.reachability.wouldFollow(from, this.#vote) : n.state !== PeerState.LEADING) return false;
     if (n.electionEpoch < this.#round) return false;
     const vote = voteOf(n);
     if (n.electionEpoch > this.#round) return true;
@@ -676,8 +682,13 @@ export class Peer implements ZabContext {
           : PeerState.OBSERVING;
     if (role.kind === 'stopped' || role.kind === 'looking') return undefined;
     const vote = role.serving ? { ...this.#vote, peerEpoch: role.epoch } : this.#vote;
-    const fields = role.kind === 'leading' && role.serving ? { established: true } : undefined;
-    return notification(this, to, state, vote, this.#round, fields);
+    const established = role.kind === 'leading' && role.serving;
+    // Otherwise a candidate that was passed over would stand again, and its better vote would end the new term.
+    const declines = !role.serving && to !== role.leaderId && this.reachability.isBlocked(to);
+    return notification(this, to, state, vote, this.#round, {
+      ...(established && { established }),
+      ...(declines && { declines }),
+    });
   }
 
   #sendHeartbeat(to: number, fields: Extension): void {

@@ -1,7 +1,7 @@
 import { parseZxidHex } from '../model/zxid.ts';
 import { type ElectionMessage, type Notification, PeerState } from './messages.ts';
 import type { Outbox } from './outbox.ts';
-import { type Vote, voteOf } from './vote.ts';
+import { compareHistories, type Vote, voteOf } from './vote.ts';
 
 /**
  * How long a server that does not probe can leave probes unanswered, in ms. Earlier releases repeat their vote at least
@@ -120,10 +120,14 @@ export class Reachability {
   /** The history of a looking server that supports no candidate, in the form of a vote for it. */
   unofferedHistoryOf(server: number): Vote | undefined {
     const n = this.#contacts.get(server)?.lastVote;
-    if (n?.state !== PeerState.LOOKING || voteOf(n) !== undefined) return undefined;
-    const { last = '', epoch = 0, empty } = n.extension ?? {};
-    const zxid = parseZxidHex(last);
-    return zxid === undefined || empty !== undefined ? undefined : { leader: server, zxid, peerEpoch: epoch };
+    return n?.state === PeerState.LOOKING && voteOf(n) === undefined ? historyIn(server, n) : undefined;
+  }
+
+  /** Whether a looking server follows this one as soon as it learns that this one has won with that vote. */
+  wouldFollow(server: number, vote: Vote): boolean {
+    const n = this.#contacts.get(server)?.lastVote;
+    const history = n && historyIn(server, n);
+    return history !== undefined && !this.declines(server) && compareHistories(history, vote) <= 0;
   }
 
   /** Only a server that probes is marked, because no other would stand down. */
@@ -151,3 +155,10 @@ export class Reachability {
 }
 
 const isProbing = ({ extension }: Notification): boolean => extension?.last !== undefined;
+
+/** Undefined for a server that is empty or does not probe. */
+function historyIn(server: number, { extension = {} }: Notification): Vote | undefined {
+  const { last = '', epoch = 0, empty } = extension;
+  const zxid = parseZxidHex(last);
+  return zxid === undefined || empty !== undefined ? undefined : { leader: server, zxid, peerEpoch: epoch };
+}

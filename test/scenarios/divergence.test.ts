@@ -115,7 +115,10 @@ async function withWrongTree(role, selfRepair) {
     const others = servers.filter((server) => server !== wrong);
     for (const server of others) server.kill();
     await sim.until(() => !wrong.node.serving);
-    for (const server of others) server.start();
+    // The first has the lowest id, and so cannot win.
+    others[0].start();
+    await sim.until(() => wrong.node.serving);
+    others[1].start();
     await sim.until(() => wrong.node.role === 'leading' && others.every(({ node }) => node.serving));
   }
   for (let i = 0; i < 5; i++) {

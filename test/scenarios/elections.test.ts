@@ -111,13 +111,16 @@ test('ZOOKEEPER-3109: a leader whose only supporter changes its mind at the last
   const better = new Held();
   const votes: string[] = [];
   let linked = false;
-  sim.filterVotes((from, to, message, send) => {
+  sim.filterVotes((from, to, message, sendAs) => {
+    // As Apache ZooKeeper, server 1 is not known to follow a leader that announces itself.
+    const send = () => sendAs(from === 1 ? { ...message, extension: undefined } : message);
     if (from === 3) return to === 1 ? better.keep(send) : false;
     if (!linked) return first.keep(send);
     // Server 1 changes its mind before it learns that server 2 leads.
     if (sim.isUp(3) && message.state === PeerState.LEADING) return false;
     votes.push(`${from}>${to} ${describeElection(message)}`);
-    return true;
+    send();
+    return false;
   });
   const restart = seen.count(/did electionLinkUp/);
   for (const id of sim.servers) sim.restart(id);

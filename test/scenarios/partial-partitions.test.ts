@@ -140,3 +140,13 @@ test('observers that wait for a leader open no links to each other while a voter
   sim.crash(3);
   await sim.until(() => pairs().length === 6, 10_000);
 });
+
+test('a blocked server with the longest history does not depose a new leader whose follower is slow', async () => {
+  const { sim, leader, others } = await ensemble(3);
+  const session = await sim.openSession(leader);
+  sim.network.block(leader, sim.node(leader).members.servers[0].quorumPort);
+  await sim.advance(1200);
+  begin(session, '/uncommitted');
+  for (const [from, to] of [others, others.toReversed()]) sim.network.slow(from, to, { latency: { min: 80, max: 80 } });
+  expect(others).toContain(await elected(sim, sim.servers, leader, 4000));
+});

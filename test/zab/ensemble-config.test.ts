@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
 import type { ZabConfig } from '../../src/zab/context.ts';
 import { EnsembleConfig } from '../../src/zab/ensemble-config.ts';
@@ -418,6 +418,20 @@ describe('the next leader', () => {
     expect([peer.kind, peer.leaderId]).toEqual(['leading', 1]);
     // Discovery has ended with the learner that had come early.
     expect(out.persist).toMatchObject([{ kind: 'acceptedEpoch' }]);
+  });
+
+  it('refuses the learners that connected earlier when the leader stays', () => {
+    const { peer, state, out } = following();
+    const text = without(3, '100000005');
+    const early = new FakeLink('early');
+    const closeLink = vi.spyOn(out, 'closeLink');
+    peer.history.append(entry(z(1, 1)));
+    state.config = text;
+    peer.incoming(early);
+    expect(closeLink).not.toHaveBeenCalled();
+    peer.activate(text, 2);
+    expect(peer.kind).toBe('following');
+    expect(closeLink).toHaveBeenCalledWith(early, 'this server is not the leader', 'debug');
   });
 
   it('starts an election when the old leader has no vote or a new address, and none is designated', () => {

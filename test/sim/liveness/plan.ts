@@ -40,7 +40,7 @@ export const liveness: Plan = (seed) => {
     simulation: {
       servers,
       observers,
-      latency: [0.05, chance.pick([0.5, 2, 10])],
+      latency: [0.05, chance.pick([0.5, 2, 10, 50])],
       diskLatency: [0.02, chance.pick([1, 5, 20])],
       ensemble: {
         ...ensemble,
