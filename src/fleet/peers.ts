@@ -190,7 +190,9 @@ export class Peers {
       if (entry.isInFlight) continue;
       const { last } = entry;
       const hasFailed = typeof last?.result === 'string';
-      const isOwed = copies.has(key) && entry.informedOf < this.#announcements;
+      // Two copies that restart together see each other as tentative, so neither is a peer of the other yet.
+      const isCopy = copies.has(key) || (typeof last?.result === 'object' && last.result.isTentative === true);
+      const isOwed = isCopy && entry.informedOf < this.#announcements;
       const isSilent = hasFailed && last.endedAt - last.startedAt >= SILENCE;
       const isUrgent = isOwed || awaited.has(key) || (isSilent && pace.isLost);
       const isDue = last === undefined || (isOwed && !hasFailed);
