@@ -57,6 +57,8 @@ export class FleetLinks implements Surveyed {
   readonly #marks = new Marks();
   #connections = 0;
   #pauses = 0;
+  /** The sequence number of the last disk write, and since when it has been the last. */
+  #lastWrite = { seq: 0, since: 0 };
   /** When the last pause ended. What was heard before it can be arbitrarily old. */
   #resumedAt = Number.NEGATIVE_INFINITY;
   /** The processes that this server has recently followed. A leader in a crash loop does not remember its past. */
@@ -78,6 +80,10 @@ export class FleetLinks implements Surveyed {
     return PATIENCE * this.#peer.config.tickTime;
   }
 
+  get #isStalled(): boolean {
+    return this.#peer.now - this.#host.writingSince() > this.#patience;
+  }
+
   get #isLeader(): boolean {
     return this.#peer.kind === 'leading';
   }
@@ -87,7 +93,7 @@ export class FleetLinks implements Surveyed {
   /** Returns the ping to send instead. */
   sending(link: LinkToken, ping: PingMessage): PingMessage {
     const isReply = ping.touches !== null;
-    const news = isReply ? [this.guidance, this.contacts.unreached, this.#pauses] : [this.verdict];
+    const news = isReply ? [this.guidance, this.contacts.unreached, this.#pauses, this.#isStalled] : [this.verdict];
     if (this.#told.get(link)?.every((told, i) => told === news[i])) return ping;
     this.#told.set(link, news);
     return { ...ping, extension: { ...ping.extension, ...(isReply ? this.#ownReport() : this.#verdictFor(link)) } };
@@ -148,7 +154,18 @@ export class FleetLinks implements Surveyed {
   /** Must be called twice per tick. */
   check(): void {
     if (!this.#isLeader && this.#peer.serving) this.contacts.probe(this.#patience);
+    this.#probeDisk();
     this.#adoptVerdict();
+  }
+
+  /** A hung disk shows only in a write, so an idle voter stores its epoch again. That adds nothing to the history. */
+  #probeDisk(): void {
+    const { config, history, out, now, serving, isDurable } = this.#peer;
+    if (out.seq !== this.#lastWrite.seq) this.#lastWrite = { seq: out.seq, since: now };
+    if (!serving || !isDurable || !config.quorum.isVoter(config.id) || now - this.#lastWrite.since < config.tickTime)
+      return;
+    out.setAcceptedEpoch(history.acceptedEpoch);
+    this.#lastWrite = { seq: out.seq, since: now };
   }
 
   /** A learner that does not hear from its leader cannot vouch for the fleet. */
@@ -173,7 +190,14 @@ export class FleetLinks implements Surveyed {
     const { spec, isLeaving = false } = this.guidance.copies.find(({ id }) => id === this.#peer.config.id) ?? {};
     const entry = spec && configText([spec]).split('\n')[0];
     const leaderRestarts = Math.max(0, this.#leaders.filter(({ id }) => id === this.#peer.leaderId).length - 1);
-    return { leaving: isLeaving, entry, unreached: this.contacts.unreached, pauses: this.#pauses, leaderRestarts };
+    return {
+      leaving: isLeaving,
+      entry,
+      unreached: this.contacts.unreached,
+      pauses: this.#pauses,
+      leaderRestarts,
+      stalled: this.#isStalled,
+    };
   }
 
   #pinged(link: LinkToken, state: LinkState, { failuresTolerated, released, run }: Extension = {}): void {
@@ -205,8 +229,14 @@ export class FleetLinks implements Surveyed {
     if (extension?.leaving === undefined) return;
     const sender = this.#peer.learners.get(link)?.serverId;
     const spec = serversIn(extension.entry ?? '')?.find(({ id }) => id === sender);
-    const { leaving: isLeaving, unreached = [], pauses = 0, leaderRestarts = 0 } = extension;
-    state.report = { spec, isLeaving, unreached, pauses, leaderRestarts };
+    const {
+      leaving: isLeaving,
+      unreached = [],
+      pauses = 0,
+      leaderRestarts = 0,
+      stalled: isStalled = false,
+    } = extension;
+    state.report = { spec, isLeaving, unreached, pauses, leaderRestarts, isStalled };
   }
 
   publish(verdict: Verdict): void {
@@ -241,7 +271,7 @@ export class FleetLinks implements Surveyed {
       id,
       connection,
       isFollower,
-      isTimely: this.#isAlive(state) && behindSince >= horizon,
+      isTimely: this.#isAlive(state) && behindSince >= horizon && report?.isStalled !== true,
       behindSince,
       report,
     };

@@ -458,7 +458,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   }
 
   election(from: number, message: ElectionMessage): void {
-    this.#fleet?.contacts.heard(from);
+    this.#fleet?.contacts.received(from, message);
     if (!this.#isRepairing) this.#step((peer) => peer.electionMessage(from, message));
   }
 

@@ -14,6 +14,8 @@ export interface LinkReport extends CopyReport {
   readonly pauses: number;
   /** How many other processes with the leader's id it has followed within {@link FAILURE_MEMORY}. */
   readonly leaderRestarts: number;
+  /** Whether one of its disk writes is late. */
+  readonly isStalled: boolean;
 }
 
 /** How the leader, or one of its synchronised learners, keeps up. */

@@ -1,3 +1,4 @@
+import type { ElectionMessage } from '../zab/messages.ts';
 import type { Peer } from '../zab/peer.ts';
 
 /** A voter that has not answered. Times are monotonic ms. */
@@ -39,7 +40,9 @@ export class VoterContacts {
     if (unreached.join() !== this.unreached.join()) this.unreached = unreached;
   }
 
-  heard(from: number): void {
+  /** Only a reply shows that the link works in both directions. */
+  received(from: number, message: ElectionMessage): void {
+    if (message.kind !== 'notification' || message.extension?.heartbeat !== 'reply') return;
     this.#silences.delete(from);
     if (this.unreached.includes(from)) this.unreached = this.unreached.filter((id) => id !== from);
   }

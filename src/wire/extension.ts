@@ -34,6 +34,7 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   diverged: isText,
   established: isFlag,
   leaving: isFlag,
+  stalled: isFlag,
   entry: isText,
   pauses: isUint32,
   leaderRestarts: isUint32,

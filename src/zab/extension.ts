@@ -72,6 +72,8 @@ export interface Extension {
   readonly pauses?: number;
   /** How many other processes with the leader's id it has recently followed. */
   readonly leaderRestarts?: number;
+  /** Whether one of its disk writes is late. */
+  readonly stalled?: boolean;
   // From the leader:
   /** A random number that identifies its process. */
   readonly run?: number;

@@ -38,6 +38,17 @@ test.each(['following', 'leading'])('a %s copy whose disk hangs counts as failed
   await writesAgain(world);
 });
 
+test.each(['following', 'leading'])('a %s copy whose disk hangs loses its vote in an idle fleet', async (role) => {
+  using world = await started(4, { writes: false });
+  const [hung, witness] = [withRole(world, role), withRole(world, 'observing')];
+  const { lastZxid } = witness.server!.tree;
+  await world.kernel.sleep(20_000);
+  expect([witness.server!.tree.lastZxid, tolerated(witness)]).toEqual([lastZxid, 1]);
+  hung.disk.hang();
+  await within(world, 9000, () => tolerated(witness) === 0);
+  await within(world, 7000, () => !hasVote(world, hung) && tolerated(witness) === 1);
+});
+
 test('a uniformly slow disk costs no copy its vote', async () => {
   using world = await started(4);
   const changes = world.proposals.length;
