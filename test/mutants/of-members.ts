@@ -192,8 +192,8 @@ const faults: readonly Mutant[] = [
     name: 'members: a promoted observer keeps observing',
     why: 'the new quorum needs its ACKs',
     file: peer,
-    find: "if (isSameLeader && (this.#role.kind === 'observing') === ensemble.isObserver) return;",
-    replace: 'if (isSameLeader) return;',
+    find: 'if (isSameLeader && isSameRole) return',
+    replace: 'if (isSameLeader) return',
     seeds: 20,
   },
   {
