@@ -59,7 +59,7 @@ export function nextChange(view: FleetView): Change | null {
   for (const { servers, reason } of candidateChanges(view)) {
     const next = relocated(servers, view);
     const isSame = next.length === view.members.length && next.every((server) => view.members.includes(server));
-    if (!isSame && marginOf(next, view) >= 0 && !next.some((server) => collides(server, next)))
+    if (!isSame && marginOf(next, view) >= 0 && hasLeader(next, view) && !next.some((server) => collides(server, next)))
       return { servers: next, reason };
   }
   return null;
@@ -185,6 +185,15 @@ function marginOf(servers: readonly ServerSpec[], { copies }: FleetView): number
   const voters = servers.filter(isVoter);
   const present = copies.filter(({ id, isUp, isFollower }) => isUp && isFollower && has(voters, id));
   return present.length - (Math.floor(voters.length / 2) + 1);
+}
+
+/** Whether the leader stays, or one of the voters of `servers` reaches a majority of them and so can succeed it. */
+function hasLeader(servers: readonly ServerSpec[], view: FleetView): boolean {
+  const ids = voterIds(servers);
+  const voters = view.copies.filter(({ id, isUp }) => isUp && ids.includes(id));
+  const reachedBy = (a: CopyHealth): number =>
+    voters.filter((b) => !a.strangers.includes(b.id) && !b.strangers.includes(a.id)).length;
+  return ids.includes(view.leaderId) || voters.some((voter) => reachedBy(voter) > ids.length / 2);
 }
 
 /** Whether another of `servers` uses one of this server's ports. */

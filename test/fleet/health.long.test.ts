@@ -49,6 +49,19 @@ test.each(['following', 'leading'])('a %s copy whose disk hangs loses its vote i
   await within(world, 7000, () => !hasVote(world, hung) && tolerated(witness) === 1);
 });
 
+test('a leader that shuts down keeps its vote if the others reach only it', async () => {
+  using world = await started(4);
+  const hub = world.leader!;
+  const others = world.copies.filter((copy) => copy !== hub).map(({ machine }) => machine.id);
+  for (const [i, id] of others.entries()) world.network.partition([id], others.slice(i + 1));
+  await world.kernel.sleep(8000);
+  await world.kernel.keepRunning(hub.node!.shutdown());
+  world.crash(hub);
+  world.boot(hub);
+  await writesAgain(world);
+  expect(hasVote(world, hub)).toBe(true);
+});
+
 test('a uniformly slow disk costs no copy its vote', async () => {
   using world = await started(4);
   const changes = world.proposals.length;
