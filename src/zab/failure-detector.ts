@@ -133,14 +133,19 @@ export class FailureDetector {
       if (isExpected && !this.#heard.has(voter)) this.#heard.set(voter, this.#beat);
     }
     let alive = quorum.bit(id);
-    for (const { serverId, bit, lastHeard } of leader.learners.values()) {
+    let active = 0;
+    for (const { serverId, bit, lastHeard, phase } of leader.learners.values()) {
+      if (phase === 'active') active |= bit;
       if (serverId === null || !this.#heard.has(serverId)) alive |= bit;
       else if (lastHeard > this.#beatAt) this.#heard.set(serverId, this.#beat);
     }
     this.#beat++;
     const silent: number[] = [];
     for (const follower of this.#heard.keys()) {
-      if (this.#isSilent(follower)) silent.push(follower);
+      // A path that drops only large packets lets a follower reconnect forever, without ever catching up.
+      const isBlocked =
+        leader.serving && (active & quorum.bit(follower)) === 0 && this.#ctx.reachability.declines(follower);
+      if (isBlocked || this.#isSilent(follower)) silent.push(follower);
       else alive |= quorum.bit(follower);
     }
     if (silent.length === 0 || quorum.isQuorum(alive)) return;

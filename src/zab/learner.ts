@@ -379,7 +379,6 @@ export abstract class Learner {
     const { history, out } = this.ctx;
     if (this.#phase !== 'connecting' || this.link === null) return this.fail('unexpected LEADERINFO');
     if (version < PROTOCOL_VERSION) return this.fail(`unsupported protocol version 0x${version.toString(16)}`);
-    this.ctx.reachability.setBlocked(this.leaderId, false);
     const objection = this.objectionTo(epoch, this.#extension);
     if (objection !== undefined) return this.fail(objection);
     if (epoch > MAX_EPOCH) return this.fail(`epoch ${epoch} exceeds the maximum ${MAX_EPOCH}`);
@@ -506,6 +505,7 @@ export abstract class Learner {
     if (!zxidEquals(zxid, makeZxid(this.#epoch, 0)))
       return this.fail(`NEWLEADER ${formatZxid(zxid)} does not match epoch ${this.#epoch}`);
     this.#enter('newLeader');
+    this.ctx.reachability.setBlocked(this.leaderId, false);
     if (this.#received !== null) this.#adopt(this.#received);
     this.#received = null;
     out.setCurrentEpoch(this.#epoch);

@@ -1,6 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { finale } from '../../src/testing/explore/finale.ts';
 import { createSimulation } from '../../src/testing/simulation.ts';
+import { TcpQuorumLink } from '../../src/transport/tcp-quorum.ts';
+import { Packet } from '../../src/zab/messages.ts';
 import { begin, create, level, names } from './kit.ts';
 
 /** A serving ensemble with a fleet's timing, on a network that drops packets. */
@@ -149,4 +151,19 @@ test('a blocked server with the longest history does not depose a new leader who
   begin(session, '/uncommitted');
   for (const [from, to] of [others, others.toReversed()]) sim.network.slow(from, to, { latency: { min: 80, max: 80 } });
   expect(others).toContain(await elected(sim, sim.servers, leader, 4000));
+});
+
+test('a leader whose links stall at each proposal is replaced, although its followers can reconnect', async () => {
+  const { sim, leader, others } = await ensemble(3);
+  const session = await sim.openSession(leader);
+  // As on a path that drops large packets: the bytes count as sent, and neither they nor later ones arrive.
+  const { send } = TcpQuorumLink.prototype;
+  const stalled = new Set();
+  using _spy = vi.spyOn(TcpQuorumLink.prototype, 'send').mockImplementation(function (message, isUrgent) {
+    if (message.type === Packet.PROPOSAL && message.entry.bytes.length > 1400) stalled.add(this);
+    if (stalled.has(this)) this.bytesSent++;
+    else send.call(this, message, isUrgent);
+  });
+  session.create('/large', 'x'.repeat(5000)).catch(() => {});
+  expect(others).toContain(await elected(sim, sim.servers, leader, 5000));
 });
