@@ -40,7 +40,7 @@ export class Candidacy {
 
   /**
    * Whether this server reaches other voters, but too few that would elect it. One that reaches none keeps standing, so
-   * that its vote is the first thing that they hear.
+   * that it sends its vote as soon as it hears one.
    */
   get isCutOff(): boolean {
     const { config, identity, history, screen } = this.#ctx;

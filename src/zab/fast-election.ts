@@ -40,6 +40,8 @@ export class FastElection implements Election {
   #finalizeAt = Number.POSITIVE_INFINITY;
   /** The vote that the voters were last sent. */
   #announced = NO_VOTE;
+  /** The voters that were sent no vote because they were silent. */
+  readonly #unheard = new Set<number>();
   readonly #own: Vote;
   readonly #candidacy: Candidacy;
   readonly #ctx: ZabContext;
@@ -70,6 +72,7 @@ export class FastElection implements Election {
 
   message(from: number, message: ElectionMessage): Decision | undefined {
     if (message.kind !== 'notification') return undefined;
+    if (this.#unheard.delete(from)) this.#sendTo(from);
     const vote = voteOf(message);
     const isLooking = message.state === PeerState.LOOKING;
     if (isLooking && !this.#mayLead(from)) {
@@ -349,8 +352,12 @@ export class FastElection implements Election {
   }
 
   #sendTo(peer: number): void {
-    const fields = this.#candidacy.avoids(peer) ? { declines: true } : undefined;
-    const message = notification(this.#ctx, peer, PeerState.LOOKING, this.#offer, this.round, fields);
+    // Over a one-way link, that voter would otherwise wait for a candidate that never receives its vote.
+    const isUnheard = this.#probes(peer) && !this.#candidacy.reaches(peer);
+    if (isUnheard) this.#unheard.add(peer);
+    const fields = isUnheard || this.#candidacy.avoids(peer) ? { declines: true } : undefined;
+    const vote = isUnheard ? NO_VOTE : this.#offer;
+    const message = notification(this.#ctx, peer, PeerState.LOOKING, vote, this.round, fields);
     this.#ctx.out.act({ kind: 'election', peer, message });
   }
 }

@@ -1,4 +1,4 @@
-import { counterOf, ZXID_NONE } from '../model/zxid.ts';
+import { counterOf, parseZxidHex, ZXID_NONE } from '../model/zxid.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { describeConfig, type EnsembleConfig, versionOf } from './ensemble-config.ts';
 import type { Extension } from './extension.ts';
@@ -249,7 +249,7 @@ export class VoteScreen {
 
 function showsHistory(notification: Notification): boolean {
   const { extension, state } = notification;
-  if (extension?.ensemble !== undefined) return true;
+  if (extension?.ensemble !== undefined || parseZxidHex(extension?.last ?? '')?.isZero() === false) return true;
   const vote = voteOf(notification);
   // A serving server still reports the zxid of its election, but with the new epoch.
   return (

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { finale } from '../../src/testing/explore/finale.ts';
 import { createSimulation } from '../../src/testing/simulation.ts';
+import { ElectionManager } from '../../src/transport/tcp-election.ts';
 import { TcpQuorumLink } from '../../src/transport/tcp-quorum.ts';
 import { Packet } from '../../src/zab/messages.ts';
 import { begin, create, level, names } from './kit.ts';
@@ -166,4 +167,13 @@ test('a leader whose links stall at each proposal is replaced, although its foll
   });
   session.create('/large', 'x'.repeat(5000)).catch(() => {});
   expect(others).toContain(await elected(sim, sim.servers, leader, 5000));
+});
+
+test('the best candidate gets no votes that would not arrive, even if its own messages do', async () => {
+  const { sim, leader, others } = await ensemble(3);
+  // Its transport cannot replace a link, so the others keep hearing it.
+  using _spy = vi.spyOn(ElectionManager.prototype, 'dropSilent').mockImplementation(() => {});
+  sim.filterVotes((_from, to) => to !== leader);
+  sim.filterSends((_from, to) => to !== leader);
+  expect(others).toContain(await elected(sim, others, leader, 5000));
 });
