@@ -80,6 +80,7 @@ const DISRUPTIVE = [
   'feedHighWater',
   'proposalWindowBytes',
   'requestWindowBytes',
+  'logBatchBytes',
 ] as const;
 
 /** Tiny values for some of the thresholds: one that is always tiny could hide another. */
