@@ -114,7 +114,9 @@ function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth
       yield { servers: withRole(members, voter, 'observer'), reason: `demoting voter ${voter.id}, which is surplus` };
     return;
   }
-  for (const voter of voters.filter((one) => gone.includes(one) || isUnfit(one, view))) {
+  // While a voter is down, the quorum might need every one that works, however unsteadily.
+  const areAllUp = voters.every(({ isUp }) => isUp);
+  for (const voter of voters.filter((one) => gone.includes(one) || (isUnfit(one, view) && (areAllUp || !one.isUp)))) {
     // A voter that is shutting down cannot wait for a spare to prove stable.
     for (const spare of voter.isLeaving ? spares : stable) {
       const reason = `replacing voter ${voter.id}, which ${stateOf(voter)}, with server ${spare.id}`;
@@ -124,7 +126,7 @@ function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth
   const isShort = voters.length < view.voters;
   for (const spare of isShort ? stable : [])
     yield { servers: withRole(members, spare, 'participant'), reason: `promoting server ${spare.id} to a voter` };
-  yield* reunions(view, voters, stable);
+  if (areAllUp) yield* reunions(view, voters, stable);
   // With one voter, the next quorum depends on the spare, and an observer cannot acknowledge its own promotion. Once it
   // is not a member, it reconnects as a follower.
   const isReconnecting = view.copies.some(({ id, isLeaving }) => !has(members, id) && !isLeaving);
@@ -134,7 +136,7 @@ function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth
   }
   if (voters.length <= MIN_VOTERS || spares.length > 0) return;
   // A voter that is shutting down might return, and would be needed if one that is down does not.
-  for (const voter of gone) if (!voter.isUp || voters.every(({ isUp }) => isUp)) yield removal(members, voter);
+  for (const voter of gone) if (!voter.isUp || areAllUp) yield removal(members, voter);
 }
 
 /** Replaces a voter that is cut off from another with a spare that reaches all that remain. */

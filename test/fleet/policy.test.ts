@@ -72,6 +72,12 @@ test.each<[string, Row[], string | undefined, number?]>([
   ['does not remove such a voter early', [voter, voter, voter, voter, departed(1000)], undefined, 5],
   ['replaces a flapping voter while it is up', [voter, voter, flapping(voter), observer], '1 2 4'],
   ['replaces a dead voter before a flapping one', [voter, flapping(voter), down(voter), observer], '1 2 4'],
+  [
+    'keeps a flapping voter while another is down',
+    [voter, voter, voter, flapping(voter), down(voter, 10), observer],
+    undefined,
+    5,
+  ],
   ['does not remove a flapping voter', [voter, voter, voter, voter, flapping(voter)], undefined, 5],
   ['does not promote a flapping copy', [voter, voter, down(voter), flapping(observer)], undefined],
   [
