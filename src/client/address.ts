@@ -1,5 +1,6 @@
 import { ZabError } from '../model/errors.ts';
 import { pathProblem } from '../tree/paths.ts';
+import { adviceFor, canBeHost, isUrl, type PortKind } from './host-syntax.ts';
 
 /** The address of a server's client port. */
 export interface ClientAddress {
@@ -32,18 +33,22 @@ const LATER_SERVER = /,\s*(?:\[[^\]]*\]|[^\s:,/[\]]+):\d+\s*(?:[,/]|$)/;
  */
 export function parseConnectString(text: string, option = 'servers'): ConnectString {
   try {
-    return parse(text);
+    return parse(text, option === 'join' ? 'election' : 'client');
   } catch (error) {
     throw new ZabError('BAD_OPTIONS', `${option}: ${(error as Error).message}`);
   }
 }
 
-function parse(text: string): ConnectString {
+function parse(text: string, kind: PortKind): ConnectString {
   if (typeof text !== 'string') throw new TypeError(`must be a string such as "host:2181", not ${typeof text}`);
+  if (isUrl(text.trim())) throw notAnAddress(text.trim(), kind);
   if (text.includes('?')) throw invalid('unexpected query (pass options as the second argument)', text);
   const [list, path] = splitChroot(text);
-  const servers = partsOf(list).map((part) => parseAddress(part, text));
+  const parts = partsOf(list);
+  const servers = parts.map((part) => parseAddress(part, kind));
   if (servers.length === 0) throw invalid('no server', text);
+  // One server is enough to get in, as when the others are down.
+  if (!servers.some(({ host }) => canBeHost(host))) throw notAnAddress(parts[0], kind);
   return { servers, chroot: parseChroot(path, text) };
 }
 
@@ -69,12 +74,16 @@ function splitAtSlash(text: string): [before: string, path: string] {
   return slash === -1 ? [text, ''] : [text.slice(0, slash), text.slice(slash)];
 }
 
-/** Parses `host`, `host:port` or `[address]:port`, which is a part of `text`. Throws a SyntaxError. */
-export function parseAddress(part: string, text: string, defaultPort = DEFAULT_PORT): ClientAddress {
+/** The error for an entry of a list, which says what to write instead. */
+export const notAnAddress = (entry: string, kind: PortKind): SyntaxError =>
+  new SyntaxError(`${JSON.stringify(entry)} is not a valid host or host:port: ${adviceFor(entry, kind)}`);
+
+/** Parses `host`, `host:port` or `[address]:port`. Throws a SyntaxError. */
+export function parseAddress(part: string, kind: PortKind, defaultPort = DEFAULT_PORT): ClientAddress {
   const match = /^(?:\[([^\]]+)\]|([^:[\]]+))(?::(\d+))?$/.exec(part);
-  if (match === null) throw invalid(`${JSON.stringify(part)} is not host:port (an IPv6 address needs brackets)`, text);
+  if (match === null) throw notAnAddress(part, kind);
   const port = match[3] === undefined ? defaultPort : Number(match[3]);
-  if (port < 1 || port > 65535) throw invalid(`port ${match[3]} is out of range`, text);
+  if (port < 1 || port > 65535) throw invalid(`port ${match[3]} is out of range`, part);
   return { host: match[1] ?? match[2], port };
 }
 

@@ -1,4 +1,5 @@
-import { parseAddress } from '../client/address.ts';
+import { notAnAddress, parseAddress } from '../client/address.ts';
+import { canBeHost } from '../client/host-syntax.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import { asError } from '../util/assert.ts';
@@ -30,9 +31,12 @@ export function parseList(list: unknown, port: number): Address[] {
     .filter((entry) => entry !== '')
     .map((entry) => {
       const isBareIpv6 = /^[^[]*:.*:/.test(entry);
-      const address = isBareIpv6 ? { host: entry, port } : parseAddress(entry, entry, port);
-      if (isHost(address.host) && address.port <= MAX_PORT) return address;
-      throw new SyntaxError(`${JSON.stringify(entry)} is not a valid host or host:port`);
+      const address = isBareIpv6 ? { host: entry, port } : parseAddress(entry, 'discovery', port);
+      if (!isHost(address.host) || !canBeHost(address.host)) throw notAnAddress(entry, 'discovery');
+      if (address.port <= MAX_PORT) return address;
+      throw new RangeError(
+        `the port of ${JSON.stringify(entry)} must be at most ${MAX_PORT}: a copy uses the next two`,
+      );
     });
 }
 

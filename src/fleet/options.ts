@@ -1,3 +1,4 @@
+import { canBeHost } from '../client/host-syntax.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Warn } from '../session/option-rules.ts';
 import { badOption, integerOption } from '../session/options.ts';
@@ -47,7 +48,7 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
   const { discover, name = 'default', secret, host } = settings;
   if (!/^[\w.-]{1,100}$/.test(name)) throw badOption('name', 'must have 1 to 100 letters, digits, _, - or .', name);
   if (secret === '') throw new ZabError('BAD_OPTIONS', 'option secret: must not be empty');
-  if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || host.split(':').length === 2))
+  if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || !canBeHost(host)))
     throw badOption('host', 'must be a name or an address, without a port, at which others reach this copy', host);
   const defaultPort = integerOption('port', settings.port ?? DEFAULT_PORT, 1, MAX_PORT);
   const replaceAfter = integerOption('replaceAfter', settings.replaceAfter ?? 5000, 100);
