@@ -4,6 +4,7 @@ import { type ErrorCode, ZabError } from '../model/errors.ts';
 import type { Acl, Id } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
+import { allocBytes, writeOctets } from '../util/bytes.ts';
 import { PageError } from './page-error.ts';
 
 /** A change that the page requests. `data` is in base64, and `version` is the one that the page displays. */
@@ -96,7 +97,12 @@ async function applyChange(change: PageChange, session: Session, signal: AbortSi
   }
 }
 
-const bytesOf = (base64: string): Uint8Array => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
+function bytesOf(base64: string): Uint8Array {
+  const octets = atob(base64);
+  const bytes = allocBytes(octets.length);
+  writeOctets(bytes, octets, 0);
+  return bytes;
+}
 
 // ---- request validation ----
 

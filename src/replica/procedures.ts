@@ -10,6 +10,7 @@ import type { PendingTree } from '../tree/pending-tree.ts';
 import { type ProcedureCall, responsePart } from '../tree/procedure-call.ts';
 import type { ProcedureOutcome, ProcedureRunner } from '../tree/procedure-runner.ts';
 import { octetsToText } from '../util/bytes.ts';
+import { type JsonLimits, parseLimitedJson } from '../util/json.ts';
 import { BoundedTree } from './bounded-tree.ts';
 import type { ResolvedOptions } from './options.ts';
 
@@ -17,6 +18,8 @@ import type { ResolvedOptions } from './options.ts';
 const MAX_TIME = 200;
 /** How many characters of a procedure's error are reported to its caller. */
 const MAX_REASON = 1000;
+/** Keeps the parsing of any client's arguments well below `MAX_TIME`. */
+const ARGUMENT_LIMITS: JsonLimits = { depth: 1000, containers: 50_000, keys: 50_000 };
 
 /** Runs the application's procedures while this server leads. Whatever a procedure does, only its own call fails. */
 export class Procedures implements ProcedureRunner {
@@ -59,7 +62,7 @@ export class Procedures implements ProcedureRunner {
         err: Err.unimplemented,
         failure: { problem: `is not registered on the leader, server ${id}` },
       };
-    const args: unknown = call.args === null ? undefined : JSON.parse(octetsToText(call.args));
+    const args: unknown = call.args === null ? undefined : parseLimitedJson(octetsToText(call.args), ARGUMENT_LIMITS);
     const startedAt = clock.now();
     const access = new Access(() => pending.applied, skipAcl || procedureReads === 'all', auth);
     const tree = new BoundedTree(pending, { access, identities: caller.identities }, clock, startedAt + MAX_TIME);

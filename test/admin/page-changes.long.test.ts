@@ -98,6 +98,8 @@ it('refuses bad input with its reason', async () => {
   expect(await post(' '.repeat(3 << 20))).toMatchObject({ status: 413 });
   for (const [change, why] of [
     [null, 'Unknown kind of change'],
+    ['['.repeat(500_000) + ']'.repeat(500_000), 'more than 8 levels of nesting'],
+    [{ ...setApp(0), more: Array(10_000).fill({}) }, 'more than 10000 values'],
     [{ kind: 'constructor' }, 'Unknown kind of change'],
     [{ ...setApp(0), version: '0' }, 'version'],
     [{ ...setApp(0), data: 'no base64!' }, 'data'],

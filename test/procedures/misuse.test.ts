@@ -49,3 +49,20 @@ it('a leader without the procedure refuses it by name', async () => {
   );
   expect(await session.call(`only${leader.id}`)).toEqual({ results: [], result: undefined });
 });
+
+it('arguments that are expensive to parse fail their call before the procedure runs', async () => {
+  rig = new Rig({ voters: 1 });
+  let calls = 0;
+  await rig.start(1, { procedures: { count: () => ({ operations: [], result: ++calls }) } });
+  const session = await (await rig.roles()).leader.openSession();
+  const nested = (depth: number): unknown => JSON.parse('['.repeat(depth) + ']'.repeat(depth));
+  for (const [args, excess] of [
+    [nested(1001), '1000 levels of nesting'],
+    [Array(50_000).fill([]), '50000 lists and objects'],
+    [{ ...Array(50_001).fill(0) }, '50000 different keys'],
+  ] as const) {
+    const refusal = { code: 'SYSTEM_ERROR', outcome: 'not-done', message: expect.stringContaining(excess) };
+    await expect(session.call('count', args)).rejects.toMatchObject(refusal);
+  }
+  expect((await session.call('count', [nested(999), Array(300_000).fill(0)])).result).toBe(1);
+});

@@ -60,11 +60,10 @@ export type DataFormat = 'text' | 'json' | 'hex';
 export function bestFormat(data: Uint8Array): DataFormat {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(data);
-    if (/^\s*[[{]/.test(text)) JSON.parse(text);
-    else return /[^\P{C}\s]/u.test(text) ? 'hex' : 'text';
-    return 'json';
-  } catch {
+    if (/^\s*[[{]/.test(text) && isJson(text)) return 'json';
     return isText(data) ? 'text' : 'hex';
+  } catch {
+    return 'hex';
   }
 }
 

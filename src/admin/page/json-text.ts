@@ -1,12 +1,17 @@
+import { type JsonLimits, parseLimitedJson } from '../../util/json.ts';
+
 /* Changes only the whitespace of JSON. Parsing it would round 64-bit numbers, and reorder or drop keys. */
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 /** Deeper levels are not indented further, so that the output stays proportional to the input. */
 const MAX_INDENT = 40;
+/** Data beyond these is shown as text, because its indented form would freeze the page. */
+const LIMITS: JsonLimits = { depth: 100, values: 100_000 };
 
+/** Whether the text is JSON that the page can indent. */
 export function isJson(text: string): boolean {
   try {
-    JSON.parse(text);
+    parseLimitedJson(text, LIMITS);
     return true;
   } catch {
     return false;

@@ -5,6 +5,7 @@ import { PLAIN_RULES } from '../../tree/acl-schemes.ts';
 import { pathProblem } from '../../tree/paths.ts';
 import { MAX_TTL } from '../../tree/store/row.ts';
 import { suggestion } from '../../util/closest.ts';
+import { JsonLimitError, type JsonLimits, parseLimitedJson } from '../../util/json.ts';
 import { PERMISSION_LETTERS, permissionsText } from '../files/text.ts';
 import { isWithin, MODES, type Mode, parentPath, type Subtree, sortedByPath, type Znode } from './subtree.ts';
 
@@ -58,14 +59,32 @@ export function parseSubtree(text: string): Subtree {
   return { path, znodes };
 }
 
+/**
+ * A valid file has five levels, a few keys and at least seven characters per value. The limits are wider, so that a
+ * small mistake gets the message that names it.
+ */
+const limitsOf = (text: string): JsonLimits => ({
+  depth: 32,
+  keys: 1000,
+  values: 10_000 + Math.floor(text.length / 7),
+});
+
+function lineAt(text: string, position: number): number {
+  let line = 1;
+  for (let at = text.indexOf('\n'); at !== -1 && at < position; at = text.indexOf('\n', at + 1)) line++;
+  return line;
+}
+
 function parseJson(text: string): unknown {
   if (text.trim() === '') throw new Error('it is empty');
   try {
-    return JSON.parse(text);
+    return parseLimitedJson(text, limitsOf(text));
   } catch (error) {
+    if (error instanceof JsonLimitError)
+      throw new Error(`it is not an export: it has ${error.excess} (line ${lineAt(text, error.position)})`);
     const { message } = error as Error;
     const [, position] = /at position (\d+)$/.exec(message) ?? [];
-    const line = position === undefined ? '' : ` (line ${text.slice(0, Number(position)).split('\n').length})`;
+    const line = position === undefined ? '' : ` (line ${lineAt(text, Number(position))})`;
     throw new Error(`it is not valid JSON: ${message}${line}`);
   }
 }

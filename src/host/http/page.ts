@@ -9,6 +9,7 @@ import { overview, status } from '../../admin/page-overview.ts';
 import { PageTree } from '../../admin/page-tree.ts';
 import { anyone, clients, operators, type Policy } from '../../admin/policy.ts';
 import { isStorageError, ZabError } from '../../model/errors.ts';
+import { JsonLimitError, type JsonLimits, parseLimitedJson } from '../../util/json.ts';
 import { installedFile } from '../installed-file.ts';
 import { pageText } from '../package-files.ts';
 import { MemberProbes } from './members.ts';
@@ -31,6 +32,8 @@ function contentPolicy(file: string): string {
 
 /** The maximum size of a change request, in bytes: the largest data that the page shows, in base64, plus an ACL. */
 const MAX_CHANGE = 2 << 20;
+/** An entry of an ACL has four values, at the third level. */
+const CHANGE_LIMITS: JsonLimits = { depth: 8, values: 10_000 };
 
 const READ_ONLY = 'This page is read-only: enable changes with admin.page.changes.enabled (option admin.pageChanges).';
 
@@ -123,8 +126,9 @@ async function readJson(request: IncomingMessage): Promise<unknown> {
     pieces.push(piece);
   }
   try {
-    return JSON.parse(Buffer.concat(pieces).toString());
-  } catch {
+    return parseLimitedJson(Buffer.concat(pieces).toString(), CHANGE_LIMITS);
+  } catch (error) {
+    if (error instanceof JsonLimitError) throw new PageError(400, `The body has ${error.excess}. Nothing was changed.`);
     throw new PageError(400, 'The body is not valid JSON.');
   }
 }

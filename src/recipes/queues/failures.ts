@@ -1,6 +1,7 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove } from '../own-znode.ts';
+import { parseRecord } from '../records.ts';
 import { retryOnConnectionLoss } from '../waits.ts';
 import type { QueueContext } from './context.ts';
 import { failuresOf, isMissing, type QueueParents } from './layout.ts';
@@ -54,7 +55,7 @@ export async function readFailure(
     const record = await retryOnConnectionLoss(session, signal, () =>
       session.getData(childPath(failuresOf(parents), name), { signal }),
     );
-    const { attempts, error } = Object(JSON.parse(record.text())) as Partial<Failure>;
+    const { attempts, error } = Object(parseRecord(record.text())) as Partial<Failure>;
     return typeof attempts === 'number' && typeof error === 'string' ? { attempts, error } : undefined;
   } catch (error) {
     if (isMissing(error) || error instanceof SyntaxError) return undefined;

@@ -6,7 +6,7 @@ import { awaitCleanupBriefly } from '../cleanup.ts';
 import { Group } from '../groups/group.ts';
 import { Election } from '../locks/election.ts';
 import { childPath } from '../own-znode.ts';
-import { json } from '../values/codecs.ts';
+import { recordCodec } from '../records.ts';
 import type { LiveValue } from '../values/live-value.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { unlessUnknown } from '../values/unknown-outcome.ts';
@@ -57,7 +57,7 @@ export class Division {
     this.#membersPath = childPath(path, 'members');
     this.#items = items;
     this.#clock = clock;
-    this.#plan = new SharedValue<Plan>(source, childPath(path, 'plan'), { codec: json(), initial: {}, clock });
+    this.#plan = new SharedValue<Plan>(source, childPath(path, 'plan'), { codec: recordCodec(), initial: {}, clock });
   }
 
   /** Runs until it fails, with ABORTED after `signal`. All work has finished by then. */

@@ -6,8 +6,8 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import { Election, type Term } from '../locks/election.ts';
 import { checkedOptions, refuseLookalikes } from '../options.ts';
 import { childPath } from '../own-znode.ts';
+import { recordCodec } from '../records.ts';
 import { delayShutdown, isShuttingDown } from '../shutdown.ts';
-import { json } from '../values/codecs.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { unlessUnknown } from '../values/unknown-outcome.ts';
 import { anySignal, checkedWait, clockOf, sleep } from '../waits.ts';
@@ -86,7 +86,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     super(logListenerErrors(silent));
     const { label, clock = clockOf(source) } = checkedOptions(options, path);
     const time = (name: string): SharedValue<number> =>
-      new SharedValue(source, childPath(path, name), { codec: json(), initial: 0, clock });
+      new SharedValue(source, childPath(path, name), { codec: recordCodec(), initial: 0, clock });
     if (options && 'cron' in options) refuseLookalikes(options, { timezone: 'timeZone', tz: 'timeZone' }, path);
     this.#times = timetableOf(options ?? {});
     this.#path = checkedPath(path);
