@@ -1,5 +1,7 @@
 import type { ServerSpec } from '../api/members.ts';
+import { resolveServers } from '../membership/resolve-servers.ts';
 import { MAX_SERVER_ID } from '../session/session-id.ts';
+import { type JsonLimits, parseLimitedJson } from '../util/json.ts';
 import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import { isEnsembleId } from '../zab/identity.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';
@@ -9,6 +11,14 @@ import type { BallotState, EnsembleInfo } from './ballots.ts';
 /** The number of consecutive ports that a copy uses: for discovery, the quorum and elections. */
 export const PORTS_PER_COPY = 3;
 export const MAX_PORT = 65536 - PORTS_PER_COPY;
+
+/** The most addresses or ids in one list of a status, and the most members in its configuration. */
+export const MAX_COPIES = 1000;
+const MAX_CONFIG_LENGTH = 256 << 10;
+/** A member has at most a line for itself, its group and its weight. */
+const MAX_CONFIG_LINES = 3 * MAX_COPIES + 1;
+/** A status has four levels, and four values for each address. The rest is room for later releases. */
+const LIMITS: JsonLimits = { depth: 16, values: 10 * MAX_COPIES };
 
 /** The address of a discovery port. */
 export interface Address {
@@ -71,7 +81,7 @@ const optional =
 const listOf =
   (check: Check): Check =>
   (value) =>
-    Array.isArray(value) && value.every(check);
+    Array.isArray(value) && value.length <= MAX_COPIES && value.every(check);
 
 const shape =
   (checks: Readonly<Record<string, Check>>): Check =>
@@ -83,10 +93,20 @@ const shape =
 /** Excludes the characters that would change the meaning of a configuration line. */
 export const isHost: Check = (value) => typeof value === 'string' && /^[\w.:%-]{1,255}$/.test(value);
 
+/** A copy stores the configuration that it finds, so one that no node can start with would fail every later start. */
+function isConfig(text: unknown): boolean {
+  if (typeof text !== 'string' || text.length > MAX_CONFIG_LENGTH || versionOf(text) === undefined) return false;
+  if (text.split('\n', MAX_CONFIG_LINES + 1).length > MAX_CONFIG_LINES) return false;
+  try {
+    return resolveServers(serversIn(text) ?? []).length <= MAX_COPIES;
+  } catch {
+    return false;
+  }
+}
+
 const isFlag: Check = (value) => typeof value === 'boolean';
 const isId = integer(0, MAX_SERVER_ID);
 const isPort = integer(1, MAX_PORT);
-const isConfig: Check = (text) => typeof text === 'string' && serversIn(text) !== null && versionOf(text) !== undefined;
 const isEnsemble = shape({ id: isEnsembleId, config: isConfig });
 const isBallot = shape({ round: integer(1), by: isId });
 const isKnown = shape({ host: isHost, port: isPort, age: integer(0) });
@@ -115,10 +135,10 @@ export const isCopyStatus = shape({
   source: optional(isHost),
 }) as (value: unknown) => value is CopyStatus;
 
-/** Undefined if the text is not JSON. */
+/** Undefined if the text is not JSON, or exceeds the limits. */
 export function parseJson(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseLimitedJson(text, LIMITS);
   } catch {
     return undefined;
   }

@@ -1,0 +1,113 @@
+import type { Address } from '../../src/fleet/status.ts';
+import type { ByteSocket, SocketHandler } from '../../src/seams/sockets.ts';
+import { QuorumHandshake } from '../../src/transport/quorum-handshake.ts';
+import type { SimCopy, World } from '../sim/fleet/world.ts';
+
+export const PORT = 2880;
+const LOGIN = { username: 'shop', password: 'secret' };
+
+/** A message with its length. */
+export function framed(body: string | Uint8Array, length = Buffer.byteLength(body)): Buffer {
+  const head = Buffer.alloc(4);
+  head.writeInt32BE(length);
+  return Buffer.concat([head, Buffer.from(body)]);
+}
+
+/** What has happened on a connection. */
+export interface Conversation {
+  /** The bytes that followed the authentication. */
+  readonly received: Buffer[];
+  isClosed: boolean;
+}
+
+/** A machine that `discover` does not list, and that sends any bytes to discovery ports. */
+export class Stranger {
+  readonly #world: World;
+  readonly #host: SimCopy;
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#host = world.clone(world.copies[0]);
+    this.#host.machine.boot();
+  }
+
+  get address(): Address {
+    return { host: this.#host.address, port: PORT };
+  }
+
+  /** Sends the bytes after it has authenticated. */
+  send(to: SimCopy, bytes: Uint8Array): Conversation {
+    return this.#converse(to, bytes);
+  }
+
+  /** Sends the bytes instead of authenticating. */
+  sendUnauthenticated(to: SimCopy, bytes: Uint8Array): Conversation {
+    return this.#converse(to, bytes, (socket) => socket.write(bytes));
+  }
+
+  /** Runs a real authentication, in which `change` can replace each of its own messages. */
+  sendTampered(to: SimCopy, bytes: Uint8Array, change: (written: Uint8Array) => Uint8Array): Conversation {
+    return this.#converse(to, bytes, undefined, change);
+  }
+
+  /** Responds to every copy that connects. */
+  listen(response: () => Uint8Array): void {
+    const accept = (socket: ByteSocket): SocketHandler => {
+      const data = this.#authenticate(socket, 'accept', response, () => {});
+      return { opened: () => {}, data, ended: () => socket.destroy(), closed: () => {} };
+    };
+    this.#host.sockets.listen('::', PORT, accept, () => {});
+  }
+
+  vanish(): void {
+    this.#world.crash(this.#host);
+  }
+
+  #converse(
+    to: SimCopy,
+    bytes: Uint8Array,
+    instead?: (socket: ByteSocket) => void,
+    change = (written: Uint8Array): Uint8Array => written,
+  ): Conversation {
+    const conversation: Conversation = { received: [], isClosed: false };
+    const receive = (chunk: Uint8Array): void => void conversation.received.push(Buffer.from(chunk));
+    let data = (_chunk: Uint8Array): void => {};
+    const closed = (): void => {
+      conversation.isClosed = true;
+      socket.destroy();
+    };
+    const opened = (): void => {
+      if (instead !== undefined) return instead(socket);
+      const write = socket.write.bind(socket);
+      socket.write = (written, ...rest) => write(change(written), ...rest);
+      data = this.#authenticate(socket, 'dial', () => bytes, receive);
+    };
+    const handler: SocketHandler = { opened, data: (chunk) => data(chunk), ended: closed, closed };
+    const socket = this.#host.sockets.connect(to.address, PORT, handler);
+    return conversation;
+  }
+
+  /**
+   * The only code here that knows how a connection is authenticated. Writes `message` afterwards, and returns the
+   * consumer of the socket's input.
+   */
+  #authenticate(
+    socket: ByteSocket,
+    side: 'dial' | 'accept',
+    message: () => Uint8Array,
+    receive: (chunk: Uint8Array) => void,
+  ): (chunk: Uint8Array) => void {
+    const random = this.#world.chance;
+    const auth = { login: LOGIN, users: new Map([[LOGIN.username, LOGIN.password]]), isRequired: true, random };
+    let isDone = false;
+    const done = (error: string | null, rest: Uint8Array): void => {
+      if (error !== null) return socket.end();
+      isDone = true;
+      socket.write(message());
+      receive(rest);
+    };
+    const sasl =
+      side === 'dial' ? QuorumHandshake.dial(socket, LOGIN, random, done) : QuorumHandshake.accept(socket, auth, done);
+    return (chunk) => (isDone ? receive(chunk) : sasl.data(chunk));
+  }
+}
