@@ -30,7 +30,8 @@ export async function configureServer(command: ServerCommand, log: Logger): Prom
       throw new ConfigurationError(warnings.map((text) => `${file}: ${text}`).join('\n'));
     for (const warning of warnings) log('warn', `${file}: ${warning}`);
     const auditFile = command.check || command.members !== undefined ? undefined : command.auditFile;
-    const audit = auditFile === undefined ? options.audit : auditFileLog(auditFile, command.isJson, log);
+    const audit =
+      auditFile === undefined ? options.audit : auditFileLog(auditFile, command.isJson, log, options.fileMode);
     return { command, options, node: createEnsembleNode({ ...options, logger: log, audit }), log };
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;

@@ -6,9 +6,9 @@ import { dryRunLogger, dryRunStorage, hasLockFile } from './inspect.ts';
 /** `members`: prints the membership of a stopped server, or replaces it by force. */
 export async function members({ command, options, log }: ConfiguredServer): Promise<void> {
   const { file, members: ids = [], force } = command;
-  const { dataDir = '', dataLogDir } = options;
+  const { dataDir = '', dataLogDir, fileMode } = options;
   try {
-    const storage = force ? fileStorage({ dataDir, dataLogDir }) : await dryRunStorage(options);
+    const storage = force ? fileStorage({ dataDir, dataLogDir, fileMode }) : await dryRunStorage(options);
     const server = {
       ...options,
       storage,

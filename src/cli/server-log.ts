@@ -15,9 +15,9 @@ function writeLine(line: string, level: LogLevel): void {
 }
 
 /** An audit log that appends to a file. Throws BAD_OPTIONS if the file is not writable. */
-export function auditFileLog(path: string, isJson: boolean, log: Logger): AuditLog {
+export function auditFileLog(path: string, isJson: boolean, log: Logger, fileMode?: number): AuditLog {
   try {
-    const file = new LineFile(path, (error) => log('error', `audit log lines were lost: ${error.message}`));
+    const file = new LineFile(path, (error) => log('error', `audit log lines were lost: ${error.message}`), fileMode);
     const write = lineLogger({ format: isJson ? 'json' : 'text', write: (line) => file.add(line) });
     return (line, entry) =>
       isJson ? write('info', entry.command ?? entry.operation, { ...entry }) : write('info', line);

@@ -28,6 +28,8 @@ export interface ZooCfgOptions
   readonly dataDir: string;
   /** A separate directory for the transaction log. */
   readonly dataLogDir?: string;
+  /** The mode of new files. */
+  readonly fileMode?: number;
   /** The address of the quorum and election ports: `::` with `quorumListenOnAllIPs=true`. */
   readonly listenHost?: string;
   /** From the `admin.*` keys, if the admin server is enabled. */

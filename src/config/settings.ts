@@ -1,6 +1,7 @@
 import { readRole } from '../membership/server-line.ts';
 import { parseZxidHex } from '../model/zxid.ts';
 import { closest } from '../util/closest.ts';
+import { parseFileMode } from '../util/file-mode.ts';
 import { MAX_INT, parseInteger } from '../util/integer.ts';
 import { ADMIN_SETTINGS } from './admin-settings.ts';
 import { CLIENT_AUTH_KEYS, clientAuthSetting } from './client-auth.ts';
@@ -77,6 +78,8 @@ const dynamicConfigFile: Setting = (value, draft) => {
 const FILE_KEYS = new Map<string, Setting>([
   ['dataDir', directory('dataDir')],
   ['dataLogDir', directory('dataLogDir')],
+  // Only this server has this key. ZooKeeper ignores it.
+  ['fileMode', (value, { options }) => void (options.fileMode = parseFileMode(value))],
   ['clientPort', (value, { options }) => void (options.clientPort = parseInteger(value, 0, 65535) || undefined)],
   ['clientPortAddress', (value, draft) => void (draft.clientPortAddress = nonEmpty(value))],
   [

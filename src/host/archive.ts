@@ -12,18 +12,27 @@ import { type Moment, type PastTree, openAt as portableOpenAt } from '../archive
 import type { ZnodeChange } from '../archive/path-search.ts';
 import { restore as portableRestore } from '../archive/restore.ts';
 import { systemClock } from '../seams/system-clock.ts';
+import { badArgument } from '../session/arguments.ts';
 import { WAIT_FILE } from '../storage/layout.ts';
 import { isMarker } from '../storage/quarantine.ts';
+import { FILE_MODE_RULE, isFileMode } from '../util/file-mode.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
 import { meteredFileSystem } from './disk/metered-file-system.ts';
 
 /* The functions of archive/, bound to the file system, gzip and clock of Node.js. */
 
-/** Options of {@link openAt}. */
+/** Options of {@link openAt} and {@link restore}. */
 export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> {
   /** Called as the work proceeds, with the numbers of bytes that were read and written so far. */
   readonly onProgress?: (read: number, written: number) => void;
+  /**
+   * The mode of the files that {@link backup} and {@link restore} create, such as `0o640`. New directories get the
+   * matching mode. The umask does not apply. No effect on Windows.
+   *
+   * @default `0o600`
+   */
+  readonly fileMode?: number;
 }
 
 /**
@@ -65,8 +74,8 @@ export interface BackupOptions extends Omit<PortableBackupOptions, HostParts>, A
  *
  * Rejects with BAD_ARGUMENTS if `dataDir` is not a data directory, and with a DataError if data is corrupt or missing.
  */
-export function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
-  return portableBackup(dataDir, withSlashes(target), { ...options, ...hostParts(options) });
+export async function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
+  return portableBackup(dataDir, withSlashes(target), { ...options, ...hostParts(options, [target]) });
 }
 
 /**
@@ -78,8 +87,11 @@ export function backup(dataDir: string, target: string, options: BackupOptions =
  * Rejects with BAD_ARGUMENTS if `dataDir` is not empty or `source` is not a backup, and with DIRECTORY_LOCKED, naming
  * the process, if the directory is in use.
  */
-export function restore(source: string, dataDir: string, options: ArchiveOptions = {}): Promise<Backup> {
-  return portableRestore(withSlashes(source), dataDir, { ...options, ...hostParts(options) });
+export async function restore(source: string, dataDir: string, options: ArchiveOptions = {}): Promise<Backup> {
+  return portableRestore(withSlashes(source), dataDir, {
+    ...options,
+    ...hostParts(options, [dataDir, options.dataLogDir]),
+  });
 }
 
 /** For a path that archive/ splits into directory and name, which it does at `/`. Invalid values pass unchanged. */
@@ -92,11 +104,21 @@ const withSlashes = (path: string): string =>
  * @internal
  */
 type HostParts = 'fs' | 'gunzip' | 'clock';
-const hostParts = ({ onProgress }: ArchiveOptions = {}): Pick<PortableArchiveOptions, HostParts> => ({
-  fs: onProgress === undefined ? nodeFileSystem() : meteredFileSystem(nodeFileSystem(), onProgress),
-  gunzip: nodeGunzip,
-  clock: systemClock(),
-});
+
+/** `written` are the directories that the call writes to. archive/ reports those that are not paths. */
+function hostParts(
+  { onProgress, fileMode }: ArchiveOptions = {},
+  written: readonly unknown[] = [],
+): Pick<PortableArchiveOptions, HostParts> {
+  if (written.length > 0 && fileMode !== undefined && !isFileMode(fileMode))
+    throw badArgument(`fileMode ${FILE_MODE_RULE}`);
+  const fs = nodeFileSystem({ roots: written.filter((path) => typeof path === 'string'), fileMode });
+  return {
+    fs: onProgress === undefined ? fs : meteredFileSystem(fs, onProgress),
+    gunzip: nodeGunzip,
+    clock: systemClock(),
+  };
+}
 
 /** The admin page's access to the history in a server's own files. */
 export const pageArchive = (dataDir: string, dataLogDir: string | undefined): PageArchive => ({

@@ -61,7 +61,7 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
     buildNode({ ...options, ...own }, warn, { copy: service, transparentFailover: true });
   return startCopy(fleet, {
     ...options,
-    fs: nodeFileSystem(),
+    fs: nodeFileSystem({ roots: [dataDir], fileMode: rest.fileMode }),
     sockets: quorumSockets(options, {}).sockets,
     clock: options.clock ?? systemClock(),
     random: options.random ?? systemRandom(),

@@ -80,6 +80,6 @@ async function join(given: JoinOptions, warn: Warn): Promise<EnsembleNode> {
     start?.module ? searchInThread(start, target, parts, warn) : new MemberSearch(target, parts).found;
   const create = ({ id, servers, configVersion, reconfigEnabled, ensembleId }: PortableNodeOptions): EnsembleNode =>
     buildNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId }, warn).node;
-  const memory = dataDir === undefined ? null : membershipStore(dataDir);
+  const memory = dataDir === undefined ? null : membershipStore(dataDir, own.fileMode);
   return joinEnsemble(parts, { memory, hasStorage: start === null, search, create });
 }

@@ -37,6 +37,8 @@ export function checkedNodeOptions<T extends AnyOptions>(given: T, warn: Warn): 
     warnIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport', warn);
   else if (standalone === true)
     warnIneffective(options, security, 'on a standalone server, which has no port for other servers', warn);
+  if (options.storage && options.dataDir === undefined)
+    warnIneffective(options, ['fileMode'], 'with the option storage: pass it to fileStorage', warn);
   if (options.leaderTimeout && options.election === 'basic' && !reconfigEnabled && join === undefined)
     warn("option leaderTimeout has no effect with election: 'basic'");
   if (join !== undefined && reconfigEnabled === false)
@@ -75,6 +77,7 @@ export function withDefaults<T extends Omit<EnsembleNodeOptions, DiscoveredOptio
   const {
     dataDir,
     dataLogDir,
+    fileMode,
     listenHost,
     quorumTls,
     sslQuorum,
@@ -97,7 +100,7 @@ export function withDefaults<T extends Omit<EnsembleNodeOptions, DiscoveredOptio
       (isStandalone
         ? soloTransport()
         : uncheckedTransport({ listenHost, quorumTls, sslQuorum, portUnification, quorumSasl })),
-    storage: options.storage ?? dataStorage(dataDir, dataLogDir),
+    storage: options.storage ?? dataStorage(dataDir, dataLogDir, fileMode),
     clock: options.clock ?? systemClock(),
     random: options.random ?? systemRandom(),
     sockets:
@@ -137,11 +140,15 @@ function checkClientTls(options: Partial<EnsembleNodeOptions>): void {
     throw bad('clientPortUnification', 'has no effect with the option sockets');
 }
 
-function dataStorage(dataDir: string | undefined, dataLogDir = dataDir): PortableNodeOptions['storage'] {
+function dataStorage(
+  dataDir: string | undefined,
+  dataLogDir = dataDir,
+  fileMode?: number,
+): PortableNodeOptions['storage'] {
   for (const [name, directory] of Object.entries({ dataDir, dataLogDir })) {
     if (typeof directory !== 'string' || directory === '') {
       throw new ZabError('BAD_OPTIONS', `option ${name}: must be the path of a directory, unless storage is given`);
     }
   }
-  return fileStorage({ dataDir: dataDir as string, dataLogDir });
+  return fileStorage({ dataDir: dataDir as string, dataLogDir, fileMode });
 }

@@ -1,7 +1,7 @@
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { FILE_STORAGE_RULES } from '../node/option-tables.ts';
 import type { Storage } from '../seams/storage.ts';
-import { checkedOptions, warnerOf } from '../session/option-rules.ts';
+import { checkedOptions, warnerOf, warnIneffective } from '../session/option-rules.ts';
 import {
   type FileStorageOptions as PortableFileOptions,
   fileStorage as portableFileStorage,
@@ -18,6 +18,13 @@ export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gu
    * @default the file system of Node.js
    */
   readonly fs?: PortableFileOptions['fs'];
+  /**
+   * The mode of new files in the data directories, such as `0o640` for a backup agent in their group. New directories
+   * get the matching mode. The umask does not apply. No effect on Windows.
+   *
+   * @default `0o600`; in a directory that already has data, the mode of its newest file
+   */
+  readonly fileMode?: number;
 }
 
 /**
@@ -25,10 +32,15 @@ export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gu
  * server at a time can have the directory open.
  */
 export function fileStorage(options: FileStorageOptions): Storage {
-  const { fs, ...rest } = checkedOptions(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
-  if (fs !== undefined) return portableFileStorage({ ...rest, fs, gunzip: nodeGunzip });
-  const real = getEnvironmentData(REPLICA_THREAD) === true ? threadedFileSystem() : nodeFileSystem();
-  return portableFileStorage({ ...withAbsolutePaths(rest, 'dataDir', 'dataLogDir'), fs: real, gunzip: nodeGunzip });
+  const { fs, fileMode, ...rest } = checkedOptions(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
+  if (fs !== undefined) {
+    warnIneffective(options, ['fileMode'], 'with the option fs, which creates the files', warnerOf());
+    return portableFileStorage({ ...rest, fs, gunzip: nodeGunzip });
+  }
+  const settings = withAbsolutePaths(rest, 'dataDir', 'dataLogDir');
+  const access = { roots: [settings.dataDir, settings.dataLogDir ?? settings.dataDir], fileMode };
+  const real = getEnvironmentData(REPLICA_THREAD) === true ? threadedFileSystem(access) : nodeFileSystem(access);
+  return portableFileStorage({ ...settings, fs: real, gunzip: nodeGunzip });
 }
 
 const REPLICA_THREAD = 'zab-ensemble.replica-thread';

@@ -27,6 +27,13 @@ export interface EnsembleNodeOptions
    */
   readonly dataLogDir?: string;
   /**
+   * The mode of new files in the data directories, such as `0o640` for a backup agent in their group. New directories
+   * get the matching mode. The umask does not apply. No effect on Windows.
+   *
+   * @default `0o600`; in a directory that already has data, the mode of its newest file
+   */
+  readonly fileMode?: number;
+  /**
    * The address of the quorum and election ports: `::` for all addresses, `0.0.0.0` for all IPv4 addresses.
    *
    * @default the host of this server in `servers`

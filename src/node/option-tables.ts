@@ -23,6 +23,8 @@ import {
   typed,
   withMethods,
 } from '../session/option-rules.ts';
+import { badOption } from '../session/options.ts';
+import { FILE_MODE_RULE, isFileMode } from '../util/file-mode.ts';
 
 /*
  * Every option of the public functions, with the rule for its type. A table without `satisfies` belongs
@@ -196,12 +198,18 @@ const isHostName = (value: unknown): boolean =>
 const threadFields: OptionRule = fields({ module: checkedOnUse, hangTimeout: checkedOnUse });
 const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;
 
+const fileMode: OptionRule = (value, name) => {
+  if (isFileMode(value)) return value;
+  throw badOption(name, FILE_MODE_RULE, value);
+};
+
 /** The options of `createEnsembleNode`, in all its forms. */
 export const ENSEMBLE_NODE_RULES = {
   ...HOSTED_NODE,
   ...QUORUM_SECURITY,
   dataDir: string,
   dataLogDir: string,
+  fileMode,
   listenHost: string,
   clientTls: serverSideTls,
   clientPortUnification: orNull(boolean),
@@ -283,6 +291,7 @@ export const NODE_SOCKETS_RULES = {
 export const FILE_STORAGE_RULES = {
   dataDir: string,
   dataLogDir: string,
+  fileMode,
   preAllocSize: number,
   logSizeLimit: number,
   fsync: boolean,

@@ -5,6 +5,7 @@ import type { Output } from '../output.ts';
 import { jsonText } from '../shell/text.ts';
 import { EXIT, type Subcommand } from '../subcommand.ts';
 import { findDirectories } from './directories.ts';
+import { FILE_MODE_OPTION, fileModeOf } from './file-mode.ts';
 import { progressOn } from './text.ts';
 
 const EXITS = 'Exit codes: 0 success, 1 failure (the reason is printed), 2 invalid command line or file.\n';
@@ -15,8 +16,9 @@ Writes the state of a server to snapshot.<zxid> in the directory, and verifies i
 The server can be running, and can be Apache ZooKeeper. Checksums and digests are verified too.
 Prints the file name, its last transaction and the digest of its znodes.
 
-  --to MOMENT  back up the state at that moment
-  --json       print JSON
+  --to MOMENT       back up the state at that moment
+  --file-mode MODE  the mode of new files, such as 0640; the default is fileMode in zoo.cfg, or 0600
+  --json            print JSON
 
 ${MOMENT_USAGE}
 ${EXITS}`;
@@ -27,11 +29,12 @@ Restores a backup into the empty data directory of a new server, and verifies wh
 backup is a file with any name, a directory (its newest backup is used) or a copy of a data directory.
 Run this for every server of the new ensemble before starting any of them.
 
-  --json  print JSON
+  --file-mode MODE  the mode of new files, such as 0640; the default is fileMode in zoo.cfg, or 0600
+  --json            print JSON
 
 ${EXITS}`;
 
-const BACKUP_OPTIONS = { to: { type: 'string' } } as const;
+const BACKUP_OPTIONS = { to: { type: 'string' }, ...FILE_MODE_OPTION } as const;
 
 export const backupCommand: Subcommand<typeof BACKUP_OPTIONS> = {
   usage: BACKUP_USAGE,
@@ -39,24 +42,32 @@ export const backupCommand: Subcommand<typeof BACKUP_OPTIONS> = {
   words: [2, 2],
   async run({ words: [place, target], values }, output) {
     const moment = readMoment('--to', values.to, output);
-    const { dataDir, dataLogDir } = await findDirectories(place);
-    print(await backup(dataDir, resolve(target), { dataLogDir, moment, onProgress: progressOn(output) }), output);
+    const { dataDir, dataLogDir, fileMode: key } = await findDirectories(place);
+    const fileMode = modeOf(values, key);
+    print(
+      await backup(dataDir, resolve(target), { dataLogDir, moment, fileMode, onProgress: progressOn(output) }),
+      output,
+    );
     await output.flush();
     return EXIT.ok;
   },
 };
 
-export const restoreCommand: Subcommand = {
+export const restoreCommand: Subcommand<typeof FILE_MODE_OPTION> = {
   usage: RESTORE_USAGE,
-  options: {},
+  options: FILE_MODE_OPTION,
   words: [2, 2],
-  async run({ words: [source, place] }, output) {
-    const { dataDir, dataLogDir } = await findDirectories(place);
-    print(await restore(resolve(source), dataDir, { dataLogDir, onProgress: progressOn(output) }), output);
+  async run({ words: [source, place], values }, output) {
+    const { dataDir, dataLogDir, fileMode: key } = await findDirectories(place);
+    const fileMode = modeOf(values, key);
+    print(await restore(resolve(source), dataDir, { dataLogDir, fileMode, onProgress: progressOn(output) }), output);
     await output.flush();
     return EXIT.ok;
   },
 };
+
+const modeOf = (values: { readonly 'file-mode'?: string }, key: string | undefined): number | undefined =>
+  fileModeOf(values['file-mode']) ?? fileModeOf(key, 'fileMode');
 
 function print(done: Backup, output: Output): void {
   const { file, zxid, digest, znodes, sessions } = done;

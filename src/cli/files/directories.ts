@@ -8,12 +8,12 @@ import { UsageError } from '../parse-options.ts';
 const DATA_FILE_STARTS = ['ZKSN', '\x1f\x8b', '\x82SNA', 'ZKLG'];
 
 /**
- * Resolves the directories of a server from its data directory or its configuration file. Only two keys of the file are
+ * Resolves the directories of a server from its data directory or its configuration file. Only three keys of the file are
  * read, so it can be a file that this server would reject.
  */
 export async function findDirectories(
   path: string,
-): Promise<{ readonly dataDir: string; readonly dataLogDir?: string }> {
+): Promise<{ readonly dataDir: string; readonly dataLogDir?: string; readonly fileMode?: string }> {
   const found = await stat(path).catch(() => undefined);
   if (!found?.isFile()) return { dataDir: resolve(path) };
   if (await isDataFile(path)) {
@@ -25,7 +25,11 @@ export async function findDirectories(
   const values = new Map(readProperties(text).map(({ key, value }) => [key, value]));
   const [dataDir, dataLogDir] = [values.get('dataDir'), values.get('dataLogDir')];
   if (!dataDir) throw new UsageError(`${path}: dataDir is not set`);
-  return { dataDir: resolve(dataDir), dataLogDir: dataLogDir ? resolve(dataLogDir) : undefined };
+  return {
+    dataDir: resolve(dataDir),
+    dataLogDir: dataLogDir ? resolve(dataLogDir) : undefined,
+    fileMode: values.get('fileMode'),
+  };
 }
 
 async function isDataFile(path: string): Promise<boolean> {

@@ -6,6 +6,7 @@ import {
   type ConnectionValues,
   connectOptionsOf,
 } from '../connection/options.ts';
+import { FILE_MODE_OPTION, fileModeOf } from '../files/file-mode.ts';
 import { MOMENT_USAGE } from '../moments/moment.ts';
 import { type OptionValues, parseOptions, UsageError } from '../parse-options.ts';
 import { EXIT, type Subcommand } from '../subcommand.ts';
@@ -46,7 +47,7 @@ const IMPORT_USAGE = `  -n, --dry-run       print the differences and change not
 
 const EXITS = 'Exit codes: 0 success, 1 failure (the reason is printed), 2 invalid command line';
 
-const EXPORT_OPTIONS = { output: { type: 'string', short: 'o' }, ...SOURCE_OPTIONS } as const;
+const EXPORT_OPTIONS = { output: { type: 'string', short: 'o' }, ...FILE_MODE_OPTION, ...SOURCE_OPTIONS } as const;
 
 export const exportCommand: Subcommand<typeof EXPORT_OPTIONS> = {
   usage: `Usage: zab-ensemble export [options] <host:port,...[/chroot] | dataDir | zoo.cfg> <path>
@@ -54,7 +55,8 @@ export const exportCommand: Subcommand<typeof EXPORT_OPTIONS> = {
 Prints a znode and its descendants as JSON, with their data, ACLs and modes. The source is an
 ensemble or the files of a server, which can be running.
 
-  -o, --output FILE   write to this file, which only its owner can read
+  -o, --output FILE   write to this file; if it is new, only its owner can read it
+  --file-mode MODE    give that file this mode instead, such as 0640
 ${SOURCE_USAGE}  --ignore-acls       omit the ACLs
   --json              print errors as JSON too
 ${CONNECTION_USAGE}
@@ -64,9 +66,10 @@ ${EXITS}.
   options: EXPORT_OPTIONS,
   words: [2, 2],
   async run({ words: [place, path], values }, output) {
+    const fileMode = fileModeOf(values['file-mode']);
     const subtree = await readSource(sourceOf(place, path, values), output);
     const chunks = exportChunks(subtree);
-    if (values.output !== undefined && values.output !== '-') await writeExport(values.output, chunks);
+    if (values.output !== undefined && values.output !== '-') await writeExport(values.output, chunks, fileMode);
     else for (const chunk of chunks) if (!(await output.write(chunk))) return EXIT.failed;
     const zxid = subtree.zxid === undefined ? '' : ` as of ${formatZxid(subtree.zxid)}`;
     output.note(`exported ${counted(subtree.znodes.length)}${zxid}`);

@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
+import { FileModes } from '../../host/disk/file-modes.ts';
 import { syncDirectory } from '../../host/disk/sync-directory.ts';
 import { ZabError } from '../../index.ts';
 import { printable } from '../../util/printable.ts';
@@ -67,15 +68,16 @@ export function exportChunks(subtree: Subtree): Buffer[] {
   return [...chunks, Buffer.from(text)];
 }
 
-/** Replaces a file atomically and durably. Only its owner can read it, because no ACL protects the data there. */
-export async function writeExport(file: string, chunks: readonly Buffer[]): Promise<void> {
+/** Replaces a file atomically and durably. A new one is private by default, because no ACL protects the data there. */
+export async function writeExport(file: string, chunks: readonly Buffer[], fileMode?: number): Promise<void> {
+  const modes = new FileModes(() => fs, { fileMode });
   const existing = await stat(file).catch(() => undefined);
   const target = existing?.isFile() ? await realpath(file) : file;
   // A rename would replace a device or a pipe.
   const isSpecial = existing !== undefined && !existing.isFile();
   const written = isSpecial ? file : `${target}.${randomUUID()}.tmp`;
   try {
-    const handle = await open(written, isSpecial ? 'w' : 'wx', 0o600);
+    const handle = await open(written, isSpecial ? 'w' : 'wx', await modes.modeOf(written));
     try {
       for (const chunk of chunks) await handle.writeFile(chunk);
       if (!isSpecial) await handle.sync();
@@ -83,6 +85,8 @@ export async function writeExport(file: string, chunks: readonly Buffer[]): Prom
       await handle.close();
     }
     if (isSpecial) return;
+    await modes.created(written);
+    await modes.replacing(written, target);
     await rename(written, target);
     await promisify(syncDirectory)(fs, dirname(target));
   } catch (error) {

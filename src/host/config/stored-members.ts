@@ -9,14 +9,16 @@ import { storageError } from '../../storage/storage-error.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { type IdentityRecord, parseIdentity } from '../../zab/identity.ts';
 import { renameFile } from '../disk/busy-files.ts';
+import { FileModes } from '../disk/file-modes.ts';
 import { takeLock } from '../disk/process-lock.ts';
 
 /** The id and membership that an earlier run stored in a data directory. As in ZooKeeper, the id is in `myid`. */
-export function membershipStore(dataDir: string): MembershipStore {
+export function membershipStore(dataDir: string, fileMode?: number): MembershipStore {
+  const modes = new FileModes(() => fs, { roots: [dataDir], fileMode });
   const myid = join(dataDir, 'myid');
   const proposed = join(dataDir, PROPOSED_ID_FILE);
   const proposeId = async (id: number): Promise<void> => {
-    if (readServerId(await textOf(proposed)) !== id) await writeDurably(proposed, `${id}\n`).catch(fail);
+    if (readServerId(await textOf(proposed)) !== id) await writeDurably(proposed, `${id}\n`, modes).catch(fail);
   };
   return {
     async read() {
@@ -54,9 +56,10 @@ function checkUnlocked(dataDir: string): Promise<void> {
 }
 
 /** `writeFile` ignores its `flush` option before Node.js 20.10. */
-async function writeDurably(path: string, text: string): Promise<void> {
-  const file = await open(path, 'w');
+async function writeDurably(path: string, text: string, modes: FileModes): Promise<void> {
+  const file = await open(path, 'w', await modes.modeOf(path));
   try {
+    await modes.created(path);
     await file.writeFile(text);
     await file.sync();
   } finally {

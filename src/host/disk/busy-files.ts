@@ -18,10 +18,10 @@ type Done<T> = (error: NodeJS.ErrnoException | null, value: T) => void;
 const isBusy = (error: NodeJS.ErrnoException | null): boolean =>
   error?.code === 'EBUSY' || error?.code === 'EPERM' || error?.code === 'EACCES';
 
-export function openFile(calls: FileCalls, path: string, flags: number, done: Done<number>): void {
+export function openFile(calls: FileCalls, path: string, flags: number, mode: number, done: Done<number>): void {
   // EPERM is not retried here: for `open` it usually does mean missing permissions.
   const isLocked = (error: NodeJS.ErrnoException | null): boolean => error?.code === 'EBUSY';
-  repeatWhile(isLocked, (attempted) => calls.open(path, flags, 0o644, attempted), done);
+  repeatWhile(isLocked, (attempted) => calls.open(path, flags, mode, attempted), done);
 }
 
 export function renameFile(calls: FileCalls, from: string, to: string, done: FileDone): void {

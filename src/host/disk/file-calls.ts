@@ -21,10 +21,16 @@ export interface FileCalls {
   fsync(fd: number, done: ErrorCallback): void;
   close(fd: number, done: ErrorCallback): void;
   readdir(path: string, done: ResultCallback<string[]>): void;
-  stat(path: string, done: ResultCallback<{ readonly size: number; readonly mtimeMs: number }>): void;
+  stat(path: string, done: ResultCallback<Readonly<Record<'size' | 'mtimeMs' | 'mode' | 'uid' | 'gid', number>>>): void;
+  chmod(path: string, mode: number, done: ErrorCallback): void;
+  chown(path: string, uid: number, gid: number, done: ErrorCallback): void;
   rename(from: string, to: string, done: ErrorCallback): void;
   unlink(path: string, done: ErrorCallback): void;
-  mkdir(path: string, options: { readonly recursive: true }, done: (error: Error | null, first?: string) => void): void;
+  mkdir(
+    path: string,
+    options: { readonly recursive: true; readonly mode: number },
+    done: (error: Error | null, first?: string) => void,
+  ): void;
   rmdir(path: string, done: ErrorCallback): void;
   writeFile(path: string, text: string, options: { readonly flag: string }, done: ErrorCallback): void;
   utimes(path: string, accessed: Date, modified: Date, done: ErrorCallback): void;

@@ -4,6 +4,7 @@ import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-
 import { emitHostWarning } from '../../util/host-warning.ts';
 import { deleteFile, openFile, renameFile } from './busy-files.ts';
 import type { FileCalls } from './file-calls.ts';
+import { type FileAccess, FileModes } from './file-modes.ts';
 import { startIoThread } from './io-thread.ts';
 import { takeLock } from './process-lock.ts';
 import { syncDirectory } from './sync-directory.ts';
@@ -29,18 +30,23 @@ interface Lanes {
 }
 
 /** The real file system. */
-export const nodeFileSystem = (): FileSystem => fileSystemOn(() => ({ urgent: fs, bulk: fs }));
+export const nodeFileSystem = (access: FileAccess = {}): FileSystem =>
+  fileSystemOn(() => ({ urgent: fs, bulk: fs }), access);
 
 /**
  * The real file system, isolated from the application's work in libuv's thread pool. Both of its threads start with the
  * first call: later there might be no file descriptors left to start one.
  */
-export function threadedFileSystem(): FileSystem {
+export function threadedFileSystem(access: FileAccess = {}): FileSystem {
   let lanes: Lanes | undefined;
-  return fileSystemOn(() => (lanes ??= { urgent: startIoThread('log I/O'), bulk: startIoThread('snapshot I/O') }));
+  return fileSystemOn(
+    () => (lanes ??= { urgent: startIoThread('log I/O'), bulk: startIoThread('snapshot I/O') }),
+    access,
+  );
 }
 
-function fileSystemOn(lanes: () => Lanes): FileSystem {
+function fileSystemOn(lanes: () => Lanes, access: FileAccess): FileSystem {
+  const modes = new FileModes(() => lanes().urgent, access);
   const unsynced = new Map<string, string>();
   let hasWarned = false;
   const fsyncDir: FileSystem['fsyncDir'] = (path, done) =>
@@ -56,9 +62,14 @@ function fileSystemOn(lanes: () => Lanes): FileSystem {
   return {
     open(path, mode, done) {
       const calls = mode === 'createDurable' ? lanes().urgent : lanes().bulk;
-      openFile(calls, path, flagsOf(mode), (error, fd) => {
-        if (error) done(error);
-        else done(null, new NodeFile(calls, fd, mode === 'createDurable' && DSYNC !== 0));
+      const opened = (fd: number): void => done(null, new NodeFile(calls, fd, mode === 'createDurable' && DSYNC !== 0));
+      if (mode === 'read' || mode === 'modify')
+        return openFile(calls, path, flagsOf(mode), 0, (error, fd) => (error ? done(error) : opened(fd)));
+      settle(modes.modeOf(path), (modeError, permissions) => {
+        if (modeError) return done(modeError);
+        openFile(calls, path, flagsOf(mode), permissions!, (error, fd) =>
+          error ? done(error) : settle(modes.created(path), () => opened(fd)),
+        );
       });
     },
     readdir: (path, done) => lanes().urgent.readdir(path, (error, names) => done(error ?? null, names)),
@@ -71,13 +82,24 @@ function fileSystemOn(lanes: () => Lanes): FileSystem {
     },
     mtime: (path, done) =>
       lanes().urgent.stat(path, (error, stats) => (error ? done(error) : done(null, stats.mtimeMs))),
-    rename: (from, to, done) => renameFile(lanes().urgent, from, to, done),
+    rename: (from, to, done) => settle(modes.replacing(from, to), () => renameFile(lanes().urgent, from, to, done)),
     unlink: (path, done) => deleteFile(lanes().bulk, path, done),
-    mkdir: (path, done) => mkdir(lanes().urgent, fsyncDir, path, unsynced, done),
+    mkdir: (path, done) => mkdir(modes, fsyncDir, path, unsynced, done),
     rmdir: (path, done) => lanes().bulk.rmdir(path, normalized(done)),
     fsyncDir,
-    lock: (path, done, notes) => takeLock(path, done, notes, undefined, lanes().urgent),
+    lock: (path, done, notes) =>
+      settle(modes.modeOf(path), (error, mode) =>
+        error ? done(error) : takeLock(path, done, notes, undefined, lanes().urgent, mode),
+      ),
   };
+}
+
+/** Calls back outside the promise, where an exception of `done` would become a rejection. */
+function settle<T>(work: Promise<T>, done: (error: Error | null, value?: T) => void): void {
+  work.then(
+    (value) => process.nextTick(done, null, value),
+    (error) => process.nextTick(done, error),
+  );
 }
 
 function flagsOf(mode: OpenMode): number {
@@ -96,14 +118,15 @@ function flagsOf(mode: OpenMode): number {
 
 /** `unsynced` maps a path to the first directory that a failed call created for it. The next call syncs from there. */
 function mkdir(
-  calls: FileCalls,
+  modes: FileModes,
   fsyncDir: FileSystem['fsyncDir'],
   path: string,
   unsynced: Map<string, string>,
   done: FileDone,
 ): void {
-  calls.mkdir(path, { recursive: true }, (error, created) => {
-    const first = created ?? unsynced.get(path);
+  const made = (first: string): void => void unsynced.set(path, unsynced.get(path) ?? first);
+  settle(modes.mkdir(path, made), (error) => {
+    const first = unsynced.get(path);
     if (error || first === undefined) return done(error ?? null);
     unsynced.delete(path);
     const top = resolve(first);

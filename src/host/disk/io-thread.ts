@@ -59,6 +59,8 @@ export function startIoThread(name: string): FileCalls {
     close: plain('close'),
     readdir: plain('readdir'),
     stat: plain('stat'),
+    chmod: plain('chmod'),
+    chown: plain('chown'),
     rename: plain('rename'),
     unlink: plain('unlink'),
     mkdir: plain('mkdir'),

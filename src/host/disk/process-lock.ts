@@ -11,6 +11,7 @@ import { lacksDescriptor } from '../../storage/descriptor-wait.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../util/host-timers.ts';
 import { deleteFile } from './busy-files.ts';
 import type { FileCalls } from './file-calls.ts';
+import { PRIVATE_FILE } from './file-modes.ts';
 import { isListening, type LivenessSocket, openLivenessSocket } from './liveness-socket.ts';
 
 /*
@@ -69,9 +70,10 @@ export function takeLock(
   notes?: LockNotes,
   times = TIMES,
   calls: FileCalls = pooled,
+  mode = PRIVATE_FILE,
 ): void {
   const lock = new ProcessLock(path, notes, times, calls);
-  lock.take().then(
+  lock.take(mode).then(
     () => done(null, (unlocked) => lock.release().then(() => unlocked(null), unlocked)),
     (error) => done(error),
   );
@@ -97,12 +99,12 @@ class ProcessLock {
     this.#calls = calls;
   }
 
-  async take(): Promise<void> {
+  async take(mode: number): Promise<void> {
     const own = newHolder(this.#path, await isLocalDisk(dirname(this.#path)));
     this.#own = own;
     try {
       this.#socket = await openLivenessSocket(own.liveness!.socket);
-      await fs.writeFile(own.file, this.#heartbeatText(), { flag: 'wx' });
+      await fs.writeFile(own.file, this.#heartbeatText(), { flag: 'wx', mode });
       this.#scheduleBeat();
       const other = await this.#findHolder(own);
       if (other !== null)
