@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { JaasFile } from '../../config/jaas.ts';
 import type { ConnectOptions, Credential, SaslLogin } from '../../index.ts';
+import { emitHostWarning } from '../../util/host-warning.ts';
 import { readTextFile } from '../../util/text-file.ts';
 
 /** The credentials from `--auth` and `--jaas`. Errors never include a password. */
@@ -31,7 +32,14 @@ function split(text: string, form: string): [string, string] {
 
 function loginIn(path: string): SaslLogin {
   try {
-    const login = new JaasFile(readTextFile(readFileSync(path)).text).login('Client');
+    const { text, latin1, encoding } = readTextFile(readFileSync(path));
+    const file = new JaasFile(text);
+    const login = file.login('Client');
+    const changed = file.differencesFrom(latin1).filter((option) => option.endsWith(' Client'));
+    if (changed.length > 0)
+      emitHostWarning(
+        `--jaas ${path}: read as ${encoding}; releases up to 0.3.0 read ${changed.join(', ')} as ISO 8859-1`,
+      );
     if (login === undefined) throw new Error('section Client is missing');
     return login;
   } catch (error) {

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { withPasswordIn } from '../../host/config/password-file.ts';
 import type { TlsClientOptions } from '../../index.ts';
 import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
 
@@ -32,14 +33,17 @@ export function tlsOf(values: TlsValues): TlsClientOptions | undefined {
   const { tls, ca, cert, key, 'passphrase-file': secret, servername, insecure } = values;
   if (!tls && [ca, cert, key, secret, servername].every((value) => value === undefined) && !insecure) return undefined;
   if (key !== undefined && cert === undefined) throw new Error('--key requires --cert');
-  const passphrase =
-    secret === undefined ? '' : readAt('passphrase-file', secret, (bytes) => bytes.toString().replace(/\r?\n$/, ''));
+  const password = secret === undefined ? Buffer.alloc(0) : readAt('passphrase-file', secret, (bytes) => bytes);
   // One file may have both.
   const keyBytes = key === undefined ? Buffer.alloc(0) : readAt('key', key, (bytes) => bytes);
   return {
     ...(cert !== undefined &&
-      readAt('cert', cert, (bytes) => readKeyStore(Buffer.concat([bytes, keyBytes]), passphrase))),
-    ...(ca !== undefined && { ca: readAt('ca', ca, (bytes) => readTrustStore(bytes, passphrase)) }),
+      readAt('cert', cert, (bytes) =>
+        withPasswordIn(password, (text) => readKeyStore(Buffer.concat([bytes, keyBytes]), text)),
+      )),
+    ...(ca !== undefined && {
+      ca: readAt('ca', ca, (bytes) => withPasswordIn(password, (text) => readTrustStore(bytes, text))),
+    }),
     ...(servername !== undefined && { servername }),
     rejectUnauthorized: !insecure,
   };

@@ -1,6 +1,7 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { readProperties } from '../../config/properties.ts';
+import { configTextOf } from '../../host/config/properties-file.ts';
 import { readTextFile } from '../../util/text-file.ts';
 import { UsageError } from '../parse-options.ts';
 
@@ -21,7 +22,7 @@ export async function findDirectories(
       `${path} is a snapshot or a log, not a data directory. To read a backup, restore it into an empty directory`,
     );
   }
-  const { text } = readTextFile(await readFile(path));
+  const { text } = configTextOf(readTextFile(await readFile(path)));
   const values = new Map(readProperties(text).map(({ key, value }) => [key, value]));
   const [dataDir, dataLogDir] = [values.get('dataDir'), values.get('dataLogDir')];
   if (!dataDir) throw new UsageError(`${path}: dataDir is not set`);

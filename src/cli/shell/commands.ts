@@ -11,6 +11,7 @@ import {
 } from '../../index.ts';
 import { readServerLine } from '../../membership/server-line.ts';
 import { printable } from '../../util/printable.ts';
+import { readTextFile } from '../../util/text-file.ts';
 import type { Arguments, CommandSyntax } from './arguments.ts';
 import type { Calls } from './calls.ts';
 import { unlessAborted } from './calls.ts';
@@ -272,7 +273,9 @@ export const COMMANDS = {
       const all =
         file === undefined
           ? listOf(args.all('members'))
-          : (await readFile(file, 'utf8')).split('\n').filter((line) => line.startsWith('server.'));
+          : readTextFile(await readFile(file))
+              .text.split(/[\r\n]+/)
+              .filter((line) => line.startsWith('server.'));
       if (all.length > 0 && add.length + remove.length > 0)
         throw new UsageError('-file and -members cannot be combined with -add or -remove');
       if (all.length + add.length + remove.length === 0) throw new UsageError('no change specified');

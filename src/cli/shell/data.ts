@@ -1,5 +1,6 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
+import { readTextFile } from '../../util/text-file.ts';
 import type { Arguments } from './arguments.ts';
 import { unlessAborted } from './calls.ts';
 import type { Output } from './output.ts';
@@ -31,7 +32,7 @@ export async function dataOf(args: Arguments, word: string | undefined, sources:
       );
     bytes = bytesOf(word);
   }
-  return isBase64 ? decodeBase64(bytes.toString('latin1')) : bytes;
+  return isBase64 ? decodeBase64(readTextFile(bytes).text) : bytes;
 }
 
 async function readFile(file: string, limit: number, { stdin, signal }: DataSources): Promise<Buffer> {

@@ -1,14 +1,15 @@
 import { createInterface, type Interface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+import { narrowed } from '../text-stream.ts';
 import { textOf } from './words.ts';
 
 /** The lines of a script. Unlike readline, it preserves bytes that are not UTF-8. */
 export async function* scriptLines(input: Readable): AsyncGenerator<string> {
   const decoded = (line: string): string => textOf(Buffer.from(line, 'latin1'));
   let rest = '';
-  for await (const chunk of input) {
+  for await (const chunk of narrowed(input)) {
     // The empty line between the halves of a CRLF is skipped like any other.
-    const lines = (chunk as Buffer).toString('latin1').split(/[\r\n]/);
+    const lines = chunk.toString('latin1').split(/[\r\n]/);
     lines[0] = rest + lines[0];
     rest = lines.pop()!;
     yield* lines.map(decoded);

@@ -7,6 +7,7 @@ import { FileModes } from '../../host/disk/file-modes.ts';
 import { syncDirectory } from '../../host/disk/sync-directory.ts';
 import { ZabError } from '../../index.ts';
 import { printable } from '../../util/printable.ts';
+import { wideFormOf } from '../../util/text-file.ts';
 import { parseSubtree, subtreeLines } from './file-format.ts';
 import type { Subtree } from './subtree.ts';
 
@@ -41,7 +42,9 @@ async function readBytes(file: string): Promise<Buffer> {
 
 /** Accepts a byte-order mark, and the UTF-16 that PowerShell's `>` writes. */
 function decode(bytes: Buffer): string {
-  const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8';
+  const wide = wideFormOf(bytes);
+  if (wide?.width === 4) throw new Error('it is UTF-32: save it as UTF-8');
+  const encoding = wide === undefined ? 'utf-8' : `utf-16${wide.isLittleEndian ? 'le' : 'be'}`;
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {

@@ -14,6 +14,7 @@ import { readTextFile } from '../../util/text-file.ts';
 import { configText } from '../../zab/ensemble-config.ts';
 import { renameFile } from '../disk/busy-files.ts';
 import { syncDirectory } from '../disk/sync-directory.ts';
+import { configTextOf } from './properties-file.ts';
 
 /**
  * Saves the membership after a reconfiguration, so that the next start finds it. As in ZooKeeper, it is written to a
@@ -50,8 +51,10 @@ async function saveMembers(
   servers: readonly ServerSpec[],
   id: number | undefined,
 ): Promise<string | undefined> {
-  const { text } = readTextFile(await readFile(path));
-  const properties = propertiesOf(path, text);
+  const content = readTextFile(await readFile(path));
+  const properties = propertiesOf(path, configTextOf(content).text);
+  // Other lines keep their bytes, and so their meaning to every reader.
+  const text = content.form === 'UTF-16' || content.form === 'UTF-32' ? escaped(content.text) : content.latin1;
   const dynamic = properties.findLast(({ key }) => key === 'dynamicConfigFile');
   const listed = properties.filter(({ key }) => MemberLines.has(key));
   const line = dynamic ?? listed.shift();
@@ -65,7 +68,7 @@ async function saveMembers(
   const file = `${stem}.${zxidHex(zxid)}`;
   const access = await stat(path);
   const members = configText(servers).split('\n').slice(0, -1);
-  await replace(file, `${members.join('\n')}\n`, access);
+  await replace(file, escaped(`${members.join('\n')}\n`), access);
   const lines = text.split(/\r\n|\r|\n/);
   const isMoved = servers.some((server) => server.id === id && server.client !== undefined);
   const obsolete = properties.filter(({ key }) => isMoved && (key === 'clientPort' || key === 'clientPortAddress'));
@@ -73,7 +76,7 @@ async function saveMembers(
     let end = first;
     while (/(?<!\\)(?:\\\\)*\\$/.test(lines[end - 1])) end++;
     const replacement = first === line.line ? [...implied, `dynamicConfigFile=${file.replaceAll('\\', '\\\\')}`] : [];
-    lines.splice(first - 1, end - first + 1, ...replacement);
+    lines.splice(first - 1, end - first + 1, ...replacement.map(escaped));
   }
   // Preserves a symbolic link.
   await replace(await realpath(path), lines.join('\n'), access);
@@ -107,13 +110,13 @@ function impliedSettings(
     .map(([name, value]) => `${name}=${value}`);
 }
 
-/**
- * Replaces a file durably, including its directory entry, because the next file to be replaced can refer to it. Writes
- * ASCII with `\u` escapes, which ZooKeeper can read.
- */
-async function replace(path: string, text: string, { mode, uid, gid }: fs.Stats): Promise<void> {
+/** ASCII with `\u` escapes, which has only one reading. */
+const escaped = (text: string): string =>
+  text.replaceAll(/[^\0-\x7f]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** Replaces a file durably, including its directory entry, because the next file to be replaced can refer to it. */
+async function replace(path: string, octets: string, { mode, uid, gid }: fs.Stats): Promise<void> {
   const temporary = `${path}.tmp`;
-  const octets = text.replaceAll(/[^\0-\xff]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`);
   await rm(temporary, { force: true });
   try {
     // The file can contain passwords, so it is private until its final mode is set.

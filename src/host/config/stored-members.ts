@@ -6,6 +6,7 @@ import type { Members } from '../../api/members.ts';
 import type { MembershipStore } from '../../node/join.ts';
 import { CONFIG_FILE, IDENTITY_FILE, LOCK_FILE, PROPOSED_ID_FILE, readServerId } from '../../storage/layout.ts';
 import { storageError } from '../../storage/storage-error.ts';
+import { readTextFile } from '../../util/text-file.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { type IdentityRecord, parseIdentity } from '../../zab/identity.ts';
 import { renameFile } from '../disk/busy-files.ts';
@@ -70,7 +71,7 @@ async function writeDurably(path: string, text: string, modes: FileModes): Promi
 /** Empty if there is no such file. */
 async function textOf(path: string): Promise<string> {
   try {
-    return await readFile(path, 'utf8');
+    return readTextFile(await readFile(path)).text;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
     fail(error as Error);

@@ -6,6 +6,7 @@ import type { QuorumTlsOptions } from '../../seams/quorum-security.ts';
 import type { Renewable } from '../../seams/tls.ts';
 import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
 import { withAbsolutePaths } from '../disk/absolute-path.ts';
+import { withPasswordIn } from './password-file.ts';
 
 /** The key prefix: for clients, or for TLS between servers. */
 type Prefix = 'ssl' | 'ssl.quorum';
@@ -60,10 +61,10 @@ function nameChecks(
 function openStore<T>(key: string, store: StoreSettings, read: (bytes: Buffer, password: string) => T): T {
   const { location, passwordPath, password = '' } = store;
   if (location === undefined) throw new Error(`${key}.location: must be set`);
-  // Like ZooKeeper, strips one trailing line break.
-  const passwordIn = (bytes: Buffer): string => bytes.toString().replace(/\r?\n$/, '');
-  const secret = passwordPath === undefined ? password : readAt(`${key}.passwordPath`, passwordPath, passwordIn);
-  return readAt(`${key}.location`, location, (bytes) => read(bytes, secret));
+  const file = passwordPath === undefined ? undefined : readAt(`${key}.passwordPath`, passwordPath, (bytes) => bytes);
+  return readAt(`${key}.location`, location, (bytes) =>
+    file === undefined ? read(bytes, password) : withPasswordIn(file, (secret) => read(bytes, secret)),
+  );
 }
 
 /** Prefixes errors with the key and the file name. */

@@ -10,6 +10,7 @@ import { adminTlsFromFiles } from './admin-tls.ts';
 import { loadAuthProviders } from './auth-modules.ts';
 import { fromJaasFile } from './jaas-file.ts';
 import { checkNoMemberIsLost } from './lost-members.ts';
+import { configTextOf } from './properties-file.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
 type SaslOptions = Pick<ZooCfgOptions, 'saslUsers' | 'quorumSasl'>;
@@ -40,7 +41,7 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
 export async function readZooCfg(path: string): Promise<ZooCfgFile> {
   const file = await contentOf(path);
   if (file === undefined) throw new ZabError('BAD_OPTIONS', `${path}: no such file`);
-  const { text } = file;
+  const { text, notes } = configTextOf(file);
   const dataDir = settingIn(text, 'dataDir');
   const dynamicFile = settingIn(text, 'dynamicConfigFile');
   const myid = dataDir === undefined ? undefined : await contentOf(`${dataDir}/myid`);
@@ -63,7 +64,8 @@ export async function readZooCfg(path: string): Promise<ZooCfgFile> {
     const https = options.admin && {
       admin: { ...options.admin, ...adminTlsFromFiles(admin, tls, clientTls !== undefined) },
     };
-    const saslOptions = sasl.jaasFile === undefined ? {} : await saslOptionsFrom(sasl.jaasFile, sasl, auth, options);
+    const saslOptions =
+      sasl.jaasFile === undefined ? {} : await saslOptionsFrom(sasl.jaasFile, sasl, auth, options, warnings);
     if (sasl.jaasFile !== undefined && saslOptions.saslUsers === undefined && !sasl.quorum.enableSasl) {
       warnings.push(
         `java.security.auth.login.config: section ${auth.section} is missing, so clients cannot authenticate with SASL`,
@@ -72,11 +74,12 @@ export async function readZooCfg(path: string): Promise<ZooCfgFile> {
     const authProviders = await loadAuthProviders(auth.providers);
     return {
       options: { ...options, quorumTls, clientTls, ...https, ...saslOptions, authProviders },
-      warnings: [...forms.flat(), ...warnings],
+      warnings: [...forms.flat(), ...notes, ...warnings],
     };
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
-    const lines = error.message.split('\n').map((line) => `${path}: ${line}`);
+    // A password or path might have worked in its other reading.
+    const lines = [...error.message.split('\n'), ...notes].map((line) => `${path}: ${line}`);
     throw new ZabError('BAD_OPTIONS', lines.join('\n'), undefined, undefined, { cause: error.cause ?? error });
   }
 }
@@ -87,8 +90,9 @@ function saslOptionsFrom(
   { quorum }: SaslSettings,
   auth: ClientAuthSettings,
   options: ZooCfgOptions,
+  warnings: string[],
 ): Promise<SaslOptions> {
-  return fromJaasFile(path, (jaas) => {
+  return fromJaasFile(path, warnings, (jaas) => {
     const saslUsers = clientUsersFrom(jaas, auth);
     if (saslUsers === undefined && options.enforceAuthSchemes?.join() === 'sasl') {
       throw new RangeError(
