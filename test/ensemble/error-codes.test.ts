@@ -164,7 +164,7 @@ test('join names its own option, and reports a dataDir that is a file', async ()
   const dataDir = join(directory, 'file');
   writeFileSync(dataDir, '');
   const joinAt = (address: string) => rejectionOf(() => createEnsembleNode({ join: address, self, dataDir }));
-  expectCode(await joinAt('127.0.0.1:abc'), 'BAD_OPTIONS', 'join: "127.0.0.1:abc" is not host:port');
+  expectCode(await joinAt('127.0.0.1:abc'), 'BAD_OPTIONS', 'join: "127.0.0.1:abc" is not a valid host or host:port');
   expectCode(await joinAt(`127.0.0.1:${port}`), 'ENOTDIR', dataDir);
 });
 
