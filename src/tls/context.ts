@@ -10,7 +10,7 @@ import { Trust } from './trust.ts';
  * If OpenSSL 3.0 also offers its finite-field groups, a handshake costs both sides four times as much. Later versions
  * have better defaults.
  */
-const GROUPS =
+export const GROUPS =
   /^3\.0\./.test(process.versions.openssl) && getFips() === 0 ? 'X25519:prime256v1:secp384r1:secp521r1' : 'auto';
 
 /** The options for Node.js, with defaults applied. Throws if `pfx` or `ca` is invalid. */

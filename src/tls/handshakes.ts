@@ -6,6 +6,9 @@ import { Fifo } from '../util/fifo.ts';
 import { clearTimeout, setImmediate, setTimeout } from '../util/host-timers.ts';
 import { contextOptions, ReloadableTls } from './context.ts';
 import { certificateFault, type SystemError } from './faults.ts';
+import { rawSocketOf } from './raw-socket.ts';
+import type { SecretKey } from './secret-key.ts';
+import { asksForSecret, SecretServer } from './secret-server.ts';
 import type { Trust } from './trust.ts';
 
 /** The handshake timeout, in ms. */
@@ -14,6 +17,9 @@ const HANDSHAKE_TIMEOUT = 10_000;
 const MAX_HANDSHAKES = 1000;
 /** The first byte of every TLS connection. No request and no four-letter word begins with it. */
 const TLS_HANDSHAKE = 0x16;
+/** A TLS record begins with its type, version and length. */
+const RECORD_HEADER = 5;
+const MAX_RECORD = RECORD_HEADER + 0x4000;
 
 const DISCONNECTED = 'it disconnected during the TLS handshake';
 const NO_CERTIFICATE = 'it presented no certificate';
@@ -21,9 +27,24 @@ const NO_CERTIFICATE = 'it presented no certificate';
 /** The listening port that accepted a connection. */
 export interface Acceptor {
   /** Receives a connection that is ready: either encrypted and verified, or plaintext. */
-  accept(socket: Socket): void;
+  accept(socket: Socket, origin: Origin): void;
   /** Receives the reason for a rejection, for the log. */
   refused(reason: string): void;
+}
+
+/** Where a connection comes from. */
+export interface Origin {
+  /** The accepted connection. Under TLS, only it is certain to have the peer's address. */
+  readonly raw: Socket;
+  /** The position of its key in `secrets`, if it has used one. */
+  readonly secretIndex?: number;
+}
+
+/** What a port accepts. */
+export interface HandshakeOptions {
+  readonly certificates?: Renewable<TlsServerOptions>;
+  readonly secrets?: readonly SecretKey[];
+  readonly acceptsPlaintext: boolean;
 }
 
 interface Handshake {
@@ -35,19 +56,27 @@ interface Handshake {
 /** Manages accepted connections until their TLS handshake completes. */
 export class Handshakes {
   /** A Node.js TLS server that does not listen, but is handed connections. */
-  readonly #server: ReloadableTls<TlsServerOptions, Server>;
+  readonly #server: ReloadableTls<TlsServerOptions, Server> | undefined;
+  readonly #secrets: SecretServer | undefined;
   readonly #acceptsPlaintext: boolean;
   /** The oldest first. */
   readonly #inProgress = new Map<Socket, Handshake>();
   /** Connections that have sent their first TLS bytes and wait for the server's response. */
-  readonly #awaitingServer = new Fifo<{ readonly socket: Socket; readonly acceptor: Acceptor }>();
+  readonly #awaitingServer = new Fifo<{ readonly socket: Socket; start(): void }>();
   refused = 0;
 
   /** Throws BAD_OPTIONS. */
-  constructor(source: Renewable<TlsServerOptions>, takesPlain: boolean) {
+  constructor({ certificates, secrets, acceptsPlaintext }: HandshakeOptions) {
     // A new server cannot resume the TLS sessions of its predecessor.
-    this.#server = new ReloadableTls(source, (options, trust) => this.#createServer(options, trust));
-    this.#acceptsPlaintext = takesPlain;
+    this.#server =
+      certificates && new ReloadableTls(certificates, (options, trust) => this.#createServer(options, trust));
+    this.#secrets =
+      secrets &&
+      new SecretServer(secrets, {
+        verified: (raw, socket, index) => this.#accept(raw, Object.assign(socket, { allowHalfOpen: true }), index),
+        failed: (raw, reason) => this.#refuse(raw, reason),
+      });
+    this.#acceptsPlaintext = acceptsPlaintext;
   }
 
   #createServer(options: TlsServerOptions, trust: Trust): Server {
@@ -92,22 +121,35 @@ export class Handshakes {
     // Node.js reports why it rejected a certificate slightly later.
     socket.on('close', () => setImmediate(() => this.#take(socket)));
     // A connection costs little until its first byte arrives.
-    socket.once('data', (chunk: Uint8Array) => {
-      socket.off('end', left);
+    let first: Buffer | undefined;
+    const inspect = (chunk: Buffer): void => {
+      first = first === undefined ? chunk : Buffer.concat([first, chunk]);
+      const isTls = first[0] === TLS_HANDSHAKE;
+      // The server name in the first record selects the key.
+      if (isTls && this.#secrets !== undefined && !hasWholeRecord(first)) return;
+      socket.off('data', inspect).off('end', left);
       socket.pause();
-      socket.unshift(chunk);
-      if (chunk[0] === TLS_HANDSHAKE) this.#beginTls(socket, acceptor);
+      socket.unshift(first);
+      if (isTls) this.#beginTls(socket, first, acceptor);
       else if (this.#acceptsPlaintext) this.#accept(socket, socket);
       else this.#refuse(socket, 'it does not use TLS');
-    });
+    };
+    socket.on('data', inspect);
   }
 
-  #beginTls(socket: Socket, acceptor: Acceptor): void {
+  #beginTls(socket: Socket, hello: Buffer, acceptor: Acceptor): void {
+    const secrets = asksForSecret(hello) ? this.#secrets : undefined;
+    if (secrets === undefined && this.#server === undefined)
+      return this.#refuse(socket, 'it uses TLS with certificates, and this port has none');
+    const start = (): void => {
+      if (secrets !== undefined) secrets.begin(socket, hello);
+      else this.#server?.get(acceptor.refused).emit('connection', socket);
+    };
     // A peer that has half-closed cannot finish the handshake. The TLS socket inherits this setting.
     socket.allowHalfOpen = false;
-    socket.on('end', () => this.#refuse(socket, DISCONNECTED));
+    socket.on('end', () => this.#inProgress.has(socket) && this.#refuse(socket, DISCONNECTED));
     destroyNextTurn(socket);
-    this.#awaitingServer.push({ socket, acceptor });
+    this.#awaitingServer.push({ socket, start });
     if (this.#awaitingServer.length === 1) setImmediate(this.#startNext);
   }
 
@@ -116,8 +158,8 @@ export class Handshakes {
    * connect at the same time, and the replica must keep hearing from its peers.
    */
   readonly #startNext = (): void => {
-    const { socket, acceptor } = this.#awaitingServer.shift()!;
-    if (this.#inProgress.has(socket)) this.#server.get(acceptor.refused).emit('connection', socket);
+    const { socket, start } = this.#awaitingServer.shift()!;
+    if (this.#inProgress.has(socket)) start();
     if (this.#awaitingServer.length > 0) setImmediate(this.#startNext);
   };
 
@@ -154,9 +196,9 @@ export class Handshakes {
     return handshake;
   }
 
-  #accept(raw: Socket, ready: Socket): void {
+  #accept(raw: Socket, ready: Socket, secretIndex?: number): void {
     restoreDestroy(raw);
-    this.#take(raw)?.acceptor.accept(ready);
+    this.#take(raw)?.acceptor.accept(ready, { raw, secretIndex });
   }
 
   #refuse(raw: Socket, reason: string): void {
@@ -208,8 +250,8 @@ function checkServerOptions({ ca, key, pfx }: TlsServerOptions, clientAuth: stri
 /** On a dual-stack port, IPv4 addresses have a prefix that no certificate contains. */
 const addressOf = (socket: Socket): string => socket.remoteAddress?.replace(/^::ffff:(?=[\d.]+$)/, '') ?? 'unknown';
 
-/** Node.js exposes the connection under a TLS socket only through this field. */
-const rawSocketOf = (socket: TLSSocket): Socket => (socket as unknown as { readonly _parent: Socket })._parent;
+const hasWholeRecord = (bytes: Buffer): boolean =>
+  bytes.length >= RECORD_HEADER && bytes.length >= Math.min(RECORD_HEADER + bytes.readUInt16BE(3), MAX_RECORD);
 
 const badCertificate = (code: unknown): string => `its certificate ${certificateFault(String(code))}`;
 

@@ -19,6 +19,10 @@ export class DeferredSocket implements ByteSocket {
     return this.#calls !== null;
   }
 
+  get localAddress(): string | undefined {
+    return this.#socket?.localAddress;
+  }
+
   get isSecure(): boolean | undefined {
     return this.#socket?.isSecure;
   }

@@ -25,6 +25,8 @@ export interface NodeStream {
 export class NetSocket implements ByteSocket {
   readonly remote: string;
   readonly isSecure: boolean;
+  /** Set for an accepted connection that has used a secret. */
+  secretIndex: number | undefined;
   readonly #socket: NodeStream;
   readonly #explain: (error: SystemError, isOpen: boolean) => ConnectionFault;
   /** Callbacks to run when the network has accepted each write, in write order. */
@@ -59,7 +61,8 @@ export class NetSocket implements ByteSocket {
 
   get peerCertificate(): Uint8Array | undefined {
     const socket = this.#socket;
-    return socket.authorized ? socket.getPeerX509Certificate?.()?.raw : undefined;
+    // The certificate of a secret names no user.
+    return socket.authorized && this.secretIndex === undefined ? socket.getPeerX509Certificate?.()?.raw : undefined;
   }
 
   /** Sets the handler. Call this in the turn that created the socket. */

@@ -47,3 +47,11 @@ function readLength(bytes: Uint8Array, at: number): [start: number, length: numb
   for (let i = 1; i <= count; i++) length = length * 256 + bytes[at + i];
   return [at + 1 + count, length];
 }
+
+/** Encodes one value, whose content is `parts` and has less than 64 KiB. */
+export function writeDer(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
+  const content = parts.flatMap((part) => [...part]);
+  const { length } = content;
+  const long = length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
+  return Uint8Array.from([tag, ...(length < 0x80 ? [length] : long), ...content]);
+}

@@ -1,6 +1,8 @@
 import { describe, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { nodeSockets } from '../../src/host/net/sockets.ts';
+import { withSecrets } from '../../src/seams/secret-sockets.ts';
+import type { Sockets } from '../../src/seams/sockets.ts';
 import type { SocketsHarness } from '../../src/testing/conformance/sockets-bench.ts';
 import { socketsConformance } from '../../src/testing/conformance/sockets-conformance.ts';
 import { Authority } from '../tls/certificates.ts';
@@ -10,9 +12,9 @@ const ca = authority.cert;
 const server = { ...authority.sign({ subject: '/CN=server' }), ca };
 const client = { ...authority.sign({ subject: '/CN=client' }), ca };
 
-const harness = (maxVersion: 'TLSv1.2' | 'TLSv1.3') => async (): Promise<SocketsHarness> => ({
-  near: nodeSockets({ connectTls: { ...client, maxVersion } }),
-  far: nodeSockets({ listenTls: server }),
+const harness = (near: Sockets, far: Sockets) => async (): Promise<SocketsHarness> => ({
+  near,
+  far,
   address: '127.0.0.1',
   name: 'localhost',
   unknownName: 'nobody.invalid',
@@ -22,6 +24,12 @@ const harness = (maxVersion: 'TLSv1.2' | 'TLSv1.3') => async (): Promise<Sockets
   dispose: async () => {},
 });
 
-describe.each(['TLSv1.2', 'TLSv1.3'] as const)('sockets over %s', (version) => {
-  for (const { name, run } of socketsConformance(harness(version))) it(name, run);
+describe.each(['TLSv1.2', 'TLSv1.3'] as const)('sockets over %s', (maxVersion) => {
+  const near = nodeSockets({ connectTls: { ...client, maxVersion } });
+  for (const { name, run } of socketsConformance(harness(near, nodeSockets({ listenTls: server })))) it(name, run);
+});
+
+describe('sockets with a secret', () => {
+  const sockets = (...secrets: string[]): Sockets => withSecrets(nodeSockets(), { scope: 'test', secrets });
+  for (const { name, run } of socketsConformance(harness(sockets('b'), sockets('a', 'b')))) it(name, run);
 });

@@ -187,7 +187,7 @@ function handshakesOf(option: string, { tls, portUnification = false }: HttpAddr
     return null;
   }
   try {
-    return new Handshakes(withDefaultClientAuth(tls), portUnification);
+    return new Handshakes({ certificates: withDefaultClientAuth(tls), acceptsPlaintext: portUnification });
   } catch (error) {
     throw new ZabError('BAD_OPTIONS', `option ${option}.tls: ${(error as Error).message}`, undefined, undefined, {
       cause: error,

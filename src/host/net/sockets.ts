@@ -1,10 +1,19 @@
 import { lookup as defaultLookup } from 'node:dns';
 import { type AddressInfo, createServer, isIP, Socket, type SocketConstructorOpts } from 'node:net';
+import {
+  type EncryptingSockets,
+  type SecretSockets,
+  type SharedSecrets,
+  WITH_SECRETS,
+} from '../../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
 import type { Renewable, TlsClientOptions, TlsServerOptions } from '../../seams/tls.ts';
 import { TlsClient } from '../../tls/client.ts';
 import { textOf } from '../../tls/faults.ts';
 import { type Acceptor, Handshakes } from '../../tls/handshakes.ts';
+import { NO_TLS, SecretClient } from '../../tls/secret-client.ts';
+import { keyOf } from '../../tls/secret-key.ts';
+import { DeferredSocket } from '../../transport/deferred-socket.ts';
 import type { ListenDone } from '../../transport/listen-addresses.ts';
 import { NetSocket } from '../../transport/net-socket.ts';
 import { setImmediate } from '../../util/host-timers.ts';
@@ -53,22 +62,64 @@ export interface NodeSocketsOptions {
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 10_000 };
 
 /** Node.js TCP connections, with or without TLS. Throws BAD_OPTIONS for invalid TLS options. */
-export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
-  const { lookup: resolve = defaultLookup, connectTls, listenTls, portUnification = false } = options;
+export function nodeSockets(options: NodeSocketsOptions = {}): EncryptingSockets {
+  const { lookup: resolve = defaultLookup, connectTls, listenTls: certificates, portUnification = false } = options;
   const tls = connectTls === undefined ? null : new TlsClient(connectTls);
-  const handshakes = listenTls === undefined ? null : new Handshakes(listenTls, portUnification);
-  return {
-    handshakes: handshakes ?? undefined,
-    connect(host, port, handler, name = host, source = undefined) {
-      const socket = dial({ host, port, localAddress: source }, resolve, tls, name);
-      const dialled = new NetSocket(socket, `${host}:${port}`, tls?.explain);
-      dialled.setHandler(handler);
-      return dialled;
-    },
+  const acceptsPlaintext = certificates === undefined || portUnification;
+  const listening = (handshakes: Handshakes | undefined): Pick<Sockets, 'handshakes' | 'listen'> => ({
+    handshakes,
     listen: (host, port, accept, done, acceptFailed) => listen(host, port, handshakes, accept, done, acceptFailed),
+  });
+  const sockets: Sockets = {
+    ...listening(certificates === undefined ? undefined : new Handshakes({ certificates, acceptsPlaintext })),
+    connect: connecting(resolve, tls),
     lookup: (host, done) => lookup(host, resolve, done),
   };
+  const encrypt = ({ scope, secrets }: SharedSecrets): SecretSockets => {
+    const keys = secrets.map((secret) => keyOf(scope, secret));
+    return {
+      ...sockets,
+      ...(acceptsPlaintext && listening(new Handshakes({ certificates, secrets: keys, acceptsPlaintext }))),
+      ...(tls === null && { connect: holdingWrites(connecting(resolve, new SecretClient(keys[0]))) }),
+      fingerprints: keys.map(({ fingerprint }) => fingerprint),
+    };
+  };
+  return { ...sockets, [WITH_SECRETS]: encrypt };
 }
+
+type ClientTls = Pick<TlsClient, 'connect' | 'explain'>;
+
+const connecting =
+  (resolve: LookupFunction, tls: ClientTls | null): Sockets['connect'] =>
+  (host, port, handler, name = host, source = undefined) => {
+    const socket = dial({ host, port, localAddress: source }, resolve, tls, name);
+    const dialled = new NetSocket(socket, `${host}:${port}`, tls?.explain);
+    dialled.setHandler(handler);
+    return dialled;
+  };
+
+/** Passes nothing to the runtime before the server is verified, because a runtime might send it just before that. */
+const holdingWrites =
+  (connect: Sockets['connect']): Sockets['connect'] =>
+  (host, port, handler, name, source) => {
+    const held = new DeferredSocket(`${host}:${port}`, () => socket.destroy());
+    const events: SocketHandler = {
+      opened() {
+        held.attach(socket);
+        handler.opened();
+      },
+      data: (chunk) => (held.isWaiting ? socket.destroy() : handler.data(chunk)),
+      ended: () => (held.isWaiting ? socket.destroy() : handler.ended()),
+      closed(reason, code) {
+        const wasOpening = held.isWaiting;
+        held.destroy();
+        if (wasOpening && reason === '') handler.closed(NO_TLS.reason, NO_TLS.code);
+        else handler.closed(reason, code);
+      },
+    };
+    const socket = connect(host, port, events, name, source);
+    return held;
+  };
 
 interface Route {
   readonly host: string;
@@ -76,7 +127,7 @@ interface Route {
   readonly localAddress: string | undefined;
 }
 
-function dial(route: Route, lookup: LookupFunction, tls: TlsClient | null, name: string): Socket {
+function dial(route: Route, lookup: LookupFunction, tls: ClientTls | null, name: string): Socket {
   const { host, localAddress } = route;
   try {
     // Node.js would treat an empty host as localhost.
@@ -107,20 +158,21 @@ const listing =
 function listen(
   host: string,
   port: number,
-  handshakes: Handshakes | null,
+  handshakes: Handshakes | undefined,
   accept: (socket: ByteSocket) => SocketHandler,
   done: ListenDone,
   acceptFailed: (reason: string) => void,
 ): void {
   const acceptor: Acceptor = {
-    accept(socket) {
-      const accepted = new NetSocket(socket, `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`);
+    accept(socket, { raw, secretIndex }) {
+      const accepted = new NetSocket(socket, `${raw.remoteAddress ?? 'unknown'}:${raw.remotePort ?? 0}`);
+      accepted.secretIndex = secretIndex;
       accepted.setHandler(accept(accepted));
     },
     refused: acceptFailed,
   };
   const server = createServer(SOCKET_OPTIONS, (socket) => {
-    if (handshakes === null) acceptor.accept(socket);
+    if (handshakes === undefined) acceptor.accept(socket, { raw: socket });
     else handshakes.begin(socket, acceptor);
   });
   server.once('error', done);
