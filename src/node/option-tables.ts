@@ -81,6 +81,11 @@ const tlsFields = <Options>(rules: OptionRules<Options>): OptionRule =>
 const clientSideTls: OptionRule = tlsFields<TlsClientOptions>(TLS_CLIENT);
 const serverSideTls: OptionRule = tlsFields<TlsServerOptions>(TLS_SERVER);
 
+const secretText: OptionRule = typed('a string or a list of strings', (value) => typeof value === 'string');
+/** An entry is undefined when its variable is unset. */
+const secretList: OptionRule = listOf((value, name, warn) => (value === undefined ? value : string(value, name, warn)));
+const secrets: OptionRule = (value, name, warn) => (Array.isArray(value) ? secretList : secretText)(value, name, warn);
+
 const QUORUM_SECURITY = {
   quorumTls: tlsFields<QuorumTlsOptions>({ ...TLS_CLIENT, ...TLS_SERVER }),
   sslQuorum: boolean,
@@ -232,7 +237,8 @@ export const ENSEMBLE_NODE_RULES = {
   ),
   name: string,
   voters: number,
-  secret: string,
+  secret: secrets,
+  allowPlaintext: boolean,
   host: string,
   port: number,
   replaceAfter: number,

@@ -331,6 +331,8 @@ describe('a value of a wrong type', () => {
       { secureClientPort: 5, clientTls: { ...tls, ca: '' } },
     ],
     ['createEnsembleNode', 'option quorumTls.ca: must be certificates', { quorumTls: { ...tls, ca: null } }],
+    ['fleet', 'option secret: must be a string or a list of strings, not a number', { secret: 5 }],
+    ['fleet', 'option secret[2]: must be a string, not null', { secret: ['new', undefined, null] }],
     ['join', 'option self: must be an object, not undefined', { self: undefined }],
     ['join', 'option standalone: must be false with join', { standalone: true }],
     ['connect', 'option tls: must be an object, not an instance of Promise', { tls: async () => tls }],
@@ -352,6 +354,8 @@ describe('a value of a wrong type', () => {
     ),
     ['createEnsembleNode', { quorumTls: { ...tls, passphrase: 424242 } }],
     ['createEnsembleNode', { quorumSasl: { ...login, users: '424242' } }],
+    ['fleet', { secret: 424242 }],
+    ['fleet', { secret: ['424242', 424242] }],
     ['connect', { auth: 'user:424242' }],
     ['connect', { tls: { key: 424242 } }],
   ])('is not repeated if it may be a secret: %s %#', async (name, options) => {
