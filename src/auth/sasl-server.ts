@@ -12,6 +12,13 @@ import { type Directives, quote, readDirectives, SaslError, writeDirectives } fr
 export type SaslUsers = ReadonlyMap<string, string>;
 
 /**
+ * Not part of the public API. The password of each user, or several that are all accepted.
+ *
+ * @internal
+ */
+export type AcceptedPasswords = ReadonlyMap<string, string | readonly string[]>;
+
+/**
  * The server side of one DIGEST-MD5 exchange. It responds to the client's first message, whatever it contains, with a
  * challenge, and to the second with its own proof.
  */
@@ -19,14 +26,14 @@ export class SaslServer {
   /** The authenticated user. Null until the exchange has succeeded. */
   user: string | null = null;
   readonly #service: SaslService;
-  readonly #users: SaslUsers;
+  readonly #users: AcceptedPasswords;
   readonly #random: Random;
   /** Null before the challenge. */
   #nonce: Octets | null = null;
   /** Whether the exchange has ended, successfully or not. */
   isFinished = false;
 
-  constructor(service: SaslService, users: SaslUsers, random: Random) {
+  constructor(service: SaslService, users: AcceptedPasswords, random: Random) {
     this.#service = service;
     this.#users = users;
     this.#random = random;
@@ -45,17 +52,20 @@ export class SaslServer {
     }
     this.isFinished = true;
     const directives = readDirectives(message);
-    const exchange = this.#exchange(directives, this.#nonce);
-    const { username } = exchange;
+    const common = this.#exchange(directives, this.#nonce);
+    const { username } = common;
     // An unknown user takes as long as a wrong password.
-    const isCorrect = isSameSecret(proofOf(exchange, 'client'), required(directives, 'response'));
+    const exchange = [this.#users.get(username) ?? '']
+      .flat()
+      .map((password) => ({ ...common, password }))
+      .find((candidate) => isSameSecret(proofOf(candidate, 'client'), required(directives, 'response')));
     if (!this.#users.has(username)) throw new SaslError(`unknown user ${JSON.stringify(username)}`);
-    if (!isCorrect) throw new SaslError(`wrong password for user ${JSON.stringify(username)}`);
+    if (exchange === undefined) throw new SaslError(`wrong password for user ${JSON.stringify(username)}`);
     this.user = username;
     return writeDirectives({ rspauth: proofOf(exchange, 'server') });
   }
 
-  #exchange(directives: Directives, nonce: Octets): DigestExchange {
+  #exchange(directives: Directives, nonce: Octets): Omit<DigestExchange, 'password'> {
     const { realm, digestUri } = this.#service;
     const expected = { realm, 'digest-uri': digestUri, nonce, nc: FIRST_USE };
     for (const [name, value] of Object.entries(expected)) {
@@ -63,10 +73,8 @@ export class SaslServer {
         throw new SaslError(`the directive ${name} does not match the challenge`);
     }
     if ((directives.get('qop') ?? 'auth') !== 'auth') throw new SaslError('the directive qop must be auth');
-    const username = octetsToText(required(directives, 'username'));
     return {
-      username,
-      password: this.#users.get(username) ?? '',
+      username: octetsToText(required(directives, 'username')),
       realm: octetsToText(realm),
       digestUri,
       nonce,

@@ -1,5 +1,4 @@
 import { ZabError } from '../model/errors.ts';
-import type { Warn } from '../session/option-rules.ts';
 
 /** The option of a secret. In a list, the first is used and all are accepted. */
 export type SecretOption = string | readonly (string | undefined)[];
@@ -36,7 +35,7 @@ export function secretsOf(option: string, value: SecretOption): string[] {
 export function warnIfWeak(
   option: string,
   secrets: readonly string[],
-  warn: Warn,
+  warn: (message: string) => void,
   names: readonly string[] = [],
 ): void {
   secrets.forEach((secret, index) => {

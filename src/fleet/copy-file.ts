@@ -17,6 +17,8 @@ export interface CopyRecord extends BallotState {
   /** The ensemble that it has founded or found. */
   readonly ensemble?: EnsembleInfo;
   readonly hasServed?: boolean;
+  /** Whether it has seen every member encrypt, and therefore refuses plaintext. */
+  readonly isSealed?: boolean;
 }
 
 /** The file with a copy's record, and the lock that excludes other copies from its directory. */

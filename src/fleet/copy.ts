@@ -14,6 +14,7 @@ import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { abortError } from '../session/calls.ts';
 import { silent } from '../session/listeners.ts';
+import type { Plaintext } from '../transport/fleet-sockets.ts';
 import { asError } from '../util/assert.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
@@ -23,6 +24,7 @@ import { type BootstrapView, nextRecord, obstacleOf } from './bootstrap.ts';
 import { CopyFile, type CopyRecord } from './copy-file.ts';
 import { Discovery } from './discovery.ts';
 import { DiscoveryPort } from './discovery-port.ts';
+import { Encryption } from './encryption.ts';
 import { Membership } from './membership.ts';
 import type { ResolvedFleet, Slot } from './options.ts';
 import { type Pace, type PollRole, paceOf } from './pace.ts';
@@ -80,6 +82,7 @@ class Copy {
   readonly #logger: Logger;
   readonly #file: CopyFile;
   readonly #resolver: Resolver;
+  readonly #encryption: Encryption;
   readonly #port: DiscoveryPort;
   /** Wake the start and the polling loop. */
   readonly #progress: Wakeup;
@@ -87,7 +90,9 @@ class Copy {
   readonly #throttle = new LogThrottle();
   readonly #startedAt: number;
   #slot!: Slot;
+  /** The record that is durable, and the one that is once all writes have ended. */
   #record!: CopyRecord;
+  #nextRecord!: CopyRecord;
   #peers!: Peers;
   #discovery!: Discovery;
   /** Whether another running copy might have the stored id. */
@@ -107,8 +112,9 @@ class Copy {
     this.#logger = logger;
     this.#file = new CopyFile(fs, clock, dataDir);
     this.#resolver = new Resolver(host.sockets, clock);
-    const login = { username: fleet.name, password: fleet.secret };
-    this.#port = new DiscoveryPort({ ...host, login }, this.#resolver, logger);
+    this.#encryption = new Encryption(fleet, host.sockets, logger);
+    const { sockets } = this.#encryption;
+    this.#port = new DiscoveryPort({ ...host, sockets, login: fleet }, this.#resolver, logger);
     this.#progress = new Wakeup(clock);
     this.#schedule = new Wakeup(clock);
     this.#startedAt = clock.now();
@@ -156,7 +162,10 @@ class Copy {
     await release.repeat(() => this.#file.lock({ waiting, lost: () => {} }), signal);
     const stored = await this.#file.read(name);
     this.#record = stored ?? { name, id: randomServerId(random) };
+    this.#nextRecord = this.#record;
     this.#isTentative = stored !== undefined;
+    this.#encryption.begin(stored);
+    if (stored?.isSealed && !this.#encryption.isSealed) await this.#store(stored);
     this.#slot = await release.repeat(() => this.#listen(), signal);
     this.#discovery = new Discovery({
       source: this.#fleet.discover,
@@ -176,7 +185,7 @@ class Copy {
       slot: this.#slot,
       run: random.below(0x7fffffff),
       id: this.#record.id,
-      ensembleId: () => this.#membership?.ensembleId ?? this.#record.ensemble?.id,
+      ensembleId: () => this.#ensembleId,
       state: () => this.#state,
       changed: () => this.#update(),
     });
@@ -204,9 +213,13 @@ class Copy {
 
   // ---- discovery ----
 
+  get #ensembleId(): string | undefined {
+    return this.#membership?.ensembleId ?? this.#record.ensemble?.id;
+  }
+
   get #state(): CopyState {
     const { id, promised, accepted, ensemble } = this.#record;
-    const own = { id, promised, accepted, ensemble, client: this.#host.client };
+    const own = { id, promised, accepted, ensemble, client: this.#host.client, encryption: this.#encryption.state };
     return { ...own, ...(this.#isTentative && { isTentative: true }), ...this.#membership?.state };
   }
 
@@ -260,12 +273,25 @@ class Copy {
 
   #update(): void {
     if (this.#closed !== null) return;
-    this.#membership?.update();
     const isActive = this.#membership?.isActive === true;
+    this.#updateEncryption(isActive);
+    this.#membership?.update();
     if (this.#wasActive && !isActive) this.#lostAt = this.#host.clock.now();
     this.#wasActive = isActive;
     this.#progress.notify();
     this.#schedule.notify();
+  }
+
+  #updateEncryption(isActive: boolean): void {
+    const encryption = this.#encryption;
+    const wasSealed = encryption.isSealed;
+    const members = this.#members.map(({ id }) => id).filter((id) => id !== this.#record.id);
+    encryption.update({ ensembleId: this.#ensembleId, members, peers: this.#peers.all, isActive });
+    if (wasSealed || !encryption.isSealed) return;
+    this.#store(this.#nextRecord).then(
+      () => this.#logger('info', 'every member encrypts, so plaintext is refused from now on'),
+      (error) => this.#logger('warn', `cannot record that plaintext is refused: ${asError(error).message}`),
+    );
   }
 
   get #view(): BootstrapView {
@@ -296,11 +322,14 @@ class Copy {
       if (record !== this.#record) await this.#store(record);
       else await this.#wait(obstacleOf(this.#view) ?? 'the copies are agreeing on the first members');
     }
+    this.#update();
     return this.#record.ensemble;
   }
 
   /** Other copies see a record only once it is durable. */
-  async #store(record: CopyRecord): Promise<void> {
+  async #store(changed: CopyRecord): Promise<void> {
+    const record = { ...changed, isSealed: this.#encryption.isSealed || undefined };
+    this.#nextRecord = record;
     await this.#file.write(record);
     this.#record = record;
     this.#schedule.notify();
@@ -317,7 +346,8 @@ class Copy {
     const { node, replica } = this.#host.create(this.#optionsOf(ensemble, address()), service);
     const parts = { fleet: this.#fleet, peers: this.#peers, logger: this.#logger, clock, client, address };
     const isNew = !hasServed && voterIds(node.members.servers).includes(id);
-    const membership = new Membership({ ...parts, node, replica, ensemble, isNew });
+    const plaintext = (): Plaintext => this.#encryption.plaintext;
+    const membership = new Membership({ ...parts, plaintext, node, replica, ensemble, isNew });
     this.#node = node;
     this.#membership = membership;
     node.shutdownSequence.begun = () => membership.leave();

@@ -1,5 +1,6 @@
 import type { Logger } from '../seams/logger.ts';
 import type { ByteSocket, Listener, SocketHandler } from '../seams/sockets.ts';
+import { hostOf } from '../transport/fleet-sockets.ts';
 import { portUnavailable } from '../transport/open-port.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { Exchange, type ExchangeParts } from './exchange.ts';
@@ -68,8 +69,7 @@ export class DiscoveryPort {
   }
 
   #accept(socket: ByteSocket): SocketHandler {
-    // On a dual-stack port, IPv4 addresses have this prefix.
-    const source = socket.remote.slice(0, socket.remote.lastIndexOf(':')).replace(/^::ffff:/, '');
+    const source = hostOf(socket);
     const received = (request: CopyStatus | string): void => {
       if (typeof request === 'string') {
         if (exchange.isRejected) this.#logRefusal(source, `${source}: ${request}`);

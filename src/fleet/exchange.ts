@@ -1,8 +1,9 @@
-import type { SaslLogin } from '../auth/sasl-client.ts';
 import { Timer } from '../client/timer.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
+import { secretIndexOf } from '../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
+import type { FleetLogin } from '../transport/fleet-sockets.ts';
 import { QuorumHandshake } from '../transport/quorum-handshake.ts';
 import { readUtf8 } from '../util/bytes.ts';
 import { FrameInput } from '../wire/frame-input.ts';
@@ -13,18 +14,18 @@ import { type Address, type CopyStatus, isCopyStatus, parseJson } from './status
 /** The time limit of an exchange once it is connected, in ms. */
 const TIMEOUT = 4000;
 /**
- * The time limit for connecting, in ms. TCP doubles the delay between its attempts, so a new connection notices the end
+ * The time limit for connecting, including the TLS handshake, in ms. TCP doubles the delay between its attempts, so a new connection notices the end
  * of an outage sooner.
  */
 const CONNECT_TIMEOUT = 2000;
 const MAX_MESSAGE_BYTES = 1 << 20;
+const WHITE_SPACE = 'surrounding white space, such as a trailing newline';
 
 export interface ExchangeParts {
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly random: Random;
-  /** The name and the secret of the fleet. */
-  readonly login: SaslLogin;
+  readonly login: FleetLogin;
 }
 
 /** Called once, with the other copy's status or with the reason for the failure. */
@@ -72,7 +73,7 @@ export class Exchange implements SocketHandler {
   static accept(parts: ExchangeParts, socket: ByteSocket, done: Result, released: () => void): Exchange {
     const { login, random } = parts;
     const exchange = new Exchange(parts, done, released);
-    const auth = { login, users: new Map([[login.username, login.password]]), isRequired: true, random };
+    const auth = { login: null, users: new Map([[login.name, login.secrets]]), isRequired: true, random };
     exchange.#socket = socket;
     exchange.#limit(TIMEOUT);
     exchange.#sasl = QuorumHandshake.accept(socket, auth, exchange.#authenticated);
@@ -93,7 +94,9 @@ export class Exchange implements SocketHandler {
 
   opened(): void {
     this.#limit(TIMEOUT);
-    this.#sasl = QuorumHandshake.dial(this.#socket, this.#parts.login, this.#parts.random, this.#authenticated);
+    const { login, random } = this.#parts;
+    const own = { username: login.name, password: login.secrets[0] };
+    this.#sasl = QuorumHandshake.dial(this.#socket, own, random, this.#authenticated);
   }
 
   data(chunk: Uint8Array): void {
@@ -104,8 +107,9 @@ export class Exchange implements SocketHandler {
     const size = input.length < 4 ? 0 : input.peekInt(0);
     if (size < 0 || size > MAX_MESSAGE_BYTES) return this.close(`its message exceeds ${MAX_MESSAGE_BYTES} bytes`);
     if (input.length < 4 + size) return input.keep();
-    const status = parseJson(readUtf8(input.buf, input.pos + 4, input.pos + 4 + size));
-    if (!isCopyStatus(status)) return this.close('its message is not a valid status');
+    const message = parseJson(readUtf8(input.buf, input.pos + 4, input.pos + 4 + size));
+    if (!isCopyStatus(message)) return this.close('its message is not a valid status');
+    const status = this.#fitting(message);
     if (this.#request === null) return this.#finish(status);
     this.#finish({ ...status, source: sourceOf(status.source, this.#host, this.#socket.localAddress) });
     this.close('');
@@ -134,12 +138,20 @@ export class Exchange implements SocketHandler {
 
   #reject(cause: string): void {
     this.isRejected = true;
-    this.close(`authentication failed, so check the options name and secret: ${cause}`);
+    // The same key has been proved, and only its derivation ignores white space.
+    if (secretIndexOf(this.#socket) !== undefined && /password/.test(cause))
+      return this.close(`authentication failed: the secrets differ only in ${WHITE_SPACE}`);
+    this.close(`authentication failed, so check the options name and secret, including ${WHITE_SPACE}: ${cause}`);
+  }
+
+  /** In plaintext anyone on the path could have written the state of the encryption, so it does not count. */
+  #fitting(status: CopyStatus): CopyStatus {
+    return this.#socket.isSecure ? status : { ...status, encryption: undefined };
   }
 
   #send(status: CopyStatus): void {
     const writer = new JuteWriter(1024);
-    writer.string(JSON.stringify(status));
+    writer.string(JSON.stringify(this.#fitting(status)));
     this.#socket.write(writer.copy());
   }
 

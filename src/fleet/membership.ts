@@ -4,6 +4,7 @@ import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
 import { type Guided, NO_VERDICT } from '../replica/guidance.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
+import type { Plaintext } from '../transport/fleet-sockets.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { configText, versionOf } from '../zab/ensemble-config.ts';
 import type { EnsembleInfo } from './ballots.ts';
@@ -31,6 +32,7 @@ export interface MembershipHost {
   readonly client: Address | undefined;
   /** The address of this copy, or a guess while that is unknown. */
   address(): Address;
+  plaintext(): Plaintext;
 }
 
 /** The part of a copy that runs alongside the application's node: it connects discovery with the replica. */
@@ -161,12 +163,13 @@ export class Membership {
         isLeaving,
       })),
     ];
-    const { name, secret, voters, replaceAfter, stableAfter } = fleet;
-    const guidance = { isNew: this.#isNew, addresses, config, copies, failuresTolerated: this.#failuresTolerated };
+    const { name, secrets, voters, replaceAfter, stableAfter } = fleet;
+    const own = { isNew: this.#isNew, plaintext: this.#host.plaintext(), failuresTolerated: this.#failuresTolerated };
+    const guidance = { ...own, addresses, config, copies };
     const before = this.#guidance;
     this.#guidance = JSON.stringify(guidance);
     if (this.#guidance !== before)
-      replica.guide({ ...guidance, name, secret, autopilot: { voters, replaceAfter, stableAfter } });
+      replica.guide({ ...guidance, name, secrets, autopilot: { voters, replaceAfter, stableAfter } });
   }
 
   #reportConflicts(): void {

@@ -1,3 +1,4 @@
+import { HOW_TO_MAKE_SECRET, type SecretOption, secretsOf, warnIfWeak } from '../auth/secrets.ts';
 import { canBeHost } from '../client/host-syntax.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Warn } from '../session/option-rules.ts';
@@ -17,8 +18,10 @@ interface FleetSettings {
   readonly discover: DiscoverySource;
   readonly name?: string;
   readonly voters?: number;
-  readonly secret?: string;
+  readonly secret?: SecretOption;
+  readonly allowPlaintext?: boolean;
   readonly host?: string;
+  readonly listenHost?: string;
   readonly port?: number;
   readonly replaceAfter?: number;
 }
@@ -33,7 +36,9 @@ export interface Slot {
 export interface ResolvedFleet {
   readonly discover: DiscoverySource;
   readonly name: string;
-  readonly secret: string;
+  /** The first is used, and all are accepted. Without the option, the name is the secret. */
+  readonly secrets: readonly string[];
+  readonly allowPlaintext: boolean;
   readonly voters: number;
   /** The copy takes the first that is free. */
   readonly slots: readonly Slot[];
@@ -45,21 +50,27 @@ export interface ResolvedFleet {
 
 /** Validates the options of a fleet. Throws BAD_OPTIONS. */
 export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet {
-  const { discover, name = 'default', secret, host } = settings;
+  const { discover, name = 'default', secret, allowPlaintext = false, host, listenHost } = settings;
   if (!/^[\w.-]{1,100}$/.test(name)) throw badOption('name', 'must have 1 to 100 letters, digits, _, - or .', name);
-  if (secret === '') throw new ZabError('BAD_OPTIONS', 'option secret: must not be empty');
+  const secrets = secretsOf('secret', secret ?? name);
   if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || !canBeHost(host)))
     throw badOption('host', 'must be a name or an address, without a port, at which others reach this copy', host);
   const defaultPort = integerOption('port', settings.port ?? DEFAULT_PORT, 1, MAX_PORT);
   const replaceAfter = integerOption('replaceAfter', settings.replaceAfter ?? 5000, 100);
   const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
-  if (secret === undefined && !slots.every((slot) => isLoopback(slot.host ?? '')))
-    warn('option secret is not set, so any process that reaches this copy can join its ensemble');
+  const isLocal = slots.every((slot) => isLoopback(slot.host ?? '')) && isLoopback(listenHost ?? 'localhost');
+  if (secret !== undefined) warnIfWeak('secret', secrets, warn, [name]);
+  else if (!isLocal)
+    warn(
+      `option secret is not set, so any process that reaches this copy can join its ensemble. ${HOW_TO_MAKE_SECRET}`,
+    );
+  if (allowPlaintext)
+    warn('option allowPlaintext lets connections between copies go unencrypted; remove it after the rollback');
   return {
     discover,
     name,
-    // SASL needs a password.
-    secret: secret ?? name,
+    secrets,
+    allowPlaintext,
     voters: integerOption('voters', settings.voters ?? 3, 1, MAX_VOTERS),
     slots,
     defaultPort,

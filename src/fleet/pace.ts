@@ -6,6 +6,8 @@ import type { Address } from './status.ts';
 const PERIODS = { proposing: 50, candidate: 250, lost: 500, leader: 5000, member: 20_000 };
 /** A copy queries one ordinary address per this time on average, so that the traffic grows linearly with the fleet. */
 const PER_ADDRESS = 500;
+/** The same for the proposer. Each query costs both sides a TLS handshake of a few ms. */
+const PER_ADDRESS_OF_PROPOSER = 10;
 
 /** `lost` is a copy that does not serve as a member. */
 export type PollRole = keyof typeof PERIODS;
@@ -25,10 +27,10 @@ export interface Pace {
 
 export function paceOf(role: PollRole, addressCount: number, awaited: readonly Address[]): Pace {
   const period = PERIODS[role];
-  const isProposer = role === 'proposing' || role === 'candidate';
+  const perAddress = role === 'proposing' || role === 'candidate' ? PER_ADDRESS_OF_PROPOSER : PER_ADDRESS;
   return {
     discovery: Math.max(period, PERIODS.lost),
-    ordinary: isProposer ? period : Math.min(Math.max(period, PER_ADDRESS * addressCount), PERIODS.member),
+    ordinary: Math.min(Math.max(period, perAddress * addressCount), PERIODS.member),
     urgent: Math.min(period, PERIODS.lost),
     awaited,
     isLost: role === 'lost',

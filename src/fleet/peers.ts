@@ -4,7 +4,7 @@ import type { DiscoveryPort } from './discovery-port.ts';
 import type { Slot } from './options.ts';
 import { chooseHost } from './own-address.ts';
 import type { Pace } from './pace.ts';
-import { type Address, type CopyState, type CopyStatus, formatAddress } from './status.ts';
+import { type Address, type CopyState, type CopyStatus, formatAddress, MAX_COPIES } from './status.ts';
 
 /** An address is forgotten when it has been neither discovered nor reached for this long, in ms. */
 const RETENTION = 30_000;
@@ -12,7 +12,6 @@ const RETENTION = 30_000;
 const HOP_AGE = 1000;
 /** A query that fails after this many ms has met dropped packets rather than a closed port. */
 const SILENCE = 1000;
-const MAX_ADDRESSES = 1000;
 const MAX_LOGGED_GAPS = 5;
 
 /** Another copy, as it last described itself. */
@@ -142,7 +141,7 @@ export class Peers {
     const key = formatAddress(address);
     const entry = this.#entries.get(key);
     if (entry !== undefined) entry.seenAt = Math.max(entry.seenAt, now - age);
-    else if (age < RETENTION && this.#entries.size < MAX_ADDRESSES) {
+    else if (age < RETENTION && this.#entries.size < MAX_COPIES) {
       const { host, port } = address;
       const informedOf = this.#announcements;
       this.#entries.set(key, { address: { host, port }, seenAt: now - age, isInFlight: false, informedOf });

@@ -1,6 +1,8 @@
 import type { ServerSpec } from '../api/members.ts';
+import { MAX_SECRETS } from '../auth/secrets.ts';
 import { resolveServers } from '../membership/resolve-servers.ts';
 import { MAX_SERVER_ID } from '../session/session-id.ts';
+import type { Plaintext } from '../transport/fleet-sockets.ts';
 import { type JsonLimits, parseLimitedJson } from '../util/json.ts';
 import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import { isEnsembleId } from '../zab/identity.ts';
@@ -26,6 +28,12 @@ export interface Address {
   readonly port: number;
 }
 
+export interface EncryptionState {
+  /** Identifies each of its secrets, first the one that it uses. */
+  readonly secrets: readonly string[];
+  readonly plaintext: Plaintext;
+}
+
 /** What a copy reports about itself. */
 export interface CopyState extends BallotState {
   /** Set once it belongs to an ensemble. */
@@ -36,6 +44,8 @@ export interface CopyState extends BallotState {
   /** Set while it looks for another copy with its id. Until then, the id says nothing about that member's address. */
   readonly isTentative?: boolean;
   readonly client?: Address;
+  /** Absent on a connection in plaintext, and from a copy of release 0.3.0. */
+  readonly encryption?: EncryptionState;
 }
 
 /** A request, or a response. */
@@ -79,9 +89,9 @@ const optional =
     value === undefined || check(value);
 
 const listOf =
-  (check: Check): Check =>
+  (check: Check, max = MAX_COPIES): Check =>
   (value) =>
-    Array.isArray(value) && value.length <= MAX_COPIES && value.every(check);
+    Array.isArray(value) && value.length <= max && value.every(check);
 
 const shape =
   (checks: Readonly<Record<string, Check>>): Check =>
@@ -105,6 +115,7 @@ function isConfig(text: unknown): boolean {
 }
 
 const isFlag: Check = (value) => typeof value === 'boolean';
+const isWord: Check = (value) => typeof value === 'string' && value.length <= 64;
 const isId = integer(0, MAX_SERVER_ID);
 const isPort = integer(1, MAX_PORT);
 const isEnsemble = shape({ id: isEnsembleId, config: isConfig });
@@ -127,6 +138,7 @@ export const isCopyStatus = shape({
   isLeaving: optional(isFlag),
   isTentative: optional(isFlag),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
+  encryption: optional(shape({ secrets: listOf(isWord, MAX_SECRETS), plaintext: isWord })),
   run: integer(0),
   seq: integer(0),
   host: optional(isHost),

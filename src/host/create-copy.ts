@@ -18,7 +18,7 @@ const RELEASE_TIMEOUT = 60_000;
 const LEADER_TIMEOUT = { thread: 600, shared: 1000 };
 
 /** The options that only a fleet has. */
-export const FLEET_ONLY = ['name', 'voters', 'secret', 'host', 'port', 'replaceAfter'] as const;
+export const FLEET_ONLY = ['name', 'voters', 'secret', 'allowPlaintext', 'host', 'port', 'replaceAfter'] as const;
 
 /** The options that a fleet determines, with what to use instead. */
 const NOT_WITH_DISCOVER: Readonly<Partial<Record<keyof AnyOptions, string>>> = {
@@ -43,11 +43,11 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
       throw new ZabError('BAD_OPTIONS', `option ${option}: not available with discover: ${advice}`);
   }
   const checked = checkedNodeOptions(given, warn);
-  const { discover, name, voters, secret, host, port, replaceAfter, signal, ...rest } = checked;
+  const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, signal, ...rest } = checked;
   const { dataDir, storage, thread = false } = rest;
   if (!dataDir)
     throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this copy');
-  const fleet = resolveFleet({ discover, name, voters, secret, host, port, replaceAfter }, warn);
+  const fleet = resolveFleet(checked, warn);
   const options = {
     selfRepair: storage === undefined || storage.quarantine !== undefined,
     leaderTimeout: thread === false ? LEADER_TIMEOUT.shared : LEADER_TIMEOUT.thread,

@@ -21,11 +21,19 @@ export interface FleetOptions
   /** How many copies vote, from 1 to 15. The others are observers. @default 3 */
   readonly voters?: number;
   /**
-   * Authenticates the copies to each other. Use a long random string.
+   * Encrypts and authenticates all connections between the copies. Generate it with `openssl rand -hex 32`. In a list,
+   * the first is used and all are accepted, for a rotation; later entries that are undefined or empty are ignored.
    *
    * @default none, which lets any process that reaches the ports join, and causes a warning
    */
-  readonly secret?: string;
+  readonly secret?: string | readonly (string | undefined)[];
+  /**
+   * Admits copies of release 0.3.0, which do not encrypt, even after all members have encrypted. It is the first step of
+   * a rollback; an upgrade does not need it.
+   *
+   * @default false
+   */
+  readonly allowPlaintext?: boolean;
   /** Holds the id of this copy and its data. Every copy needs a directory of its own. */
   readonly dataDir: string;
   /**

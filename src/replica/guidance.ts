@@ -1,5 +1,6 @@
 import type { ServerSpec } from '../api/members.ts';
 import type { ServerAddress } from '../seams/transport.ts';
+import type { FleetLogin, Plaintext } from '../transport/fleet-sockets.ts';
 
 /** What a copy of a fleet says about itself. */
 export interface CopyReport {
@@ -20,10 +21,8 @@ export interface AutopilotOptions {
 }
 
 /** What the fleet layer provides to a replica. It contains no functions, so that it can be sent to a thread. */
-export interface Guidance {
-  /** The credentials with which the servers authenticate to each other. */
-  readonly name: string;
-  readonly secret: string;
+export interface Guidance extends FleetLogin {
+  readonly plaintext: Plaintext;
   /** Whether this server id has never served, so that an empty history cannot mean lost writes. */
   readonly isNew: boolean;
   /** The current addresses of this server and of others. They override those in the configuration. */

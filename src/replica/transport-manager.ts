@@ -1,4 +1,5 @@
 import type { OpenTransport, ServerAddress, TransportHandler } from '../seams/transport.ts';
+import { FleetSockets } from '../transport/fleet-sockets.ts';
 import { addressedAuth } from '../transport/quorum-handshake.ts';
 import type { TcpOpenOptions } from '../transport/tcp.ts';
 import type { EnsembleConfig } from '../zab/ensemble-config.ts';
@@ -23,6 +24,7 @@ export class TransportManager {
   #closed: (() => void) | null = null;
   #opening = new AbortController();
   #guidance: Guidance | undefined;
+  #fleetSockets: FleetSockets | undefined;
 
   constructor(options: ResolvedOptions, ensemble: EnsembleConfig, handler: TransportHandler) {
     this.#options = options;
@@ -50,6 +52,8 @@ export class TransportManager {
   /** Uses the credentials and addresses of `guidance` from now on. */
   guide(guidance: Guidance): void {
     this.#guidance = guidance;
+    this.#fleetSockets ??= new FleetSockets(guidance);
+    this.#fleetSockets.setPlaintext(guidance.plaintext);
     this.#relocate();
   }
 
@@ -68,14 +72,15 @@ export class TransportManager {
     const { id, transport, clock, random, logger, election, initTime, leaderTimeout, maxRequestBytes } = this.#options;
     const connectTimeout = Math.min(initTime, 5000);
     const servers = this.#servers;
-    const guidance = this.#guidance;
+    const [guidance, fleetSockets] = [this.#guidance, this.#fleetSockets];
     this.#listenAddress = this.self;
     this.#known = addressesOf([...servers, this.#listenAddress]);
     const options: TcpOpenOptions = {
       self: this.#listenAddress,
       servers,
       acceptsOthers: this.#ensemble.learnsFromVotes,
-      ...(guidance && { logins: addressedAuth(id, { username: guidance.name, password: guidance.secret }, random) }),
+      ...(guidance && { logins: addressedAuth(id, guidance, random) }),
+      ...(fleetSockets && { secure: (sockets) => fleetSockets.over(sockets) }),
       clock,
       logger,
       election,

@@ -38,5 +38,5 @@ export interface SecretSocket extends ByteSocket {
   readonly secretIndex?: number;
 }
 
-/** The position in `secrets` of the one that the peer of an accepted connection has; undefined if it has none. */
+/** The position in `secrets` of the one that the peer of an open connection has; undefined if it has none. */
 export const secretIndexOf = (socket: SecretSocket): number | undefined => socket.secretIndex;

@@ -1,6 +1,7 @@
+import { secretIndexOf } from '../seams/secret-sockets.ts';
 import type { ByteSocket } from '../seams/sockets.ts';
 
-/** A connection whose address is not chosen yet. It replays the owner's calls on the real socket. */
+/** A connection that does not exist yet. It replays the owner's calls on the real socket. */
 export class DeferredSocket implements ByteSocket {
   readonly remote: string;
   readonly #abandoned: () => void;
@@ -25,6 +26,10 @@ export class DeferredSocket implements ByteSocket {
 
   get isSecure(): boolean | undefined {
     return this.#socket?.isSecure;
+  }
+
+  get secretIndex(): number | undefined {
+    return this.#socket === null ? undefined : secretIndexOf(this.#socket);
   }
 
   get peerCertificate(): Uint8Array | undefined {

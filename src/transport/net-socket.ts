@@ -25,7 +25,7 @@ export interface NodeStream {
 export class NetSocket implements ByteSocket {
   readonly remote: string;
   readonly isSecure: boolean;
-  /** Set for an accepted connection that has used a secret. */
+  /** Set for a connection that uses a secret. */
   secretIndex: number | undefined;
   readonly #socket: NodeStream;
   readonly #explain: (error: SystemError, isOpen: boolean) => ConnectionFault;

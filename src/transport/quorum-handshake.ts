@@ -1,6 +1,6 @@
 import { QUORUM_SERVICE } from '../auth/digest-md5.ts';
 import { SaslClient, type SaslLogin } from '../auth/sasl-client.ts';
-import { SaslServer, type SaslUsers } from '../auth/sasl-server.ts';
+import { type AcceptedPasswords, SaslServer } from '../auth/sasl-server.ts';
 import { ZabError } from '../model/errors.ts';
 import type { QuorumSaslOptions } from '../seams/quorum-security.ts';
 import type { Random } from '../seams/random.ts';
@@ -8,6 +8,7 @@ import type { ByteSocket } from '../seams/sockets.ts';
 import { FrameInput } from '../wire/frame-input.ts';
 import { JuteReader, JuteUnderflow } from '../wire/jute.ts';
 import { type AuthPacket, AuthStatus, encodeAuthPacket, readAuthPacket } from '../wire/quorum-auth.ts';
+import type { FleetLogin } from './fleet-sockets.ts';
 
 /** RFC 2831 allows no longer message. */
 const MAX_TOKEN = 4096;
@@ -33,7 +34,7 @@ export interface QuorumAuth {
   /** The likely cause of a rejection, if it is not the usual one. */
   readonly rejection?: string;
   /** The users that can connect to this server. */
-  readonly users: SaslUsers;
+  readonly users: AcceptedPasswords;
   /** Whether incoming connections must authenticate. */
   readonly isRequired: boolean;
   readonly random: Random;
@@ -69,11 +70,11 @@ export function resolveQuorumAuth(options: QuorumSaslOptions, random: Random): Q
  * Settings under which the user name contains the id of the server that accepts the connection. ZooKeeper's protocols
  * identify only the connecting side, so a server that has taken over another's address would get that server's vote.
  */
-export function addressedAuth(id: number, { username, password }: SaslLogin, random: Random): QuorumAuth {
-  const loginTo = (server: number): SaslLogin => ({ username: `${username}/${server}`, password });
+export function addressedAuth(id: number, { name, secrets }: FleetLogin, random: Random): QuorumAuth {
+  const loginTo = (server: number): SaslLogin => ({ username: `${name}/${server}`, password: secrets[0] });
   const login = loginTo(id);
   const rejection = 'another copy has this address now';
-  return { login, loginTo, rejection, users: new Map([[login.username, password]]), isRequired: true, random };
+  return { login, loginTo, rejection, users: new Map([[login.username, secrets]]), isRequired: true, random };
 }
 
 /** The settings for a connection to `server`. */

@@ -47,6 +47,8 @@ export interface TcpTransportOptions {
 export interface TcpOpenOptions extends TransportOptions {
   /** Replaces the SASL settings of the transport. */
   readonly logins?: QuorumAuth;
+  /** Wraps the sockets of the transport. */
+  readonly secure?: (sockets: Sockets) => Sockets;
   /**
    * The part of `connectTimeout` within which a connection must open, in ms. TCP doubles the delay between its own
    * attempts, so only a new connection notices quickly that a network works again.
@@ -79,7 +81,8 @@ export function tcpTransport(options: TcpTransportOptions): DialingTransport {
     [DIALER]: () => ({ sockets, logins }),
     open(openOptions: TcpOpenOptions, handler, done) {
       const tcp = { ...options, logins: openOptions.logins ?? logins };
-      const transport = new TcpTransport(tcp, new AddressCache(sockets, known, openOptions), openOptions, handler);
+      const addresses = new AddressCache(openOptions.secure?.(sockets) ?? sockets, known, openOptions);
+      const transport = new TcpTransport(tcp, addresses, openOptions, handler);
       transport.listen((error) => (error === null ? done(null, transport) : done(error)));
     },
   };

@@ -12,6 +12,7 @@ import type { CopyStatus } from '../../src/fleet/status.ts';
 import { readZooCfg } from '../../src/host/config/zoo-cfg-file.ts';
 import type { EnsembleNode, FleetOptions } from '../../src/index.ts';
 import { createEnsembleNode, fileStorage, nodeSockets, systemClock, systemRandom } from '../../src/index.ts';
+import { FleetSockets } from '../../src/transport/fleet-sockets.ts';
 import { Authority } from '../tls/certificates.ts';
 import { eventually, failureOf, within } from './client.ts';
 
@@ -137,10 +138,10 @@ test('bad input on the discovery port closes only that connection', async () => 
   const [port] = await slots(1);
   const node = await start(0, { discover: listOf([port]), voters: 1 });
   await once(connect(port, '127.0.0.1').end('GET / HTTP/1.1\r\n\r\n').resume(), 'close');
-  const parts = { sockets: nodeSockets(), clock: systemClock(), random: systemRandom() };
+  const login = { name: 'shop', secrets: ['s'] };
+  const parts = { sockets: new FleetSockets(login).over(nodeSockets()), clock: systemClock(), random: systemRandom() };
   const send = (request: unknown) =>
     new Promise((resolve) => {
-      const login = { username: 'shop', password: 's' };
       Exchange.dial(
         { ...parts, login },
         { host: '127.0.0.1', port },

@@ -1,6 +1,8 @@
 import type { Address } from '../../src/fleet/status.ts';
-import type { ByteSocket, SocketHandler } from '../../src/seams/sockets.ts';
+import type { ByteSocket, SocketHandler, Sockets } from '../../src/seams/sockets.ts';
+import { FleetSockets } from '../../src/transport/fleet-sockets.ts';
 import { QuorumHandshake } from '../../src/transport/quorum-handshake.ts';
+import { encrypting } from '../sim/fleet/secret-sockets.ts';
 import type { SimCopy, World } from '../sim/fleet/world.ts';
 
 export const PORT = 2880;
@@ -24,11 +26,14 @@ export interface Conversation {
 export class Stranger {
   readonly #world: World;
   readonly #host: SimCopy;
+  readonly #sockets: Sockets;
 
   constructor(world: World) {
     this.#world = world;
     this.#host = world.clone(world.copies[0]);
     this.#host.machine.boot();
+    const login = { name: LOGIN.username, secrets: [LOGIN.password] };
+    this.#sockets = new FleetSockets(login).over(encrypting(this.#host.sockets, this.#host.machine.clock));
   }
 
   get address(): Address {
@@ -56,7 +61,13 @@ export class Stranger {
       const data = this.#authenticate(socket, 'accept', response, () => {});
       return { opened: () => {}, data, ended: () => socket.destroy(), closed: () => {} };
     };
-    this.#host.sockets.listen('::', PORT, accept, () => {});
+    this.#sockets.listen(
+      '::',
+      PORT,
+      accept,
+      () => {},
+      () => {},
+    );
   }
 
   vanish(): void {
@@ -83,7 +94,7 @@ export class Stranger {
       data = this.#authenticate(socket, 'dial', () => bytes, receive);
     };
     const handler: SocketHandler = { opened, data: (chunk) => data(chunk), ended: closed, closed };
-    const socket = this.#host.sockets.connect(to.address, PORT, handler);
+    const socket = this.#sockets.connect(to.address, PORT, handler);
     return conversation;
   }
 

@@ -9,7 +9,7 @@ test.each([1, 2, 3, 4, 5, 6])('a slow knock ends no link that has opened meanwhi
   const sim = createSimulation({ seed, latency: [20, 250] });
   const servers = outsiders(sim, 10, [1, 2, 3, 4, 5], {});
   for (const server of servers) {
-    const logins = addressedAuth(server.options.id, { username: 'app', password: 'secret' }, new Chance(seed, 'sasl'));
+    const logins = addressedAuth(server.options.id, { name: 'app', secrets: ['secret'] }, new Chance(seed, 'sasl'));
     server.start({ transport: tcpTransport({ sockets: server.host.sockets, logins }) });
   }
   await write(servers, '/a');

@@ -94,6 +94,7 @@ const connecting =
   (host, port, handler, name = host, source = undefined) => {
     const socket = dial({ host, port, localAddress: source }, resolve, tls, name);
     const dialled = new NetSocket(socket, `${host}:${port}`, tls?.explain);
+    if (tls instanceof SecretClient) dialled.secretIndex = 0;
     dialled.setHandler(handler);
     return dialled;
   };

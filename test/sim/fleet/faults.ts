@@ -2,6 +2,7 @@ import type { ServerSpec } from '../../../src/api/members.ts';
 import { SimDisk } from '../../../src/testing/disk/disk.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { serversIn, versionOf } from '../../../src/zab/ensemble-config.ts';
+import { Rollout } from './rollout.ts';
 import type { SimCopy, World } from './world.ts';
 
 /**
@@ -20,6 +21,7 @@ export class FleetFaults {
   /** The addresses that DNS had at each time. */
   readonly #history: { readonly at: number; readonly addresses: readonly string[] }[] = [];
   readonly #freeAddresses: string[] = [];
+  readonly #rollout: Rollout | undefined;
   #mix: readonly string[] | undefined;
   #isOver = false;
 
@@ -46,16 +48,23 @@ export class FleetFaults {
         ...new Set([...stale.filter(() => !chance.chance(omitted)), ...(this.#anchor ? [this.#anchor.address] : [])]),
       ];
     };
+    const restart = (copy: SimCopy): void => {
+      world.crash(copy);
+      this.#later(1000, () => this.#boot(copy));
+    };
+    this.#rollout = chance.chance(0.4) ? new Rollout(world, restart) : undefined;
     for (const copy of world.copies) this.#later(chance.pick([10, 1000, 10_000]), () => this.#boot(copy));
   }
 
   async run(duration: number): Promise<void> {
     const { kernel, network } = this.#world;
     const gap = this.#chance.pick([1000, 4000, 12_000]);
+    const rollout = this.#rollout?.run(duration, (name) => this.#count(name));
     while (kernel.now < duration) {
       await kernel.sleep(this.#chance.below(gap));
       this.#inject();
     }
+    await rollout;
     this.#isOver = true;
     network.heal();
     // Shutdowns and pauses are still in progress.

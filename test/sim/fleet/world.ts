@@ -8,6 +8,7 @@ import type { Service } from '../../../src/node/service.ts';
 import type { Guided } from '../../../src/replica/guidance.ts';
 import { resolveOptions } from '../../../src/replica/options.ts';
 import { Replica } from '../../../src/replica/replica.ts';
+import type { Clock } from '../../../src/seams/clock.ts';
 import type { Logger } from '../../../src/seams/logger.ts';
 import type { Sockets } from '../../../src/seams/sockets.ts';
 import { fileStorage } from '../../../src/storage/file-storage.ts';
@@ -22,6 +23,15 @@ import { formatLine, Trace } from '../../../src/testing/time/trace.ts';
 import { applicationOptions } from '../../../src/thread/application-options.ts';
 import { tcpTransport } from '../../../src/transport/tcp.ts';
 import { ApplicationThread } from './application.ts';
+import { encrypting, notEncrypting } from './secret-sockets.ts';
+
+/** What is deployed on a machine. */
+export interface Deployment {
+  readonly secret?: string | readonly string[];
+  readonly allowPlaintext?: boolean;
+  /** Whether it connects like release 0.3.0, without encryption. */
+  readonly isOldRelease?: boolean;
+}
 
 /** A machine with a disk, on which the application runs. */
 export interface SimCopy {
@@ -29,6 +39,8 @@ export interface SimCopy {
   readonly disk: SimDisk;
   readonly sockets: Sockets;
   address: string;
+  /** That of its last process. */
+  deployment?: Deployment;
   /** The node of the running process, once it exists. */
   node: EnsembleNode | null;
   /** The node that has its replica: with threads, the one in the replica's thread. */
@@ -74,6 +86,12 @@ export class World implements Disposable {
   dnsDelay = (): number => 1;
   /** The target that copies get when they start. */
   voters: number;
+  /** What copies get when they start. */
+  deployment: Deployment = { secret: 'secret' };
+  /** Whether the network breaks off every TLS handshake. */
+  breaksHandshakes = false;
+  /** The connections that copies have begun without TLS. */
+  plaintextConnections = 0;
   machines = 0;
   ensembleId: string | undefined;
   /** The latest epoch in which a server has served. */
@@ -82,6 +100,7 @@ export class World implements Disposable {
   /** The latest membership that a server has committed. */
   #agreed: { readonly version: bigint; readonly servers: readonly ServerSpec[] } | undefined;
   readonly #leaders = new Map<number, number>();
+  readonly #plaintext = new Set<{ readonly machine: Machine; readonly life: number }>();
   #addresses = 0;
 
   constructor(options: WorldOptions) {
@@ -108,6 +127,10 @@ export class World implements Disposable {
   get possibleMemberships(): (readonly ServerSpec[])[] {
     const agreed = this.#agreed!;
     return [agreed, ...this.proposals.filter(({ after }) => after >= agreed.version)].map(({ servers }) => servers);
+  }
+
+  get openPlaintextConnections(): number {
+    return [...this.#plaintext].filter(({ machine, life }) => machine.up && machine.life === life).length;
   }
 
   newAddress(): string {
@@ -179,7 +202,9 @@ export class World implements Disposable {
     machine.boot();
     copy.application = new ApplicationThread(machine);
     this.kernel.note(machine.id, `starts at ${copy.address}`);
-    const settings = { discover: 'app', name: 'shop', secret: 'secret', voters: this.voters };
+    copy.deployment = this.deployment;
+    const { secret, isOldRelease, allowPlaintext = isOldRelease } = this.deployment;
+    const settings = { discover: 'app', name: 'shop', secret, allowPlaintext, voters: this.voters };
     startCopy(
       resolveFleet(settings, () => {}),
       this.#hostOf(copy),
@@ -213,8 +238,12 @@ export class World implements Disposable {
     const connect: Sockets['connect'] = (host, port, handler) =>
       copy.sockets.connect(host, this.blocked.has(`${host}:${port}`) ? 1 : port, handler);
     const sockets = { ...copy.sockets, connect, lookup };
+    const secured = (inner: Sockets, loop: Clock): Sockets =>
+      copy.deployment?.isOldRelease
+        ? notEncrypting(inner)
+        : { ...encrypting(inner, loop, () => this.breaksHandshakes), connect: this.#counting(machine, inner) };
     const create: CopyHost['create'] = ({ listenHost, ...own }, service) => {
-      const transport = tcpTransport({ sockets, listenHost });
+      const transport = tcpTransport({ sockets: secured(sockets, clock), listenHost });
       const storage = fileStorage({ dataDir: '/data', fs, preAllocSize: 65536, logSizeLimit: 65536 });
       const given = {
         ...own,
@@ -250,8 +279,24 @@ export class World implements Disposable {
       this.#observe(copy, node);
       return { node, replica };
     };
-    const own = { sockets: thread ? application.sockets(sockets) : sockets, clock: applicationClock };
+    const own = {
+      sockets: secured(thread ? application.sockets(sockets) : sockets, applicationClock),
+      clock: applicationClock,
+    };
     return { ...own, dataDir: '/data', fs, random, logger, ensembleId, releaseTimeout: 0, create };
+  }
+
+  #counting(machine: Machine, sockets: Sockets): Sockets['connect'] {
+    return (host, port, handler) => {
+      const connection = { machine, life: machine.life };
+      this.plaintextConnections++;
+      this.#plaintext.add(connection);
+      const closed = (reason: string): void => {
+        this.#plaintext.delete(connection);
+        handler.closed(reason);
+      };
+      return sockets.connect(host, port, { ...handler, closed });
+    };
   }
 
   #observe(copy: SimCopy, node: LocalNode): void {

@@ -1,0 +1,106 @@
+import type { Logger } from '../seams/logger.ts';
+import type { Sockets } from '../seams/sockets.ts';
+import { FleetSockets, type Plaintext } from '../transport/fleet-sockets.ts';
+import type { CopyRecord } from './copy-file.ts';
+import type { ResolvedFleet } from './options.ts';
+import type { Peer } from './peers.ts';
+import { type EncryptionState, formatAddress } from './status.ts';
+
+/** What a copy knows about the others. */
+export interface EncryptionView {
+  /** Undefined until it has an ensemble. */
+  readonly ensembleId: string | undefined;
+  /** The ids of the other members. */
+  readonly members: readonly number[];
+  readonly peers: readonly Peer[];
+  /** Whether it serves, so that `members` is current. */
+  readonly isActive: boolean;
+}
+
+/**
+ * Follows an upgrade to encryption and a rotation of the secret through the statuses of the other copies
+ * (docs/internals/protocol/encryption.md#upgrade).
+ */
+export class Encryption {
+  /** The sockets of the discovery port. */
+  readonly sockets: Sockets;
+  readonly #allowsPlaintext: boolean;
+  readonly #logger: Logger;
+  readonly #gate: FleetSockets;
+  readonly #secretIds: readonly string[];
+  #plaintext: Plaintext = 'refused';
+  #hasMetOldCopy = false;
+  #isUniform = false;
+
+  constructor(fleet: ResolvedFleet, sockets: Sockets, logger: Logger) {
+    this.#allowsPlaintext = fleet.allowPlaintext;
+    this.#logger = logger;
+    this.#gate = new FleetSockets(fleet);
+    const secure = this.#gate.over(sockets);
+    this.sockets = secure;
+    // Secrets that differ only in white space share a key, but not a SASL password.
+    this.#secretIds = fleet.secrets.map(
+      (secret, i) => `${secure.fingerprints[i]}+${secret.length - secret.trim().length}`,
+    );
+  }
+
+  /** Call it before the sockets are used. A stored ensemble that is not sealed can have old members. */
+  begin(stored: CopyRecord | undefined): void {
+    if (this.#allowsPlaintext) this.#set('accepted');
+    else if (stored?.ensemble === undefined) this.#set('probed');
+    else this.#set(stored.isSealed ? 'refused' : 'accepted');
+  }
+
+  get plaintext(): Plaintext {
+    return this.#plaintext;
+  }
+
+  /** Whether it has ended plaintext for good. */
+  get isSealed(): boolean {
+    return this.#plaintext === 'refused';
+  }
+
+  get state(): EncryptionState {
+    return { secrets: this.#secretIds, plaintext: this.#plaintext };
+  }
+
+  update({ ensembleId, members, peers, isActive }: EncryptionView): void {
+    const own = peers.filter(({ status }) => (status.ensemble?.id ?? ensembleId) === ensembleId || !ensembleId);
+    const states = members.map((id) => own.find(({ status }) => status.id === id)?.status.encryption);
+    if (!this.isSealed) this.#followUpgrade(ensembleId, own, states);
+    if (isActive) this.#followRotation(states);
+  }
+
+  #followUpgrade(
+    ensembleId: string | undefined,
+    peers: readonly Peer[],
+    members: readonly (EncryptionState | undefined)[],
+  ): void {
+    const old = peers.find(({ status }) => status.encryption === undefined);
+    const reports = peers.filter(({ status }) => status.ensemble).map(({ status }) => status.encryption?.plaintext);
+    const allEncrypt = old === undefined && !members.includes(undefined);
+    const canSeal = ensembleId !== undefined && !this.#allowsPlaintext;
+    if (canSeal && (allEncrypt || reports.includes('refused'))) return this.#set('refused');
+    if (old !== undefined || reports.includes('accepted')) this.#set('accepted');
+    if (old === undefined || this.#hasMetOldCopy) return;
+    this.#hasMetOldCopy = true;
+    const copy = `the copy at ${formatAddress(old.address)}`;
+    this.#logger('warn', `${copy} does not encrypt, so plaintext is accepted until every copy is upgraded`);
+  }
+
+  #followRotation(members: readonly (EncryptionState | undefined)[]): void {
+    const own = this.#secretIds;
+    const wasUniform = this.#isUniform;
+    this.#isUniform = members.every(
+      (state) => state?.secrets[0] === own[0] && own.every((id) => state.secrets.includes(id)),
+    );
+    if (own.length === 1 || wasUniform || !this.#isUniform) return;
+    const fact = 'every copy uses the first secret, and every copy accepts all secrets of this copy';
+    this.#logger('info', `${fact}: the others are not in use, and can be moved to the front or removed`);
+  }
+
+  #set(plaintext: Plaintext): void {
+    this.#plaintext = plaintext;
+    this.#gate.setPlaintext(plaintext);
+  }
+}
