@@ -5,7 +5,7 @@ import { newEnsembleId } from '../zab/identity.ts';
 import { acknowledge, chosenPlan, type EnsembleInfo, propose } from './ballots.ts';
 import type { CopyRecord } from './copy-file.ts';
 import { type Peer, type Round, withGaps } from './peers.ts';
-import { type Address, specOf } from './status.ts';
+import { type Address, formatAddress, isCopyState, PORTS_PER_COPY, specOf } from './status.ts';
 
 /** How long no new address must have appeared before an ensemble is founded, in ms. */
 const SETTLE_TIME = 1000;
@@ -42,7 +42,9 @@ export function nextRecord(view: BootstrapView, random: Random): CopyRecord {
   const group = round.peers.map(({ status }) => status);
   const ensemble = chosenPlan(own, group);
   if (ensemble !== undefined) return { id: record.id, name: record.name, ensemble };
-  return propose(own, group, () => newPlan(view, random));
+  const proposed = propose(own, group, () => newPlan(view, random));
+  // Other copies determine its numbers, and a record that is invalid would fail every later start.
+  return isCopyState(proposed) ? proposed : own;
 }
 
 /** The ensembles of the other copies, first as their leaders describe them. */
@@ -82,9 +84,18 @@ export function obstacleOf(view: BootstrapView): string | null {
     return `discovery leads to the ensembles ${found.join(' and ')}: correct it, or set the option ensembleId`;
   if (found.length > 0) return withGaps(`checking that discovery leads to no ensemble but ${found[0]}`, round);
   if (peers.length + 1 < voters) return withGaps(count, round);
+  const shared = sharedAddress([view.address ?? [], peers.map(({ address }) => address)].flat());
+  if (shared !== undefined)
+    return `two copies report the address ${formatAddress(shared)}: check their options host and port`;
   if (gaps.length > 0) return withGaps('not founding an ensemble, because an unreachable copy might have one', round);
   return quietFor < SETTLE_TIME ? 'discovery is still finding new addresses' : null;
 }
+
+/** An address whose ports overlap those of another. No membership can contain both. */
+const sharedAddress = (addresses: readonly Address[]): Address | undefined =>
+  addresses.find((a, i) =>
+    addresses.some((b, j) => j > i && a.host === b.host && Math.abs(a.port - b.port) < PORTS_PER_COPY),
+  );
 
 /** The first voters are the copies with the lowest ids, starting with the proposer. The others are observers. */
 function newPlan({ record, address, client, round, voters }: BootstrapView, random: Random): EnsembleInfo {

@@ -173,3 +173,19 @@ test.each(SEEDS)('odd statuses interrupt no member, and prevent no later join: s
   await world.settle();
   await restart(world);
 });
+
+test('a ballot with the highest possible round leaves no record that prevents a start', async () => {
+  using world = new World({ seed: 1, voters: 3 });
+  const copies = [world.add(), world.add(), world.add()];
+  world.boot(copies[0]);
+  await world.kernel.sleep(100);
+  const status = { ...PLAIN, host: copies[0].address, promised: { round: MAX, by: 7 } };
+  await isAnswered(world, new Stranger(world).send(copies[0], framed(JSON.stringify(status))));
+  for (const copy of copies) world.boot(copy);
+  await world.kernel.sleep(5000);
+  for (const copy of copies) world.crash(copy);
+  const failures: Error[] = [];
+  for (const copy of copies) world.boot(copy, (error) => failures.push(error));
+  await world.kernel.sleep(1000);
+  expect(failures).toEqual([]);
+});

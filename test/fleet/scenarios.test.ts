@@ -31,6 +31,18 @@ test('two groups that discover only one common copy form one ensemble', async ()
   expect(world.leader!.node!.members.servers).toHaveLength(7);
 });
 
+test('copies with the same option host found nothing, say so, and start once it is corrected', async () => {
+  using world = new World({ seed: 1, voters: 3 });
+  const copies = [world.add(), world.add(), world.add()];
+  world.deployment = { secret: 'secret', host: copies[0].address, listenHost: '::' };
+  for (const copy of copies) world.boot(copy);
+  await until(world, () => hasLine(world, /two copies report the address 10\.1\.0\.1:2880: check their options host/));
+  world.deployment = { secret: 'secret' };
+  for (const copy of copies) world.crash(copy);
+  for (const copy of copies) world.boot(copy);
+  await world.settle();
+});
+
 test('too few copies wait, and say so', async () => {
   using world = new World({ seed: 1, voters: 3 });
   for (let i = 0; i < 2; i++) world.boot(world.add());

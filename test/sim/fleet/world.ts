@@ -29,6 +29,8 @@ import { encrypting, notEncrypting } from './secret-sockets.ts';
 export interface Deployment {
   readonly secret?: string | readonly string[];
   readonly allowPlaintext?: boolean;
+  readonly host?: string;
+  readonly listenHost?: string;
   /** Whether it connects like release 0.3.0, without encryption. */
   readonly isOldRelease?: boolean;
 }
@@ -203,8 +205,8 @@ export class World implements Disposable {
     copy.application = new ApplicationThread(machine);
     this.kernel.note(machine.id, `starts at ${copy.address}`);
     copy.deployment = this.deployment;
-    const { secret, isOldRelease, allowPlaintext = isOldRelease } = this.deployment;
-    const settings = { discover: 'app', name: 'shop', secret, allowPlaintext, voters: this.voters };
+    const { isOldRelease: allowPlaintext, ...options } = this.deployment;
+    const settings = { discover: 'app', name: 'shop', voters: this.voters, allowPlaintext, ...options };
     startCopy(
       resolveFleet(settings, () => {}),
       this.#hostOf(copy),
@@ -283,7 +285,8 @@ export class World implements Disposable {
       sockets: secured(thread ? application.sockets(sockets) : sockets, applicationClock),
       clock: applicationClock,
     };
-    return { ...own, dataDir: '/data', fs, random, logger, ensembleId, releaseTimeout: 0, create };
+    const { listenHost } = this.deployment;
+    return { ...own, listenHost, dataDir: '/data', fs, random, logger, ensembleId, releaseTimeout: 0, create };
   }
 
   #counting(machine: Machine, sockets: Sockets): Sockets['connect'] {
