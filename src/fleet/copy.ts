@@ -112,7 +112,7 @@ class Copy {
     this.#logger = logger;
     this.#file = new CopyFile(fs, clock, dataDir);
     this.#resolver = new Resolver(host.sockets, clock);
-    this.#encryption = new Encryption(fleet, host.sockets, logger);
+    this.#encryption = new Encryption(fleet, host.sockets, clock, logger);
     const { sockets } = this.#encryption;
     this.#port = new DiscoveryPort({ ...host, sockets, login: fleet }, this.#resolver, logger);
     this.#progress = new Wakeup(clock);

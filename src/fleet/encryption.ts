@@ -1,3 +1,4 @@
+import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { FleetSockets, type Plaintext } from '../transport/fleet-sockets.ts';
@@ -5,6 +6,9 @@ import type { CopyRecord } from './copy-file.ts';
 import type { ResolvedFleet } from './options.ts';
 import type { Peer } from './peers.ts';
 import { type EncryptionState, formatAddress } from './status.ts';
+
+/** How long an upgrade stays open after its last old copy, in ms. That copy might only be restarting. */
+const GRACE = 30_000;
 
 /** What a copy knows about the others. */
 export interface EncryptionView {
@@ -25,15 +29,19 @@ export class Encryption {
   /** The sockets of the discovery port. */
   readonly sockets: Sockets;
   readonly #allowsPlaintext: boolean;
+  readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #gate: FleetSockets;
   readonly #secretIds: readonly string[];
   #plaintext: Plaintext = 'refused';
+  /** Since when every member encrypts, monotonic ms. */
+  #encryptedSince: number | undefined;
   #hasMetOldCopy = false;
   #isUniform = false;
 
-  constructor(fleet: ResolvedFleet, sockets: Sockets, logger: Logger) {
+  constructor(fleet: ResolvedFleet, sockets: Sockets, clock: Clock, logger: Logger) {
     this.#allowsPlaintext = fleet.allowPlaintext;
+    this.#clock = clock;
     this.#logger = logger;
     this.#gate = new FleetSockets(fleet);
     const secure = this.#gate.over(sockets);
@@ -76,15 +84,19 @@ export class Encryption {
     peers: readonly Peer[],
     members: readonly (EncryptionState | undefined)[],
   ): void {
-    const old = peers.find(({ status }) => status.encryption === undefined);
+    const old = peers.filter(({ status }) => status.encryption === undefined);
     const reports = peers.filter(({ status }) => status.ensemble).map(({ status }) => status.encryption?.plaintext);
-    const allEncrypt = old === undefined && !members.includes(undefined);
     const canSeal = ensembleId !== undefined && !this.#allowsPlaintext;
-    if (canSeal && (allEncrypt || reports.includes('refused'))) return this.#set('refused');
-    if (old !== undefined || reports.includes('accepted')) this.#set('accepted');
-    if (old === undefined || this.#hasMetOldCopy) return;
+    if (canSeal && reports.includes('refused')) return this.#set('refused');
+    if (old.length > 0 || reports.includes('accepted')) this.#set('accepted');
+    const now = this.#clock.now();
+    const allEncrypt = canSeal && !members.includes(undefined);
+    this.#encryptedSince = allEncrypt ? (this.#encryptedSince ?? now) : undefined;
+    const quietSince = Math.max(this.#encryptedSince ?? now, ...old.map(({ heardAt }) => heardAt));
+    if (allEncrypt && (this.#plaintext === 'probed' || now - quietSince >= GRACE)) return this.#set('refused');
+    if (old.length === 0 || this.#hasMetOldCopy) return;
     this.#hasMetOldCopy = true;
-    const copy = `the copy at ${formatAddress(old.address)}`;
+    const copy = `the copy at ${formatAddress(old[0].address)}`;
     this.#logger('warn', `${copy} does not encrypt, so plaintext is accepted until every copy is upgraded`);
   }
 

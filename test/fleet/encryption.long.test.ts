@@ -34,6 +34,13 @@ const count = (world: World, pattern: RegExp): number => world.lines.filter((lin
 const isSealed = ({ disk }: SimCopy): boolean =>
   Buffer.from(disk.get('/data/zab-ensemble.copy')!).includes('"isSealed":true');
 
+const sealed = (world: World) =>
+  world.kernel.until(
+    () => world.copies.every(isSealed),
+    50_000,
+    () => 'sealed',
+  );
+
 /** Starts one more copy, and expects that it does not get in. */
 async function expectRefused(world: World, deployment: Deployment): Promise<void> {
   const before = world.deployment;
@@ -62,7 +69,12 @@ test.each([false, true])('an upgrade ends plaintext with its last copy, for good
   await world.kernel.sleep(60_000);
   expect([count(world, SEALED), count(world, /does not encrypt, so plaintext is accepted/)]).toEqual([0, 3]);
   await roll(world, NEW, world.copies.slice(0, 1));
-  expect([count(world, SEALED), world.copies.every(isSealed)]).toEqual([4, true]);
+  await sealed(world);
+  await world.kernel.until(
+    () => count(world, SEALED) === 4,
+    1000,
+    () => 'logged',
+  );
 
   // Every handshake is now broken off, as by an attacker or by the old release.
   const before = world.plaintextConnections;
@@ -91,16 +103,12 @@ test('connections that were downgraded during an upgrade are closed at its end',
   await roll(world, NEW, others);
   world.breaksHandshakes = false;
   await roll(world, NEW, [last]);
-  await world.kernel.until(
-    () => world.copies.every(isSealed),
-    60_000,
-    () => 'sealed',
-  );
+  await sealed(world);
   await world.settle();
   expect(world.openPlaintextConnections).toBe(0);
 });
 
-test('an upgrade by replacement admits an old member that was down when a new copy joined', async () => {
+test('an upgrade by replacement admits an old copy that was removed while it restarted', async () => {
   using world = await started(OLD);
   const old = [...world.copies];
   world.deployment = NEW;
@@ -124,11 +132,7 @@ test('an upgrade by replacement admits an old member that was down when a new co
   await world.settle(15_000);
   expect(count(world, SEALED)).toBe(0);
   world.destroy(old[2]);
-  await world.kernel.until(
-    () => world.copies.every(isSealed),
-    70_000,
-    () => 'sealed',
-  );
+  await sealed(world);
 });
 
 test('a rollback takes one round with allowPlaintext', async () => {
@@ -137,7 +141,7 @@ test('a rollback takes one round with allowPlaintext', async () => {
   expect([world.copies.some(isSealed), world.plaintextConnections]).toEqual([false, 0]);
   await roll(world, OLD);
   await roll(world, NEW);
-  expect(world.copies.every(isSealed)).toBe(true);
+  await sealed(world);
 });
 
 test.each([
