@@ -3,7 +3,7 @@ import type { Family } from '../metrics/families.ts';
 import { Perms } from '../model/codes.ts';
 import type { Acl, Id } from '../model/records.ts';
 import type { ServiceHost } from '../node/service.ts';
-import { isAllowed } from '../port/four-letter.ts';
+import { isAllowed, isPublic } from '../port/four-letter.ts';
 import type { Authentication } from '../session/authentication.ts';
 import { CLOSED_ACL } from '../tree/acl.ts';
 import { outer, parentOf } from '../tree/paths.ts';
@@ -32,19 +32,24 @@ export class Caller {
   readonly isRejected: boolean;
   /** Whether it has presented a credential or a certificate. */
   readonly hasCredentials: boolean;
+  /** The position in `clientSecret` of the secret that it has presented. */
+  readonly secretIndex: number | undefined;
   readonly #host: ServiceHost;
   readonly #needsCertificate: boolean;
 
   /** `needsCertificate`: every client port requires a client certificate. */
   constructor({ client, credentials }: RequestCredentials, host: ServiceHost, needsCertificate: boolean) {
     const own = host.authentication.identitiesOf(client);
-    const proven = credentials.reduce<readonly Id[] | null>(
-      (ids, one) => ids && prove(host.authentication, one, ids, client),
-      own,
-    );
+    let secretIndex: number | undefined;
+    const proven = credentials.reduce<readonly Id[] | null>((ids, one) => {
+      const index = secretIndexIn(one, host.authentication);
+      secretIndex ??= index;
+      return index === undefined ? ids && prove(host.authentication, one, ids, client) : ids;
+    }, own);
     this.address = client.address;
     this.ids = proven ?? own;
     this.isRejected = proven === null;
+    this.secretIndex = this.isRejected ? undefined : secretIndex;
     this.hasCredentials = credentials.length > 0 || hasScheme(own, 'x509');
     this.#host = host;
     this.#needsCertificate = needsCertificate;
@@ -56,7 +61,7 @@ export class Caller {
 
   /** Whether the server accepts unauthenticated clients. */
   get isServerOpen(): boolean {
-    return !this.#needsCertificate && this.#host.authentication.admits([]);
+    return !this.#needsCertificate && this.#host.authentication.admits([], false);
   }
 
   /** Whether it lacks the certificate that the client ports require. A super user needs none. */
@@ -66,11 +71,12 @@ export class Caller {
 
   /** Whether the client port would accept its requests. */
   get isAdmitted(): boolean {
-    return !this.lacksCertificate && this.#host.authentication.admits(this.ids);
+    return !this.lacksCertificate && this.#host.authentication.admits(this.ids, this.secretIndex !== undefined);
   }
 
-  /** Whether the client port would serve it this four-letter word, which needs no authentication. */
+  /** Whether the client port would serve it this four-letter word. Without `clientSecret`, that needs no authentication. */
   canUseWord(word: string): boolean {
+    if (!isPublic(word) && this.#host.authentication.isStranger(this.ids, this.secretIndex !== undefined)) return false;
     return !this.lacksCertificate && isAllowed(word, this.#host.fourLetterWords, false);
   }
 
@@ -105,6 +111,10 @@ export class Caller {
 }
 
 const hasScheme = (ids: readonly Id[], wanted: string): boolean => ids.some(({ scheme }) => scheme === wanted);
+
+/** The credential `secret` admits its sender, but is no identity. */
+const secretIndexIn = ({ scheme, secret }: HttpCredential, authentication: Authentication): number | undefined =>
+  scheme === 'secret' && secret !== null ? authentication.indexOfSecret(secret) : undefined;
 
 /** `known` and the identity that a credential proves; null if it proves none. */
 function prove(

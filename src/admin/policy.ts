@@ -23,13 +23,13 @@ const forbidden = (why: string): HttpRejection => ({ status: 403, error: `Not au
 export const anyone: Policy = () => undefined;
 
 /** For callers that the client port would accept. The route must still check the ACL of each znode. */
-export const clients: Policy = (caller) => {
+export const clients: Policy = (caller, { authentication }) => {
   if (caller.isRejected) return REJECTED;
   if (caller.lacksCertificate)
     return { status: 401, error: 'Not authenticated: this server requires a client certificate' };
   return caller.isAdmitted
     ? undefined
-    : { status: 401, error: 'Not authenticated: this server requires authentication (enforceAuthSchemes)' };
+    : { status: 401, error: `Not authenticated: this server requires authentication (${authentication.requiredBy})` };
 };
 
 /**

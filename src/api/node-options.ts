@@ -182,6 +182,15 @@ export interface PortableNodeOptions {
    * @default none
    */
   readonly enforceAuthSchemes?: readonly string[];
+  /**
+   * Closes the client ports and the admin port to strangers. A client gets in if it passes one of these secrets to
+   * `connect`, which also encrypts its connection to `clientPort`, or if it has a SASL login, a client certificate or
+   * another credential that this server verifies. `enforceAuthSchemes` limits those other ways. Use a long random string.
+   * In a list, entries after the first can be undefined, and their use is logged.
+   *
+   * @default none, which admits every client
+   */
+  readonly clientSecret?: string | readonly (string | undefined)[];
   /** Custom authentication schemes, by name. Every participant needs the same ones. @default none */
   readonly authProviders?: Readonly<Record<string, AuthProvider>>;
   /**

@@ -11,7 +11,7 @@ import type { ClientAddress } from './address.ts';
 import { Liveness } from './liveness.ts';
 import type { ResolvedConnectOptions } from './options.ts';
 import { QuorumSearch } from './quorum-search.ts';
-import { type ConnectionOwner, ServerConnection } from './server-connection.ts';
+import { type ConnectionOwner, REQUIRES_SECRET, ServerConnection } from './server-connection.ts';
 import { type ServerEndpoint, ServerList } from './server-list.ts';
 import { Timer } from './timer.ts';
 
@@ -233,8 +233,10 @@ export class SessionKeeper implements ConnectionOwner {
   }
 
   received(header: ReplyHeader, body: JuteReader): void {
-    if (header.err === Err.sessionClosedRequireSaslAuth)
-      return this.authFailed(`${this.#connection!.name} requires authentication`);
+    if (header.err === Err.sessionClosedRequireSaslAuth) {
+      const { name, isOffered } = this.#connection!;
+      return this.authFailed(`${name} ${isOffered ? REQUIRES_SECRET : 'requires authentication'}`);
+    }
     if (header.xid !== Xid.ping) this.#host.received(header, body);
     // The zxid of an event is ignored, because more events of its transaction might follow.
     if (header.xid !== Xid.notification) this.#seen(header.zxid);

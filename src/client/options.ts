@@ -1,11 +1,14 @@
 import type Long from 'long';
 import type { SessionOptions } from '../api/session.ts';
+import { CLIENT_SCOPE } from '../auth/client-secret.ts';
 import type { SaslLogin } from '../auth/sasl-client.ts';
+import { secretsOf } from '../auth/secrets.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Acl } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
+import { withSecrets } from '../seams/secret-sockets.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { badArgument, checkedTimeout } from '../session/arguments.ts';
 import { copyOfData } from '../session/copies.ts';
@@ -41,6 +44,13 @@ export interface ConnectOptions extends SessionOptions {
    * session ends with AUTH_FAILED.
    */
   readonly sasl?: SaslLogin;
+  /**
+   * A `clientSecret` of the servers. It admits the client and encrypts its connections, and a server that lacks it is
+   * never used. White space around it is ignored. It cannot be combined with `tls`.
+   *
+   * @default none
+   */
+  readonly secret?: string;
   /**
    * Accepts a server without a quorum if no other is available. Such a server serves reads from its own state, which
    * can be stale. The client keeps looking for a server with a quorum and moves the session there.
@@ -86,6 +96,7 @@ export interface ResolvedConnectOptions extends ConnectString {
   readonly logger: Logger;
   readonly auth: readonly Credential[];
   readonly sasl: SaslLogin | null;
+  readonly hasSecret: boolean;
   readonly readOnly: boolean;
   readonly followMembers: boolean;
   readonly timeout: number;
@@ -115,7 +126,8 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
   if (openTimeout !== Number.POSITIVE_INFINITY) integerOption('openTimeout', openTimeout, 1);
   return {
     ...parseConnectString(servers),
-    sockets: options.sockets,
+    sockets: options.secret === undefined ? options.sockets : encrypting(options.sockets, options.secret),
+    hasSecret: options.secret !== undefined,
     clock: options.clock,
     random: options.random,
     logger: options.logger ?? silent,
@@ -135,6 +147,16 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
     maxOutstanding: integerOption('maxOutstanding', options.maxOutstanding ?? 100_000, 1),
   };
 }
+
+function encrypting(sockets: Sockets, secret: string): Sockets {
+  const encrypted = withSecrets(sockets, { scope: CLIENT_SCOPE, secrets: secretsOf('secret', secret) });
+  // Certificates take precedence in the sockets.
+  if (encrypted.connect === sockets.connect) throw secretWithTls();
+  return encrypted;
+}
+
+export const secretWithTls = (): ZabError =>
+  new ZabError('BAD_OPTIONS', 'option secret: cannot be combined with tls, because it encrypts the connection itself');
 
 /** Returns a validated copy, so that later changes by the caller have no effect. */
 export function checkedCredential({ scheme, credential }: Credential): Credential {

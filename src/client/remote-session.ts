@@ -408,7 +408,10 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     this.#connection = connection;
     this.#identities.authenticate(connection);
     this.#remoteWatches.restore();
-    if (this.#identities.isAuthenticated) this.#becomeConnected();
+    // Only a request shows whether the credentials admit the client. Its reply follows theirs.
+    if (connection.isOffered)
+      this.sendRequest({ op: Op.whoAmI }, () => this.#connection === connection && this.#becomeConnected());
+    else if (this.#identities.isAuthenticated) this.#becomeConnected();
   }
 
   received(header: ReplyHeader, body: JuteReader): void {
@@ -433,7 +436,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   #onAuthReply(err: number): void {
     const failure = this.#identities.onResponse(err);
     if (failure !== null) this.#finish('closed', { code: 'AUTH_FAILED', why: failure });
-    else if (this.#identities.isAuthenticated) this.#becomeConnected();
+    else if (this.#identities.isAuthenticated && !this.#connection?.isOffered) this.#becomeConnected();
   }
 
   #onReply(header: ReplyHeader, body: JuteReader): void {

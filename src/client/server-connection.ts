@@ -11,6 +11,7 @@ import {
   type ConnectResponse,
   decodeConnectResponse,
   encodeConnectRequest,
+  SESSION_OFFERED,
 } from '../wire/client-connect.ts';
 import { type ReplyHeader, readReplyHeader } from '../wire/client-replies.ts';
 import { encodeReadRequest, isReadOp, type ReadRequest, writeRequestHeader, Xid } from '../wire/client-requests.ts';
@@ -50,10 +51,15 @@ export interface ConnectionDependencies {
   readonly random: Random;
   /** The SASL credentials to authenticate with before any request is sent, or null. */
   readonly sasl: SaslLogin | null;
+  /** Whether the sockets use a secret instead of certificates. */
+  readonly hasSecret: boolean;
   /** Largest frames that are sent and accepted, bytes. */
   readonly maxRequestBytes: number;
   readonly maxReplyBytes: number;
 }
+
+/** What a server with `clientSecret` demands. */
+export const REQUIRES_SECRET = 'requires the option secret, or a login that it verifies (clientSecret)';
 
 /** xid, zxid and error code. */
 const REPLY_HEADER_BYTES = 16;
@@ -81,6 +87,8 @@ export class ServerConnection implements SocketHandler {
   #batch = new JuteWriter();
   /** Whether the handshake was written. From then on, the server might have created a session. */
   hasSentHandshake = false;
+  /** Whether the server has a `clientSecret`, and grants the session only if the client authenticates otherwise. */
+  isOffered = false;
   #accepted = false;
   /** The handshake response, held while SASL authentication is in progress. */
   #response: ConnectResponse | null = null;
@@ -231,6 +239,7 @@ export class ServerConnection implements SocketHandler {
 
   #onConnectResponse(response: ConnectResponse): void {
     const { sasl, random } = this.#parts;
+    this.isOffered = response.protocolVersion === SESSION_OFFERED;
     // A server that refuses the session closes the connection.
     if (sasl === null || response.timeout <= 0) return this.#accept(response);
     this.#response = response;
@@ -244,7 +253,7 @@ export class ServerConnection implements SocketHandler {
 
   #authFailed(reason: string): void {
     this.#close();
-    this.#owner.authFailed(`${this.name}: ${reason}`);
+    this.#owner.authFailed(`${this.name}: ${reason}${this.isOffered ? `. It ${REQUIRES_SECRET}` : ''}`);
   }
 
   ended(): void {
@@ -255,7 +264,11 @@ export class ServerConnection implements SocketHandler {
     const why = reason === '' ? 'the server closed the connection' : reason;
     // Many servers reject a certificate without sending an alert.
     const isSilentRejection =
-      this.#socket.isSecure === true && fault === undefined && this.hasSentHandshake && !this.#accepted;
+      this.#socket.isSecure === true &&
+      !this.#parts.hasSecret &&
+      fault === undefined &&
+      this.hasSentHandshake &&
+      !this.#accepted;
     this.end(
       isSilentRejection ? `${why} after the TLS handshake: it might have rejected the client certificate` : why,
       fault,

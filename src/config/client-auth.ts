@@ -36,6 +36,14 @@ const authProvider =
   };
 
 const SETTINGS: ReadonlyMap<string, Setting> = new Map([
+  // Only this server has this key. ZooKeeper ignores it.
+  ['clientSecretFile', (value, { auth }) => void (auth.secretFile = nonEmpty(value))],
+  [
+    'clientSecret',
+    () => {
+      throw new RangeError('the secret belongs in a file of its own: use clientSecretFile=FILE');
+    },
+  ],
   ['sasl.serverconfig', (value, { auth }) => void (auth.section = nonEmpty(value))],
   ['SASLAuthenticationProvider.superPassword', (value, { auth }) => void (auth.superPassword = value)],
   ['X509AuthenticationProvider.superUser', superUser('x509')],

@@ -87,6 +87,8 @@ export interface ClientAuthSettings {
   isEnforced: boolean;
   /** The schemes that apply if `isEnforced`. */
   schemes: readonly string[];
+  /** The file with the values of `clientSecret`. */
+  secretFile?: string;
   /** The module path of each custom scheme. */
   readonly providers: Map<string, string>;
 }

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 import type { Session } from '../api/session.ts';
 import { connectSession as uncheckedConnect } from '../client/connect.ts';
-import type { ConnectOptions as PortableConnectOptions } from '../client/options.ts';
+import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/options.ts';
 import { CONNECT_RULES, CONNECT_SESSION_RULES } from '../node/option-tables.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
@@ -27,8 +27,8 @@ export interface ConnectOptions extends Omit<PortableConnectOptions, 'sockets' |
  * `openSession` returns in process. `servers` is a connect string such as `host:2181,host2:2181`, whose servers are
  * tried in random order. A chroot at its end (`/app`) must exist, and all paths of the session are relative to it.
  *
- * Rejects with CONNECTION_LOSS if no server opens the session within `openTimeout`, with a TlsError as soon as TLS has
- * failed on every server, with SESSION_EXPIRED if the session to resume does not exist, with ABORTED if the signal
+ * Rejects with CONNECTION_LOSS if no server opens the session within `openTimeout`, with a TlsError as soon as TLS or
+ * the secret has failed on every server, with SESSION_EXPIRED if the session to resume does not exist, with ABORTED if the signal
  * aborts, with AUTH_FAILED, and with BAD_OPTIONS.
  *
  * @typeParam Procedures The type of the servers' `procedures` object, which makes {@link Session.call} type-safe.
@@ -40,6 +40,7 @@ export async function connect<Procedures = any>(
   checkOptions('connect', options);
   const warn = warnerOf(options);
   const checked = checkedOptions(options ?? {}, CONNECT_RULES, warn);
+  if (checked.secret !== undefined && checked.tls !== undefined) throw secretWithTls();
   if (checked.sockets)
     warnIneffective(checked, ['tls'], 'with the option sockets: pass it to nodeSockets as connectTls', warn);
   const {

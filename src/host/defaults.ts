@@ -1,7 +1,7 @@
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../model/errors.ts';
 import type { DiscoveredOptions, JoinSettings } from '../node/join.ts';
-import { ENSEMBLE_NODE_RULES } from '../node/option-tables.ts';
+import { ENSEMBLE_NODE_RULES, warnIfSecretHasNoPort } from '../node/option-tables.ts';
 import type { Service } from '../node/service.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import { checkedOptions, type Warn, warnIneffective } from '../session/option-rules.ts';
@@ -15,6 +15,7 @@ import { fileStorage } from './file-storage.ts';
 import type { FleetOptions } from './fleet-options.ts';
 import { adminService, prometheusService, type ServiceContext } from './http/services.ts';
 import { nodeSockets as uncheckedSockets } from './net/sockets.ts';
+import { needsCertificate } from './open-ports.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 import { hostProcessMeter } from './process-meter.ts';
 import { QUORUM_TLS, uncheckedTransport } from './tcp-transport.ts';
@@ -43,6 +44,9 @@ export function checkedNodeOptions<T extends AnyOptions>(given: T, warn: Warn): 
     warn("option leaderTimeout has no effect with election: 'basic'");
   if (join !== undefined && reconfigEnabled === false)
     warn('option reconfigEnabled has no effect with join, which always enables it');
+  // The module of a thread can export the port.
+  const hasModule = typeof options.thread === 'object' && options.thread.module !== undefined;
+  if (options.admin === undefined && !hasModule) warnIfSecretHasNoPort(options, warn);
   return withAbsolutePaths(options, 'dataDir', 'dataLogDir') as T;
 }
 
@@ -56,17 +60,6 @@ export function servicesOf(options: Partial<EnsembleNodeOptions>): Service[] {
   if (admin !== undefined) services.push(adminService(admin, surroundings));
   if (prometheus !== undefined) services.push(prometheusService(prometheus, surroundings));
   return services;
-}
-
-/** Whether the only client port is one that requires a client certificate. */
-function needsCertificate({ clientPort, clientTls }: Partial<EnsembleNodeOptions>): boolean {
-  if (clientPort !== undefined || clientTls === undefined) return false;
-  try {
-    return ((typeof clientTls === 'function' ? clientTls() : clientTls).clientAuth ?? 'need') === 'need';
-  } catch {
-    // The certificates are being replaced, so assume the stricter setting.
-    return true;
-  }
 }
 
 /** Adds the Node.js implementations as defaults to validated options. */

@@ -4,7 +4,7 @@ import { resolveOptions } from '../replica/options.ts';
 import { Replica } from '../replica/replica.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import { LocalNode } from './ensemble-node.ts';
-import { NODE_RULES } from './option-tables.ts';
+import { NODE_RULES, warnIfSecretHasNoPort } from './option-tables.ts';
 
 /**
  * Creates a replica whose transport, storage, clock and random numbers the caller supplies: for runtimes other than
@@ -13,6 +13,9 @@ import { NODE_RULES } from './option-tables.ts';
  */
 // biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 export function createNode<Procedures = any>(options: PortableNodeOptions): EnsembleNode<Procedures> {
-  const resolved = resolveOptions(checkedOptions(options, NODE_RULES, warnerOf(options)));
+  const warn = warnerOf(options);
+  const checked = checkedOptions(options, NODE_RULES, warn);
+  warnIfSecretHasNoPort(checked, warn);
+  const resolved = resolveOptions(checked);
   return new LocalNode(resolved, (hooks) => new Replica(resolved, hooks));
 }

@@ -2,6 +2,7 @@ import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import type { SessionOptions } from '../api/session.ts';
 import type { SaslLogin } from '../auth/sasl-client.ts';
+import { type SecretOption, secretsOf, warnIfWeak } from '../auth/secrets.ts';
 import type { ConnectOptions, Credential } from '../client/options.ts';
 import type { Id } from '../model/records.ts';
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../seams/http.ts';
@@ -21,6 +22,7 @@ import {
   renewable,
   string,
   typed,
+  type Warn,
   withMethods,
 } from '../session/option-rules.ts';
 import { badOption } from '../session/options.ts';
@@ -120,6 +122,12 @@ const passwords: OptionRule = (value, name, warn) => {
   return value;
 };
 
+const clientSecret: OptionRule = (value, name, warn) => {
+  const checked = secrets(value, name, warn) as SecretOption;
+  warnIfWeak(name, secretsOf(name, checked), warn);
+  return checked;
+};
+
 const sockets: OptionRule = withMethods('connect', 'listen', 'lookup');
 
 /** The options of `createNode`. */
@@ -164,6 +172,7 @@ export const NODE_RULES = {
   allowSaslFailedClients: checkedOnUse,
   superUsers: orNull(listOf(fields<Id>({ scheme: checkedOnUse, id: checkedOnUse }))),
   enforceAuthSchemes: orNull(listOf(checkedOnUse)),
+  clientSecret,
   authProviders: orNull(record),
   audit: checkedOnUse,
   extendedTypes: checkedOnUse,
@@ -188,6 +197,15 @@ export const NODE_RULES = {
   processMeter: checkedOnUse,
   readOnlyMode: checkedOnUse,
 } satisfies OptionRules<PortableNodeOptions>;
+
+/** A client proves its secret on `clientPort`. The secure port has only certificates. */
+export function warnIfSecretHasNoPort(
+  { clientSecret, clientPort }: Pick<PortableNodeOptions, 'clientSecret' | 'clientPort'>,
+  warn: Warn,
+): void {
+  if (clientSecret !== undefined && clientPort === undefined)
+    warn('option clientSecret cannot be used by any client without clientPort');
+}
 
 const HTTP = {
   port: checkedOnUse,
@@ -265,6 +283,7 @@ export const CONNECT_SESSION_RULES = {
   logger: orNull(callback),
   auth: orNull(listOf(fields<Credential>({ scheme: checkedOnUse, credential: checkedOnUse }))),
   sasl: fields<SaslLogin>({ username: checkedOnUse, password: checkedOnUse }),
+  secret: string,
   readOnly: orNull(boolean),
   followMembers: orNull(boolean),
   openTimeout: checkedOnUse,

@@ -2,7 +2,9 @@ import Long from 'long';
 import { Err, Op } from '../model/codes.ts';
 import type { Id, Request, Txn } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
+import { secretIndexOf } from '../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
+import { sessionPassword } from '../session/session-id.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import {
@@ -10,13 +12,14 @@ import {
   type ConnectResponse,
   decodeConnectRequest,
   encodeConnectResponse,
+  SESSION_OFFERED,
 } from '../wire/client-connect.ts';
 import { encodeWatcherEvent, writeReplyHeader } from '../wire/client-replies.ts';
 import { isReadOp, Xid } from '../wire/client-requests.ts';
 import { FrameInput } from '../wire/frame-input.ts';
 import { JuteReader } from '../wire/jute.ts';
 import { shownAddress } from './address.ts';
-import type { ClientState, ConnectionHost } from './client.ts';
+import type { ClientState, ConnectionHost, OfferedSession } from './client.ts';
 import { parseWord } from './four-letter.ts';
 import { Output, type OutputOwner } from './output.ts';
 import { type RequestingClient, RequestQueue } from './request-queue.ts';
@@ -40,6 +43,8 @@ const MINUS_ONE = Long.MAX_UNSIGNED_VALUE;
 export class ClientConnection implements SocketHandler, RequestingClient, OutputOwner {
   readonly remote: string;
   readonly stats: ConnectionStats;
+  /** The position in `clientSecret` of the secret that the connection has proved. */
+  readonly secretIndex: number | undefined;
   readonly #host: ConnectionHost;
   readonly #socket: ByteSocket;
   readonly #input = new FrameInput();
@@ -52,6 +57,10 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   #paused = false;
   /** Whether the client has sent anything since the last {@link takeActivity}. */
   #hasReceived = false;
+  /** Set from the response to a stranger's handshake until it has authenticated. */
+  #offered: OfferedSession | null = null;
+  /** Confirms the authentication of such a client once its session is open. */
+  #confirm: (() => void) | null = null;
   connectRequest: ConnectRequest | null = null;
   sessionId = Long.UZERO;
   timeout = 0;
@@ -63,13 +72,11 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.#host = host;
     this.#socket = socket;
     this.remote = socket.remote;
+    this.secretIndex = secretIndexOf(socket);
     this.stats = new ConnectionStats(host.stats, host.clock.wall());
     this.#out = new Output(host.pool, host.turn, socket, this.stats, this);
-    this.#requests = new RequestQueue(this, host, this.#out, {
-      address,
-      isSecure: socket.isSecure,
-      peerCertificate: socket.peerCertificate,
-    });
+    const facts = { address, isSecure: socket.isSecure, peerCertificate: socket.peerCertificate };
+    this.#requests = new RequestQueue(this, host, this.#out, facts);
   }
 
   get state(): ClientState {
@@ -78,6 +85,14 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
 
   get auth(): readonly Id[] {
     return this.#requests.auth;
+  }
+
+  get hasSecret(): boolean {
+    return this.secretIndex !== undefined;
+  }
+
+  get isStranger(): boolean {
+    return this.#host.authentication.isStranger(this.auth, this.hasSecret);
   }
 
   /** The number of pending requests. */
@@ -120,6 +135,8 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   }
 
   #markActive(): void {
+    // Useless credentials do not extend a stranger's time.
+    if (this.#offered !== null) return;
     this.#hasReceived = true;
     this.silent = 0;
   }
@@ -259,12 +276,39 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.sessionId = sessionId;
     this.timeout = timeout;
     this.#state = 'open';
-    this.#respond({ protocolVersion: 0, timeout, sessionId, password, readOnly: this.#host.sessions.readOnly });
+    if (this.#confirm !== null) this.#confirm();
+    else this.#respond({ protocolVersion: 0, timeout, sessionId, password, readOnly: this.#host.sessions.readOnly });
     this.#host.log(
       'info',
       `Established session ${formatZxid(sessionId)} with negotiated timeout ${timeout} for client ${shownAddress(this.remote)}`,
     );
     this.resume();
+  }
+
+  offer(session: OfferedSession): void {
+    if (this.#state !== 'opening') return;
+    const { id: sessionId, timeout } = session;
+    this.timeout = timeout;
+    this.#offered = session;
+    this.#state = 'open';
+    this.#respond({
+      protocolVersion: SESSION_OFFERED,
+      timeout,
+      sessionId,
+      password: sessionPassword(sessionId),
+      readOnly: this.#host.sessions.readOnly,
+    });
+    this.resume();
+  }
+
+  authenticated(confirm: () => void): void {
+    const session = this.#offered;
+    if (session === null || this.isStranger) return confirm();
+    this.#offered = null;
+    this.#confirm = confirm;
+    this.#state = 'opening';
+    this.#markActive();
+    this.#host.sessions.grant(this, session);
   }
 
   /**
@@ -273,6 +317,8 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
    */
   refuse(reason: string): void {
     if (this.#state !== 'opening') return;
+    // The session has ended since it was offered. The client learns that from its next handshake.
+    if (this.#confirm !== null) return this.close(`the session cannot be resumed: ${reason}`);
     this.#host.log(
       'info',
       `Invalid session ${formatZxid(this.connectRequest!.sessionId)} for client ${shownAddress(this.remote)}: ${reason}`,

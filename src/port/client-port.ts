@@ -5,7 +5,7 @@ import type { PortAddress, ResolvedOptions, ResolvedPort } from '../replica/opti
 import type { ReleaseWait } from '../replica/release-wait.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
-import type { Authentication } from '../session/authentication.ts';
+import { type Authentication, laterSecretText } from '../session/authentication.ts';
 import type { TreeEvents } from '../session/tree-events.ts';
 import { isLoopback } from '../util/ip-address.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
@@ -53,6 +53,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   /** Connections by address. */
   readonly #counts = new Map<string, number>();
   readonly #refusals = new LogThrottle();
+  readonly #laterSecrets = new LogThrottle();
   #refused = 0;
   /** Null if only TLS clients are served. */
   readonly #plain: ListeningPort | null;
@@ -166,7 +167,15 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     if (socket.isSecure !== true) this.stats[isLoopback(address) ? 'plainLocal' : 'plainRemote']++;
     const client = new ClientConnection(this, socket, address);
     this.clients.add(client);
+    this.#logLaterSecret(client);
     return client;
+  }
+
+  /** The line recurs while the client stays connected, so its absence shows that the secret can be removed. */
+  #logLaterSecret({ remote, secretIndex = 0 }: ClientConnection): void {
+    if (secretIndex === 0) return;
+    const text = laterSecretText(`client ${addressOf(remote)}`, secretIndex);
+    if (this.#laterSecrets.admits(text, this.clock.now())) this.log('warn', text);
   }
 
   connectionClosed(client: ClientConnection, reason: string): void {
@@ -200,6 +209,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
    */
   #sweep(): void {
     for (const client of [...this.clients]) {
+      this.#logLaterSecret(client);
       // Nothing is read from a connection under backpressure, so its silence does not count.
       if (!this.limiter.isWaiting(client)) client.silent += SWEEP_INTERVAL;
       if (client.silent <= this.idleTimeout(client)) continue;

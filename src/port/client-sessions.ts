@@ -12,7 +12,7 @@ import type { ConnectRequest } from '../wire/client-connect.ts';
 import type { JuteReader } from '../wire/jute.ts';
 import { readRequestBody } from '../wire/requests.ts';
 import type { SessionTouch } from '../zab/messages.ts';
-import type { Client, SessionService } from './client.ts';
+import type { Client, OfferedSession, SessionService } from './client.ts';
 import { HeldHandshakes } from './held-handshakes.ts';
 import type { RequestLimiter } from './request-limiter.ts';
 import type { PortStats } from './stats.ts';
@@ -22,6 +22,7 @@ import type { Turn } from './turn.ts';
 const READ_ONLY_DELAY = 2000;
 const NO_BYTES = new Uint8Array(0);
 const NOT_SERVING = 'ZooKeeperServer not running: there is no leader';
+const UNKNOWN_WITHOUT_QUORUM = 'it is unknown to this server, which has no quorum to validate it';
 
 /** A client that is resuming a session and waits for the leader to revalidate it. */
 interface PendingResume {
@@ -122,18 +123,34 @@ export class ClientSessions implements SessionHolder, SessionService {
         `Refusing session request: the client has seen zxid ${seen}, and our last zxid is ${formatZxid(lastZxid)}`,
       );
     }
-    const { minSessionTimeout, maxSessionTimeout } = this.#options;
-    const timeout = Math.min(Math.max(request.timeout, minSessionTimeout), maxSessionTimeout);
-    if (request.sessionId.isZero()) this.#create(client, timeout);
-    else if (isSessionPassword(request.sessionId, request.password ?? NO_BYTES))
-      this.#resume(client, request.sessionId, timeout);
-    else client.refuse('the password is wrong');
+    if (!request.sessionId.isZero() && !isSessionPassword(request.sessionId, request.password ?? NO_BYTES))
+      return client.refuse('the password is wrong');
+    const session = this.#sessionFor(request);
+    // The password follows from the id, so a stranger could otherwise take any session from its client.
+    if (!client.isStranger) this.grant(client, session);
+    else if (session.isNew || control.tree.sessions.has(session.id)) client.offer(session);
+    else if (this.readOnly) client.refuse(UNKNOWN_WITHOUT_QUORUM);
+    else this.#confirmMissing(client, session.id);
   }
 
-  #create(client: Client, timeout: number): void {
+  #sessionFor({ sessionId, timeout }: ConnectRequest): OfferedSession {
+    const { minSessionTimeout, maxSessionTimeout } = this.#options;
     const { control, ids } = this.#replica;
-    const { sessions } = control.tree;
-    const id = ids.next((candidate) => sessions.has(candidate) || this.isLocal(candidate));
+    const isNew = sessionId.isZero();
+    return {
+      id: isNew ? ids.next((candidate) => control.tree.sessions.has(candidate) || this.isLocal(candidate)) : sessionId,
+      timeout: Math.min(Math.max(timeout, minSessionTimeout), maxSessionTimeout),
+      isNew,
+    };
+  }
+
+  grant(client: Client, { id, timeout, isNew }: OfferedSession): void {
+    if (isNew) this.#create(client, id, timeout);
+    else this.#resume(client, id, timeout);
+  }
+
+  #create(client: Client, id: Long, timeout: number): void {
+    const { control } = this.#replica;
     if (this.readOnly) return client.open(id, timeout, sessionPassword(id));
     const record = { op: Op.createSession, timeout } as const;
     this.#creating.set(id, client);
@@ -160,7 +177,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     const { control } = this.#replica;
     if (this.readOnly) {
       if (control.tree.sessions.has(id)) client.open(id, timeout, sessionPassword(id));
-      else client.refuse('it is unknown to this server, which has no quorum to validate it');
+      else client.refuse(UNKNOWN_WITHOUT_QUORUM);
       return;
     }
     this.#sessions.get(id)?.close('its client has reconnected');
@@ -183,8 +200,14 @@ export class ClientSessions implements SessionHolder, SessionService {
       this.#replica.taken(id, this);
       return client.open(id, timeout, sessionPassword(id));
     }
-    // A deposed leader might report a live session as expired. So a sync comes first: it completes only once a quorum
-    // has confirmed this leader.
+    this.#confirmMissing(client, id);
+  }
+
+  /**
+   * A deposed leader might report a live session as expired, and this server's tree might not have it yet. So a sync
+   * comes first: it completes only once a quorum has confirmed this leader.
+   */
+  #confirmMissing(client: Client, id: Long): void {
     const record = { op: Op.sync, path: '/' } as const;
     if (this.#submitSync(client, { sessionId: id, cxid: 0, op: Op.sync, auth: [], record, body: null }) === null)
       client.close(NOT_SERVING);
@@ -254,8 +277,10 @@ export class ClientSessions implements SessionHolder, SessionService {
     const client = this.#syncs.get(request);
     if (client === undefined) return false;
     this.#syncs.delete(request);
-    if (client.state === 'opening') client.refuse('it has expired or was closed');
-    else client.synced(request);
+    if (client.state !== 'opening') client.synced(request);
+    else if (client.isStranger && this.#replica.control.tree.sessions.has(request.sessionId))
+      client.offer(this.#sessionFor(client.connectRequest!));
+    else client.refuse('it has expired or was closed');
     return true;
   }
 
@@ -285,7 +310,8 @@ export class ClientSessions implements SessionHolder, SessionService {
     this.#held.begin();
     for (const client of [...this.#port.clients]) {
       // A client without a session has nothing to lose, so it waits for the next leader.
-      const isNew = client.state === 'new' || (client.state === 'opening' && this.#held.hold(client));
+      const awaitsResponse = client.state === 'opening' && client.connectRequest !== null;
+      const isNew = client.state === 'new' || (awaitsResponse && this.#held.hold(client));
       if (!isNew) client.close('the server has lost its quorum');
     }
     this.#creating.clear();

@@ -19,6 +19,15 @@ import type { Turn } from './turn.ts';
 /** `opening`: the session has been requested from the leader. `ending`: the last bytes have not been sent yet. */
 export type ClientState = 'new' | 'opening' | 'open' | 'ending' | 'closed';
 
+/** The session that a client gets once it is admitted. */
+export interface OfferedSession {
+  readonly id: Long;
+  /** In ms. */
+  readonly timeout: number;
+  /** False if it is resumed. */
+  readonly isNew: boolean;
+}
+
 /** One client's connection, as the port's sessions, reads and watches see it. */
 export interface Client {
   /** Address and port. */
@@ -35,10 +44,17 @@ export interface Client {
   /** The connect request, until it has a response. */
   readonly connectRequest: ConnectRequest | null;
   readonly stats: ConnectionStats;
+  /** Whether the server has a `clientSecret`, and the client has neither proved it nor authenticated otherwise. */
+  readonly isStranger: boolean;
   /** Whether the client has sent anything since the last call. */
   takeActivity(): boolean;
   /** Completes the handshake: the session belongs to this connection. */
   open(sessionId: Long, timeout: number, password: Uint8Array): void;
+  /**
+   * Responds to the handshake of a stranger, which can authenticate only afterwards. The session is neither created nor
+   * resumed before it has.
+   */
+  offer(session: OfferedSession): void;
   /** Rejects the handshake because the session does not exist. `reason` is for the log. */
   refuse(reason: string): void;
   /** Resumes reading after backpressure. */
@@ -66,8 +82,10 @@ export interface SessionService {
   readonly readOnly: boolean;
   /** The last zxid that has been applied. */
   readonly lastZxid: Long;
-  /** Handles the connect request. It results in the client's `open` or `refuse`, or in a closed connection. */
+  /** Handles the connect request. It results in the client's `open`, `offer` or `refuse`, or in a closed connection. */
   connect(client: Client, request: ConnectRequest): void;
+  /** Creates or resumes the session of an admitted client. It results in `open` or `refuse`, or in a closed connection. */
+  grant(client: Client, session: OfferedSession): void;
   /**
    * Forwards a validated write to the leader. Null if the server is not serving. `body` is valid only during the call.
    */

@@ -76,6 +76,12 @@ export function isAllowed(word: string, whiteList: ReadonlySet<string>, readOnly
   return word === 'srvr' || (word === 'isro' && readOnlyMode) || whiteList.has('*') || whiteList.has(word);
 }
 
+/** Whether a word is answered despite `clientSecret`. These are for probes: they name no znode, session or client. */
+export const isPublic = (word: string): boolean => word === 'ruok' || word === 'srvr' || word === 'isro';
+
+export const strangerText = (word: string): string =>
+  `${word} is not executed because this server requires a secret or a client certificate (clientSecret).\n`;
+
 export const refusedText = (word: string): string => `${word} is not executed because it is not in the whitelist.\n`;
 
 /**

@@ -15,7 +15,7 @@ import { octetsFromText, octetsToBytes } from '../util/bytes.ts';
 import { shownAddress } from './address.ts';
 import type { Client } from './client.ts';
 import type { ClientConnection } from './client-connection.ts';
-import { answerWord, isAllowed, refusedText } from './four-letter.ts';
+import { answerWord, isAllowed, isPublic, refusedText, strangerText } from './four-letter.ts';
 import type { ConnectionView, LatencySummary, PortView, ServerMode, SessionsView, SettingsView } from './port-view.ts';
 import type { PortStats } from './stats.ts';
 import { VERSION, VERSION_DATE } from './version.ts';
@@ -55,8 +55,9 @@ export class PortReport implements PortView {
   /** Responds to a four-letter word, and closes the connection. */
   answer(client: Client, word: string): void {
     const respond = (text: string): void => client.respondWithText(octetsToBytes(octetsFromText(text)));
-    if (isAllowed(word, this.#settings.fourLetterWords, this.#settings.readOnlyMode)) answerWord(word, this, respond);
-    else respond(refusedText(word));
+    if (!isAllowed(word, this.#settings.fourLetterWords, this.#settings.readOnlyMode)) respond(refusedText(word));
+    else if (client.isStranger && !isPublic(word)) respond(strangerText(word));
+    else answerWord(word, this, respond);
   }
 
   // ---- the server ----

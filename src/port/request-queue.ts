@@ -36,6 +36,10 @@ const isListing = ({ kind, op }: PendingRequest): boolean =>
 
 /** A connection with requests. */
 export interface RequestingClient extends Client {
+  /** Whether the connection has proved a `clientSecret`. */
+  readonly hasSecret: boolean;
+  /** A step of authentication has succeeded. Calls `confirm` to send its reply, after any session that it earns is open. */
+  authenticated(confirm: () => void): void;
   /** Stops accepting requests, and closes the connection once all output has been sent. */
   finish(): void;
 }
@@ -84,7 +88,7 @@ export class RequestQueue {
     const op = r.int();
     if (op === Op.auth) return this.#authenticate(xid, r);
     if (op === Op.sasl) return this.#handleSasl(xid, r);
-    if (!this.#host.authentication.admits(this.auth)) return this.#rejectUnauthenticated(xid);
+    if (!this.#host.authentication.admits(this.auth, this.#client.hasSecret)) return this.#rejectUnauthenticated(xid);
     if (isReadOp(op)) return this.#read(xid, op, r);
     if (isWriteOp(op)) return this.#write(xid, op, r, end);
     if (op === Op.sync) return this.#sync(xid, r);
@@ -155,9 +159,12 @@ export class RequestQueue {
     const { scheme, auth } = decodeReadRequest(Op.auth, r) as AuthRequest;
     const credential = auth === null ? null : octetsFromBytes(auth);
     const proven = this.#host.authentication.prove(scheme, credential, this.auth, this.#connection);
-    this.#header(xid, Long.UZERO, proven === null ? Err.authFailed : Err.ok);
-    if (proven === null) this.#client.finish();
-    else this.auth = proven;
+    if (proven === null) {
+      this.#header(xid, Long.UZERO, Err.authFailed);
+      return this.#client.finish();
+    }
+    this.auth = proven;
+    this.#client.authenticated(() => this.#header(xid, Long.UZERO, Err.ok));
   }
 
   /** Rejects a request from a client that must authenticate first. */
@@ -165,7 +172,7 @@ export class RequestQueue {
     const client = shownAddress(this.#client.remote);
     this.#host.log(
       'warn',
-      `client ${client} has not authenticated as enforceAuthSchemes requires; closing the connection`,
+      `client ${client} has not authenticated as ${this.#host.authentication.requiredBy} requires; closing the connection`,
     );
     this.#header(xid, Long.UZERO, Err.sessionClosedRequireSaslAuth);
     this.#client.finish();
@@ -183,7 +190,7 @@ export class RequestQueue {
       const answer = this.#sasl.answer(token);
       const { user } = this.#sasl;
       if (user !== null) this.#identify({ scheme: 'sasl', id: user });
-      this.#token(xid, Err.ok, answer);
+      this.#client.authenticated(() => this.#token(xid, Err.ok, answer));
     } catch (error) {
       if (!(error instanceof SaslError)) throw error;
       this.#saslFailed(xid, error.message, canContinue);

@@ -1,5 +1,6 @@
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import type { SaslUsers } from '../auth/sasl-server.ts';
+import { secretsOf } from '../auth/secrets.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Id } from '../model/records.ts';
 import type { Logger } from '../seams/logger.ts';
@@ -24,13 +25,18 @@ export function resolveAuth(options: PortableNodeOptions, logger: Logger): Resol
   const superDigest = resolveDigest(options.superDigest, lengthOf(digestHash));
   const schemes = resolveProviders(options.authProviders ?? {}, logger);
   const superUsers = resolveSuperUsers(options.superUsers ?? []);
+  const enforceAuthSchemes = resolveEnforced(options.enforceAuthSchemes ?? [], schemes);
+  const clientSecrets = options.clientSecret === undefined ? [] : secretsOf('clientSecret', options.clientSecret);
+  if (clientSecrets.length > 0 && enforceAuthSchemes.includes('digest'))
+    throw badOption('enforceAuthSchemes', 'with clientSecret, must not list a scheme that admits anyone', 'digest');
   return {
     superDigest,
     digestHash,
     superUsers: superDigest === null ? superUsers : [...superUsers, { scheme: 'digest', id: superDigest }],
     saslUsers: resolveUsers(options.saslUsers ?? {}),
     schemes,
-    enforceAuthSchemes: resolveEnforced(options.enforceAuthSchemes ?? [], schemes),
+    enforceAuthSchemes,
+    clientSecrets,
     allowSaslFailedClients: flag('allowSaslFailedClients', options.allowSaslFailedClients ?? false),
   };
 }

@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import type { Procedure } from '../api/procedures.ts';
+import { CLIENT_SCOPE } from '../auth/client-secret.ts';
 import type { ResolvedServer } from '../membership/resolve-servers.ts';
 import { resolveServers } from '../membership/resolve-servers.ts';
 import { ServerMetrics } from '../metrics/server-metrics.ts';
@@ -10,6 +11,7 @@ import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { ProcessMeter } from '../seams/process-meter.ts';
 import type { Random } from '../seams/random.ts';
+import { withSecrets } from '../seams/secret-sockets.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
@@ -134,6 +136,7 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
   if (options.logger !== undefined && typeof options.logger !== 'function')
     throw badOption('logger', 'must be a function', options.logger);
   const configVersion = resolveVersion(options.configVersion ?? ZXID_NONE);
+  const auth = resolveAuth(options, options.logger ?? silent);
   return {
     id,
     self,
@@ -158,10 +161,10 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
     ...resolveLimits(options),
     ...resolveRules(options),
     ...resolveIntegrity(options),
-    auth: resolveAuth(options, options.logger ?? silent),
+    auth,
     procedures: resolveProcedures(options.procedures ?? {}),
     // This validates `environment`, which the audit log calls.
-    port: resolvePort(options),
+    port: resolvePort(options, auth.clientSecrets),
     audit: resolveAudit(options),
   };
 }
@@ -199,15 +202,19 @@ function resolveAudit({
   return new Audit(audit === true ? (line) => logger('info', line, { server: id }) : audit, user);
 }
 
-function resolvePort(options: PortableNodeOptions): ResolvedPort {
+function resolvePort(options: PortableNodeOptions, secrets: readonly string[]): ResolvedPort {
   const words = options.fourLetterWords ?? ['srvr'];
   if (!Array.isArray(words) || !words.every((word) => typeof word === 'string' && /^([a-z]{4}|\*)$/.test(word))) {
     throw badOption('fourLetterWords', "must be a list of four-letter words or '*'", words);
   }
   const environment = options.environment ?? (() => []);
   if (typeof environment !== 'function') throw badOption('environment', 'must be a function', environment);
+  const plain = resolveAddress(options, 'clientPort', 'clientHost', 'sockets');
   return {
-    plain: resolveAddress(options, 'clientPort', 'clientHost', 'sockets'),
+    plain:
+      plain === null || secrets.length === 0
+        ? plain
+        : { ...plain, sockets: withSecrets(plain.sockets, { scope: CLIENT_SCOPE, secrets }) },
     secure: resolveAddress(options, 'secureClientPort', 'secureClientHost', 'secureSockets'),
     maxClientCnxns: integerOption('maxClientCnxns', options.maxClientCnxns ?? 60, 0) || Number.POSITIVE_INFINITY,
     maxCnxns: integerOption('maxCnxns', options.maxCnxns ?? 0, 0) || Number.POSITIVE_INFINITY,

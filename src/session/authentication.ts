@@ -25,16 +25,41 @@ export interface AuthenticationOptions {
   readonly schemes: ReadonlyMap<string, CustomScheme>;
   /** A client needs an identity of one of these schemes. If empty, authentication is optional. */
   readonly enforceAuthSchemes: readonly string[];
+  /** A client with one of these needs no identity. If there are any, every other client needs a verified one. */
+  readonly clientSecrets: readonly string[];
 }
 
 /** Authenticates clients (docs/internals/protocol/access.md). */
 export class Authentication {
   readonly #options: AuthenticationOptions;
   readonly #random: Random;
+  /** The schemes whose identities admit a client. Empty if every client is admitted. */
+  readonly #admitting: readonly string[];
 
   constructor(options: AuthenticationOptions, random: Random) {
     this.#options = options;
     this.#random = random;
+    const { enforceAuthSchemes, schemes } = options;
+    // Anyone has an `ip` identity and can invent a `digest` one. That of `superDigest` comes with `super`.
+    const verified = ['sasl', 'x509', 'super', ...schemes.keys()];
+    this.#admitting = this.hasSecrets && enforceAuthSchemes.length === 0 ? verified : enforceAuthSchemes;
+  }
+
+  /** Whether the option `clientSecret` is set. */
+  get hasSecrets(): boolean {
+    return this.#options.clientSecrets.length > 0;
+  }
+
+  /** The option that makes clients authenticate, for messages. */
+  get requiredBy(): string {
+    return this.hasSecrets ? 'clientSecret' : 'enforceAuthSchemes';
+  }
+
+  /** The position of a secret in `clientSecret`, or undefined. It serves HTTP, where the secret itself is sent. */
+  indexOfSecret(credential: Octets): number | undefined {
+    const given = octetsToText(credential).trim();
+    const index = this.#options.clientSecrets.map((secret) => isSameSecret(given, secret.trim())).indexOf(true);
+    return index < 0 ? undefined : index;
   }
 
   /** The identities that a client has implicitly: its IP address and the subject of its certificate. */
@@ -105,12 +130,21 @@ export class Authentication {
     return this.#options.enforceAuthSchemes.includes(scheme);
   }
 
-  /** Whether a client with these identities can make requests. */
-  admits(ids: readonly Id[]): boolean {
-    const { enforceAuthSchemes } = this.#options;
-    return enforceAuthSchemes.length === 0 || ids.some(({ scheme }) => enforceAuthSchemes.includes(scheme));
+  /** Whether a client with these identities can make requests. `hasSecret`: it has proved a `clientSecret`. */
+  admits(ids: readonly Id[], hasSecret: boolean): boolean {
+    const schemes = this.#admitting;
+    return schemes.length === 0 || (hasSecret && this.hasSecrets) || ids.some(({ scheme }) => schemes.includes(scheme));
+  }
+
+  /** Whether `clientSecret` keeps this client from sessions and reports, unless it goes on to authenticate. */
+  isStranger(ids: readonly Id[], hasSecret: boolean): boolean {
+    return this.hasSecrets && !this.admits(ids, hasSecret);
   }
 }
+
+/** The log line that tells an operator that a secret cannot be removed yet. */
+export const laterSecretText = (client: string, index: number): string =>
+  `${client} uses secret ${index + 1} of clientSecret, not the first`;
 
 const hasId = (ids: readonly Id[], { scheme, id }: Id): boolean =>
   ids.some((other) => other.scheme === scheme && isSameSecret(other.id, id));

@@ -32,6 +32,12 @@ export interface ConnectResponse {
   readonly readOnly: boolean | null;
 }
 
+/**
+ * The `protocolVersion` of a response that only offers the session: the client gets it by authenticating. ZooKeeper's
+ * clients ignore this field.
+ */
+export const SESSION_OFFERED = 1;
+
 export function encodeConnectRequest(w: JuteWriter, record: ConnectRequest): void {
   w.int(record.protocolVersion);
   w.long(record.lastZxidSeen);

@@ -291,6 +291,7 @@ const TEXTS = [
   'discover',
   'name',
   'secret',
+  'clientSecret',
   'host',
 ];
 

@@ -118,7 +118,7 @@ export interface SessionView {
   };
 }
 
-/** The storage key for `digest user:password` or `sasl user:password`. The value is discarded with the tab. */
+/** The storage key for a credential such as `digest user:password`. The value is discarded with the tab. */
 const CREDENTIALS = 'authorization';
 
 export const credentials = {

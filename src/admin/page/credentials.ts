@@ -3,17 +3,17 @@ import { h } from './dom.ts';
 
 const reload = (): void => void dispatchEvent(new HashChangeEvent('hashchange'));
 
-/** The credentials form. The client port never transmits a SASL password in clear text, so the page does not either. */
+const protectedOption = (value: string, label: string): HTMLElement =>
+  h('option', { value, disabled: !isSecureContext }, isSecureContext ? label : `${label} (needs HTTPS or localhost)`);
+
+/** The credentials form. The client port never transmits a SASL password or secret in clear text, so the page does not either. */
 export function credentialsForm(): HTMLElement {
   const scheme = h(
     'select',
     { 'aria-label': 'Scheme' },
     h('option', { value: 'digest' }, 'digest'),
-    h(
-      'option',
-      { value: 'sasl', disabled: !isSecureContext },
-      isSecureContext ? 'SASL' : 'SASL (needs HTTPS or localhost)',
-    ),
+    protectedOption('sasl', 'SASL'),
+    protectedOption('secret', 'client secret'),
   );
   const input = h('input', {
     type: 'password',
@@ -21,6 +21,10 @@ export function credentialsForm(): HTMLElement {
     'aria-label': 'user:password',
     placeholder: 'user:password',
     autocomplete: 'off',
+  });
+  scheme.addEventListener('change', () => {
+    input.placeholder = scheme.value === 'secret' ? 'secret' : 'user:password';
+    input.setAttribute('aria-label', input.placeholder);
   });
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -32,7 +36,7 @@ export function credentialsForm(): HTMLElement {
 
 /** Forgets the credentials; false without any. */
 export function logoutButton(): HTMLElement | false {
-  const [, user] = /^\w+ ([^:]*):/.exec(credentials.get()) ?? [];
+  const [, user] = /^(?:digest|sasl) ([^:]*):/.exec(credentials.get()) ?? [];
   const logOut = (): void => {
     credentials.set('');
     reload();

@@ -1,4 +1,5 @@
 import { type ConnectOptions, connect, nodeSockets, type Session, type Sockets, ZabError } from '../../index.ts';
+import { type EncryptingSockets, WITH_SECRETS, withSecrets } from '../../seams/secret-sockets.ts';
 
 /**
  * Opens a session for a command. `connect` retries until its timeout, as a service needs. This rejects with
@@ -11,18 +12,33 @@ export async function openSession(servers: string, options: ConnectOptions, sign
   if (signal?.aborted) cancel();
   signal?.addEventListener('abort', cancel);
   let failure: ZabError | undefined;
-  const sockets = reportingRefusals(nodeSockets({ connectTls: tls }), (reasons) => {
+  const refused = (reasons: string): void => {
     failure ??= new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: cannot connect to ${servers} (${reasons})`);
     // The client is in the middle of a call to the sockets.
     queueMicrotask(() => attempt.abort());
-  });
+  };
+  const own = nodeSockets({ connectTls: tls });
+  const sockets: EncryptingSockets = {
+    ...reportingRefusals(own, refused),
+    [WITH_SECRETS](shared) {
+      const encrypted = withSecrets(own, shared);
+      return { ...encrypted, ...reportingRefusals(encrypted, refused) };
+    },
+  };
   try {
     return await connect(servers, { ...rest, sockets, signal: attempt.signal });
   } catch (error) {
-    throw failure ?? error;
+    throw failure ?? inCommandTerms(error);
   } finally {
     signal?.removeEventListener('abort', cancel);
   }
+}
+
+/** A command takes the option `secret` of `connect` from elsewhere. */
+export function inCommandTerms(error: unknown): unknown {
+  if (error instanceof ZabError && error.code === 'AUTH_FAILED')
+    error.message = error.message.replace('the option secret', 'a secret (--secret-file or ZAB_CLIENT_SECRET)');
+  return error;
 }
 
 /** The errors which show that no server listens at an address. `localhost` can have an IPv6 address without IPv6. */

@@ -1,3 +1,4 @@
+import { secretsInFile } from '../../host/config/secret-file.ts';
 import type { ConnectOptions } from '../../index.ts';
 import { credentialsOf } from './sasl-options.ts';
 import { TLS_OPTIONS, type TlsValues, tlsOf } from './tls-options.ts';
@@ -8,6 +9,7 @@ export const CONNECTION_OPTIONS = {
   'read-only': { type: 'boolean', default: false },
   auth: { type: 'string', multiple: true, default: [] as string[] },
   jaas: { type: 'string' },
+  'secret-file': { type: 'string' },
   ...TLS_OPTIONS,
 } as const;
 
@@ -17,6 +19,7 @@ export interface ConnectionValues extends TlsValues {
   readonly 'read-only': boolean;
   readonly auth: readonly string[];
   readonly jaas?: string;
+  readonly 'secret-file'?: string;
 }
 
 /** The part of a help text that describes {@link CONNECTION_OPTIONS}. */
@@ -25,6 +28,8 @@ export const CONNECTION_USAGE = `  --timeout MS        the session timeout (defa
   --auth SCHEME:DATA  an identity, such as digest:user:password or sasl:user:password; can be
                       given more than once
   --jaas FILE         authenticate with SASL, using the section Client of this JAAS file
+  --secret-file FILE  connect with the servers' client secret, the first line of this file
+                      (default, without TLS options: the variable ZAB_CLIENT_SECRET)
 
 TLS options (files are PEM, PKCS12 or JKS):
   --tls               connect over TLS; implied by the options below
@@ -37,16 +42,27 @@ TLS options (files are PEM, PKCS12 or JKS):
   --insecure          accept any certificate, which allows man-in-the-middle attacks
 `;
 
+type Environment = Readonly<Record<string, string | undefined>>;
+
 /** Throws an error that names the option if a value or a file is unusable. */
-export function connectOptionsOf(values: ConnectionValues): ConnectOptions {
+export function connectOptionsOf(values: ConnectionValues, environment: Environment = process.env): ConnectOptions {
   const timeout = Number(values.timeout);
   if (!Number.isSafeInteger(timeout) || timeout <= 0)
     throw new Error(`--timeout must be a positive integer (ms), not ${values.timeout}`);
+  const tls = tlsOf(values);
   return {
     timeout,
     ...credentialsOf(values.auth, values.jaas),
     readOnly: values['read-only'],
     openTimeout: timeout,
-    tls: tlsOf(values),
+    tls,
+    secret: secretOf(values['secret-file'], tls !== undefined, environment),
   };
+}
+
+/** No option takes the secret itself, because other users can see a command line. */
+function secretOf(file: string | undefined, usesTls: boolean, environment: Environment): string | undefined {
+  if (file === undefined) return usesTls ? undefined : environment.ZAB_CLIENT_SECRET || undefined;
+  if (usesTls) throw new Error('--secret-file cannot be combined with TLS options: the secret encrypts the connection');
+  return secretsInFile(file, '--secret-file')[0];
 }

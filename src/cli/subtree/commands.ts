@@ -165,7 +165,8 @@ function importOptionsOf(values: OptionValues<typeof IMPORT_OPTIONS>): ImportOpt
 
 function connectionOf(values: ConnectionValues, prefix = ''): ConnectOptions {
   try {
-    return connectOptionsOf(values);
+    // With options of its own, the target gets nothing from the environment either.
+    return connectOptionsOf(values, prefix === '' ? process.env : {});
   } catch (error) {
     throw new UsageError((error as Error).message.replace(/^--/, `--${prefix}`));
   }

@@ -1,4 +1,5 @@
 import { readFile, stat } from 'node:fs/promises';
+import { warnIfWeak } from '../../auth/secrets.ts';
 import { clientUsersFrom } from '../../config/client-auth.ts';
 import type { ClientAuthSettings, SaslSettings, ZooCfgOptions } from '../../config/draft.ts';
 import { readProperties } from '../../config/properties.ts';
@@ -11,6 +12,7 @@ import { loadAuthProviders } from './auth-modules.ts';
 import { fromJaasFile } from './jaas-file.ts';
 import { checkNoMemberIsLost } from './lost-members.ts';
 import { configTextOf } from './properties-file.ts';
+import { secretsInFile } from './secret-file.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
 type SaslOptions = Pick<ZooCfgOptions, 'saslUsers' | 'quorumSasl'>;
@@ -73,7 +75,15 @@ export async function readZooCfg(path: string): Promise<ZooCfgFile> {
     }
     const authProviders = await loadAuthProviders(auth.providers);
     return {
-      options: { ...options, quorumTls, clientTls, ...https, ...saslOptions, authProviders },
+      options: {
+        ...options,
+        quorumTls,
+        clientTls,
+        ...https,
+        ...saslOptions,
+        ...clientSecretFrom(auth, warnings),
+        authProviders,
+      },
       warnings: [...forms.flat(), ...notes, ...warnings],
     };
   } catch (error) {
@@ -82,6 +92,13 @@ export async function readZooCfg(path: string): Promise<ZooCfgFile> {
     const lines = [...error.message.split('\n'), ...notes].map((line) => `${path}: ${line}`);
     throw new ZabError('BAD_OPTIONS', lines.join('\n'), undefined, undefined, { cause: error.cause ?? error });
   }
+}
+
+function clientSecretFrom({ secretFile }: ClientAuthSettings, warnings: string[]): Pick<ZooCfgOptions, 'clientSecret'> {
+  if (secretFile === undefined) return {};
+  const clientSecret = secretsInFile(secretFile, 'clientSecretFile');
+  warnIfWeak('clientSecretFile', clientSecret, (text) => warnings.push(text));
+  return { clientSecret };
 }
 
 /** Reads the SASL users from the JAAS file. */

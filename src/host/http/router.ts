@@ -3,6 +3,7 @@ import { Caller } from '../../admin/caller.ts';
 import { Turns } from '../../admin/pacing.ts';
 import { anyone, type HttpRejection, type Policy } from '../../admin/policy.ts';
 import type { ServiceHost } from '../../node/service.ts';
+import { laterSecretText } from '../../session/authentication.ts';
 import { monotonicNow } from '../../util/host-timers.ts';
 import { LogThrottle } from '../../util/log-throttle.ts';
 import { crossSiteRefusal, requestCredentials } from './request.ts';
@@ -50,6 +51,7 @@ export interface RouterOptions {
 export function router(routes: readonly Route[], options: RouterOptions): HttpHandler {
   const byPath = new Map(routes.flatMap((route) => route.paths.map((path) => [path, route] as const)));
   const authFailures = new LogThrottle();
+  const laterSecrets = new LogThrottle();
   const turns = new Turns();
   return async (url, request, host) => {
     const path = decoded(url.pathname);
@@ -64,6 +66,10 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
     if (request.socket.destroyed) return { status: 503, body: '' };
     const credentials = requestCredentials(request, options.customSchemes ?? []);
     const caller = new Caller(credentials, host, options.needsCertificate());
+    if (caller.secretIndex) {
+      const text = laterSecretText(`an HTTP request from ${caller.address}`, caller.secretIndex);
+      if (laterSecrets.admits(text, monotonicNow())) host.logger('warn', text, { server: host.node.id });
+    }
     const closed = new AbortController();
     const exchange: HttpExchange = { url, request, host, caller, signal: closed.signal };
     const refusal =
