@@ -8,7 +8,7 @@ import { crowd } from './crowd.ts';
 import { distant } from './distant.ts';
 import { compare } from './earlier.ts';
 import { failover } from './failover.ts';
-import { fleet } from './fleet.ts';
+import { fleet, secret } from './fleet.ts';
 import { endurance, flood } from './flood.ts';
 import { join } from './join.ts';
 import { measuring } from './measuring.ts';
@@ -42,6 +42,7 @@ const ROWS: readonly Row[] = [
   silent,
   join,
   fleet,
+  secret,
   big,
   pauses,
   observer,
