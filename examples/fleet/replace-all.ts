@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,6 +26,7 @@ interface Copy {
 const root = mkdtempSync(join(tmpdir(), 'zab-fleet-'));
 const bundle = join(root, 'service.mjs');
 const DISCOVER = (await freePortRanges(5, 3)).map((port) => `127.0.0.1:${port}`).join();
+const SECRET = randomBytes(32).toString('hex');
 const running = new Set<Copy>();
 const acknowledged: string[] = [];
 const reports: string[] = [];
@@ -40,7 +42,7 @@ process.on('exit', (code) => {
 async function start(): Promise<Copy> {
   const [port] = await freePorts(1);
   const dataDir = join(root, `${port}`);
-  const env = { ...process.env, DISCOVER, SECRET: 'example', DATA_DIR: dataDir, HOST: '127.0.0.1', PORT: `${port}` };
+  const env = { ...process.env, DISCOVER, SECRET, DATA_DIR: dataDir, HOST: '127.0.0.1', PORT: `${port}` };
   const child = fork(bundle, { env, execArgv: [], silent: true });
   for (const input of [child.stdout!, child.stderr!]) {
     createInterface({ input }).on('line', (line) => {
