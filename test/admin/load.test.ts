@@ -54,7 +54,7 @@ it('two reads of the past run at once, 100 wait, and abandoned ones never run', 
   const leaving = new AbortController();
   const caller = { isAdmitted: true, canUseWord: () => false };
   const answers = Array.from({ length: 103 }, () =>
-    route.answer({ caller, signal: leaving.signal } as unknown as HttpExchange),
+    route.answer({ caller, host: {}, signal: leaving.signal } as unknown as HttpExchange),
   );
   expect(await answers[102]).toMatchObject({ status: 429 });
   leaving.abort();

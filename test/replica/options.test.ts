@@ -69,6 +69,7 @@ test('defaults are filled in', () => {
       superUsers: [],
       saslUsers: new Map(),
       allowSaslFailedClients: false,
+      clientSecrets: [],
       schemes: new Map(),
       enforceAuthSchemes: [],
     },
