@@ -20,18 +20,19 @@ export interface SecretSockets extends Sockets {
   readonly fingerprints: readonly string[];
 }
 
-/** A property, so that a wrapper such as `{ ...sockets, lookup }` keeps it. */
+/** A method, so that a wrapper such as `{ ...sockets, lookup }` keeps it. */
 export const WITH_SECRETS: unique symbol = Symbol.for('zab-ensemble.withSecrets');
 
 export interface EncryptingSockets extends Sockets {
-  readonly [WITH_SECRETS]?: (shared: SharedSecrets) => SecretSockets;
+  /** Undefined if `this` is a wrapper whose methods the result would bypass. */
+  [WITH_SECRETS]?(shared: SharedSecrets): SecretSockets | undefined;
 }
 
 /** Throws BAD_OPTIONS if the sockets cannot encrypt. */
 export function withSecrets(sockets: EncryptingSockets, shared: SharedSecrets): SecretSockets {
-  const encrypt = sockets[WITH_SECRETS];
-  if (encrypt !== undefined) return encrypt(shared);
-  throw new ZabError('BAD_OPTIONS', 'option sockets: a secret needs the TLS of the default sockets or nodeSockets()');
+  const encrypted = sockets[WITH_SECRETS]?.(shared);
+  if (encrypted !== undefined) return encrypted;
+  throw new ZabError('BAD_OPTIONS', 'option sockets: a secret needs the connect and listen of nodeSockets()');
 }
 
 export interface SecretSocket extends ByteSocket {

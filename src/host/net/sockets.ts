@@ -75,15 +75,17 @@ export function nodeSockets(options: NodeSocketsOptions = {}): EncryptingSockets
     connect: connecting(resolve, tls),
     lookup: (host, done) => lookup(host, resolve, done),
   };
-  const encrypt = ({ scope, secrets }: SharedSecrets): SecretSockets => {
+  function encrypt(this: Sockets, { scope, secrets }: SharedSecrets): SecretSockets | undefined {
+    if (this.connect !== sockets.connect || this.listen !== sockets.listen) return undefined;
     const keys = secrets.map((secret) => keyOf(scope, secret));
     return {
       ...sockets,
+      lookup: (host, done) => this.lookup(host, done),
       ...(acceptsPlaintext && listening(new Handshakes({ certificates, secrets: keys, acceptsPlaintext }))),
       ...(tls === null && { connect: holdingWrites(connecting(resolve, new SecretClient(keys[0]))) }),
       fingerprints: keys.map(({ fingerprint }) => fingerprint),
     };
-  };
+  }
   return { ...sockets, [WITH_SECRETS]: encrypt };
 }
 
