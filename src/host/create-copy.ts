@@ -1,4 +1,5 @@
 import type { EnsembleNode } from '../api/node.ts';
+import { HOW_TO_MAKE_SECRET, secretsOf } from '../auth/secrets.ts';
 import { type CopyHost, startCopy } from '../fleet/copy.ts';
 import { type ResolvedFleet, resolveFleet } from '../fleet/options.ts';
 import { PORTS_PER_COPY } from '../fleet/status.ts';
@@ -12,6 +13,7 @@ import { type AnyOptions, checkedNodeOptions } from './defaults.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import type { FleetOptions, SingleServerOptions } from './fleet-options.ts';
 import { quorumSockets } from './net/quorum-sockets.ts';
+import { openClientPorts } from './open-ports.ts';
 
 const RELEASE_TIMEOUT = 60_000;
 /** Without a thread, the timeout must also cover the pauses of the application. */
@@ -57,6 +59,7 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
   // Reports invalid options before the discovery.
   buildNode({ ...options, id: SOLE_SERVER.id, servers: [SOLE_SERVER] }, warn);
   checkOtherPorts(checked, fleet);
+  checkClientAccess(checked, fleet, warn);
   const create: CopyHost['create'] = (own, service) =>
     buildNode({ ...options, ...own }, warn, { copy: service, transparentFailover: true });
   return startCopy(fleet, {
@@ -86,6 +89,16 @@ function checkOtherPorts(
         other,
       );
   }
+}
+
+function checkClientAccess(options: FleetOptions, { secrets }: ResolvedFleet, warn: Warn): void {
+  const clientSecrets = options.clientSecret === undefined ? [] : secretsOf('clientSecret', options.clientSecret);
+  if (clientSecrets.some((client) => secrets.some((member) => member.trim() === client.trim())))
+    throw new ZabError('BAD_OPTIONS', 'option clientSecret: must differ from secret, or every client could join');
+  const open = openClientPorts(options);
+  if (open.length === 0) return;
+  const risk = `anyone who reaches ${open.join(' or ')} can use the tree without authentication`;
+  warn(`${risk}, which the option secret does not prevent: set clientSecret. ${HOW_TO_MAKE_SECRET}`);
 }
 
 export async function createSingleServer(given: SingleServerOptions, warn: Warn): Promise<EnsembleNode> {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { connect } from 'node:net';
+import { connect as connectTcp } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import { Exchange } from '../../src/fleet/exchange.ts';
 import type { CopyStatus } from '../../src/fleet/status.ts';
 import { readZooCfg } from '../../src/host/config/zoo-cfg-file.ts';
 import type { EnsembleNode, FleetOptions } from '../../src/index.ts';
-import { createEnsembleNode, fileStorage, nodeSockets, systemClock, systemRandom } from '../../src/index.ts';
+import { connect, createEnsembleNode, fileStorage, nodeSockets, systemClock, systemRandom } from '../../src/index.ts';
 import { FleetSockets } from '../../src/transport/fleet-sockets.ts';
 import { Authority } from '../tls/certificates.ts';
 import { eventually, failureOf, within } from './client.ts';
@@ -106,6 +106,39 @@ test('a copy with another secret or name neither joins nor founds an ensemble', 
   expect(member.members.servers).toHaveLength(1);
 });
 
+test('a client secret admits a client, which can neither join nor change the members', async () => {
+  const [ports, [clientPort]] = [await slots(2), await freePorts(1)];
+  const [clientSecret, discover] = ['5f0c2b7e91d84a36', listOf([ports[0]])];
+  const member = await start(0, { name: 'client', discover, voters: 1, clientPort, clientSecret });
+  await using client = await connect(`127.0.0.1:${clientPort}`, { secret: clientSecret });
+  await client.create('/written');
+  const observer = { id: 7, host: '127.0.0.1', quorumPort: 1, electionPort: 2, role: 'observer' } as const;
+  const servers = [...member.members.servers, observer];
+  expect(await failureOf(client.reconfigure({ servers }))).toMatchObject({ code: 'NO_AUTH' });
+  const own = { name: 'client', discover, host: '127.0.0.1', port: ports[1], secret: clientSecret };
+  expect(await waitReason('client', own)).toContain('authentication failed');
+});
+
+test.each<[Partial<FleetOptions>, number]>([
+  [{}, 1],
+  [{ clientHost: '127.0.0.1' }, 0],
+  [{ clientSecret: '5f0c2b7e91d84a36' }, 0],
+])('a client port with %j causes %i warnings that it is open', async (options, count) => {
+  const [ports, [clientPort]] = [await slots(1), await freePorts(1)];
+  const lines: string[] = [];
+  await start(0, { discover: listOf(ports), voters: 1, clientPort, logger: (_, text) => lines.push(text), ...options });
+  expect(lines.filter((line) => /^anyone who reaches clientPort .* set clientSecret/.test(line))).toHaveLength(count);
+});
+
+test('a secret does not bypass a wrapper of the sockets', async () => {
+  const sockets = nodeSockets();
+  const wrapped: typeof sockets = { ...sockets, connect: (...target) => sockets.connect(...target) };
+  await expect(connect('127.0.0.1:1', { sockets: wrapped, secret: 's' })).rejects.toMatchObject({
+    code: 'BAD_OPTIONS',
+    message: expect.stringContaining('option sockets'),
+  });
+});
+
 test('a directory that does not belong to this copy is refused and left alone', async () => {
   const ports = await slots(2);
   const alone = { discover: listOf([ports[0]]), voters: 1 };
@@ -137,7 +170,7 @@ test('a start waits until its predecessor has released the directory', async () 
 test('bad input on the discovery port closes only that connection', async () => {
   const [port] = await slots(1);
   const node = await start(0, { discover: listOf([port]), voters: 1 });
-  await once(connect(port, '127.0.0.1').end('GET / HTTP/1.1\r\n\r\n').resume(), 'close');
+  await once(connectTcp(port, '127.0.0.1').end('GET / HTTP/1.1\r\n\r\n').resume(), 'close');
   const login = { name: 'shop', secrets: ['s'] };
   const parts = { sockets: new FleetSockets(login).over(nodeSockets()), clock: systemClock(), random: systemRandom() };
   const send = (request: unknown) =>
@@ -216,6 +249,7 @@ test.each<[object, string]>([
   [{ voters: 0 }, 'option voters: '],
   [{ voters: '3' }, 'option voters: must be a number'],
   [{ secret: '' }, 'option secret: must not be empty'],
+  [{ secret: ['a', 'b'], clientPort: 2181, clientSecret: 'b\n' }, 'option clientSecret: must differ from secret'],
   [{ name: 'a/b' }, 'option name: '],
   [{ host: '0.0.0.0' }, 'option host: '],
   [{ id: 1 }, 'option id: not available with discover'],
