@@ -26,6 +26,8 @@ export function peerKeyOf(socket: TLSSocket, { signed }: SecretKey): 'same' | 'o
   // Bun also announces a handshake that has failed, and only this field tells the difference.
   if (IS_BUN && (socket as { _secureEstablished?: boolean })._secureEstablished !== true) return 'none';
   try {
+    // Bun 1.3 ignores `minVersion`.
+    if (socket.getProtocol() !== 'TLSv1.3') return 'none';
     const theirs = Buffer.from(derAt(socket.getPeerCertificate().raw, 0, 0).bytes);
     if (theirs.equals(signed)) return 'same';
     return theirs.includes(NAME_SUFFIX) ? 'other' : 'none';

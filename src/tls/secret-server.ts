@@ -1,9 +1,11 @@
-import { type AddressInfo, connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
+import { setImmediate } from '../util/host-timers.ts';
 import type { SystemError } from './faults.ts';
 import { rawSocketOf } from './raw-socket.ts';
 import { NAME_SUFFIX, randomKey, type SecretKey } from './secret-key.ts';
 import { IS_BUN, peerKeyOf, secretOptions } from './secret-pinning.ts';
+import { RELAY_OPTIONS, RelayedEndpoint } from './secret-relay.ts';
 
 /** Receives the result of a handshake on the connection `raw`. */
 export interface SecretResults {
@@ -13,6 +15,9 @@ export interface SecretResults {
 }
 
 const WRONG_SECRET = 'it has a different secret';
+
+/** Whether the end of a connection can be seen before the last bytes of its handshake have been processed. */
+export const IS_RELAYED = IS_BUN;
 
 /** Whether the first record of a connection asks for the key of a secret. */
 export const asksForSecret = (hello: Buffer): boolean => hello.includes(NAME_SUFFIX);
@@ -43,23 +48,30 @@ export class SecretServer {
    */
   #createEndpoint(index: number): Endpoint {
     const key = this.#keys[index] ?? randomKey();
+    const refuse = (socket: TLSSocket, reason: string): void => {
+      const raw = endpoint.rawOf(socket);
+      if (raw !== undefined) this.#results.failed(raw, reason);
+      // Behind a relay, it is a connection of its own.
+      if (raw === undefined || IS_RELAYED) setImmediate(() => socket.destroy());
+    };
     const create = (): Server => {
       // With `rejectUnauthorized`, Bun throws an uncaught error for a client without a certificate.
-      const server = createServer({ ...secretOptions(key), requestCert: true, rejectUnauthorized: false });
+      const options = { ...secretOptions(key), requestCert: true, rejectUnauthorized: false };
+      const server = createServer({ ...options, ...(IS_BUN && RELAY_OPTIONS) });
       server.on('secureConnection', (socket) => {
         // Errors of a connection that has an owner reach that owner too.
         socket.on('error', () => {});
         const raw = endpoint.rawOf(socket);
-        if (raw === undefined) socket.destroy();
-        else if (peerKeyOf(socket, key) === 'same') this.#results.verified(raw, socket, index);
-        else this.#results.failed(raw, WRONG_SECRET);
+        if (raw === undefined || peerKeyOf(socket, key) !== 'same') refuse(socket, WRONG_SECRET);
+        // After this event, Bun 1.3 emits `secureConnect` and resumes the socket. Neither must affect its owner.
+        else if (IS_BUN) process.nextTick(() => this.#results.verified(raw, socket, index));
+        else this.#results.verified(raw, socket, index);
       });
       server.on('tlsClientError', (error: SystemError, socket) => {
         // Bun reports this verdict on the chain although it continues with `secureConnection`.
         if (error.code === 'DEPTH_ZERO_SELF_SIGNED_CERT') return;
-        const raw = socket && endpoint.rawOf(socket);
         const cause = index < 0 ? WRONG_SECRET : `the TLS handshake failed: ${error.reason ?? error.message}`;
-        if (raw !== undefined) this.#results.failed(raw, cause);
+        if (socket) refuse(socket, cause);
       });
       return server;
     };
@@ -79,53 +91,3 @@ const directEndpoint = (server: Server): Endpoint => ({
   begin: (raw) => void server.emit('connection', raw),
   rawOf: rawSocketOf,
 });
-
-/**
- * Bun cannot start TLS on an accepted connection, so the server listens on loopback while it has connections, and their
- * encrypted bytes are relayed to it.
- */
-class RelayedEndpoint implements Endpoint {
-  readonly #create: () => Server;
-  /** The accepted connections, with their relays once those exist. */
-  readonly #relays = new Map<Socket, Socket | null>();
-  #listening: Promise<Server> | null = null;
-
-  constructor(create: () => Server) {
-    this.#create = create;
-  }
-
-  begin(raw: Socket): void {
-    this.#relays.set(raw, null);
-    raw.once('close', () => this.#release(raw));
-    this.#listening ??= new Promise((resolve, reject) => {
-      const server = this.#create().on('error', reject);
-      server.listen(0, '127.0.0.1', () => resolve(server));
-    });
-    this.#listening.then((server) => this.#relay(raw, server)).catch(() => raw.destroy());
-  }
-
-  rawOf({ remotePort }: TLSSocket): Socket | undefined {
-    if (remotePort === undefined) return undefined;
-    for (const [raw, relay] of this.#relays) if (relay?.localPort === remotePort) return raw;
-    return undefined;
-  }
-
-  #relay(raw: Socket, server: Server): void {
-    if (!this.#relays.has(raw)) return;
-    const relay = connect({ host: '127.0.0.1', port: (server.address() as AddressInfo).port, noDelay: true });
-    this.#relays.set(raw, relay);
-    relay.on('error', () => raw.destroy()).on('close', () => raw.destroySoon());
-    relay.once('connect', () => raw.pipe(relay).pipe(raw));
-  }
-
-  #release(raw: Socket): void {
-    this.#relays.get(raw)?.destroySoon();
-    this.#relays.delete(raw);
-    if (this.#relays.size > 0) return;
-    void this.#listening?.then(
-      (server) => server.close(),
-      () => {},
-    );
-    this.#listening = null;
-  }
-}
