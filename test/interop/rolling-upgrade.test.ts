@@ -3,12 +3,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'tsup';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { freePortRanges, freePorts, loopbackServers } from '../../examples/support/ports.ts';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../src/index.ts';
 import { IDENTITY_FILE } from '../../src/storage/layout.ts';
+import { RollingFleet } from '../fleet/rolling-fleet.ts';
 import { treeOf } from '../releases/release.ts';
 
 /* One server after the other moves between a release and this version, while clients write. */
@@ -144,43 +145,36 @@ test.for([
   console.log(`${release}, leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
 });
 
-test('a fleet upgrades from 0.3.0 on its disks, rolls back on new ones and upgrades', async ({ onTestFinished }) => {
-  const released = releases.get('0.3.0')!;
-  const [slots, ports] = [await freePortRanges(4, 3), await freePorts(4)];
-  const nodes: EnsembleNode[] = [];
-  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
-  const start = async (version: Version, i: number, disks: string): Promise<void> => {
-    nodes[i] = await version({
-      discover: slots.map((port) => `127.0.0.1:${port}`),
-      port: slots[i],
-      secret: 'secret',
-      dataDir: join(folder, 'fleet', disks, String(i)),
-      clientHost: '127.0.0.1',
-      clientPort: ports[i],
-    });
-  };
-  await Promise.all(slots.map((_, i) => start(i === 0 ? current : released, i, 'first')));
-  const { ensembleId } = nodes[0];
-  const address = ports.map((port) => `127.0.0.1:${port}`).join();
-  const writers = new Writers(await Promise.all([1, 2].map(() => connect(address, { timeout: 40_000 }))));
+// Most of their time passes while the copies wait before they refuse plaintext.
+describe.concurrent('a fleet of processes under load', () => {
+  const [RELEASED, CURRENT] = [join(folder, COMMITS['0.3.0'], 'dist/index.cjs'), join(ROOT, 'dist/index.js')].map(
+    (path) => pathToFileURL(path).href,
+  );
+  const SEALED = 'plaintext is refused from now on';
+  const [OLD, NEW] = ['a', 'b'].map((digit) => digit.repeat(64));
 
-  for (const [version, disks] of [
-    [current, 'first'],
-    [released, 'second'],
-    [current, 'third'],
-  ] as const) {
-    for (const i of slots.keys()) {
-      await nodes[i].shutdown({ timeout: 60_000 });
-      await start(version, i, disks);
-      await vi.waitUntil(() => nodes.every((node) => node.metrics().failuresTolerated === 1), WAIT);
-      await writers.progress();
-    }
-  }
-  await writers.stop();
+  test.for(['kept', 'empty'] as const)('upgrades from 0.3.0 on %s disks, and rolls back', (disks) =>
+    RollingFleet.run(RELEASED, { secret: OLD }, async (fleet) => {
+      await fleet.roll(CURRENT, { secret: OLD }, disks);
+      await fleet.logged(SEALED);
+      await fleet.refuses(RELEASED, { secret: OLD }, 'does not encrypt: it is not a copy');
+      await fleet.roll(CURRENT, { secret: OLD, allowPlaintext: true }, disks);
+      await fleet.roll(RELEASED, { secret: OLD }, disks);
+    }),
+  );
 
-  await Promise.all(nodes.map((node) => node.sync()));
-  for (const node of nodes) {
-    expect(node.ensembleId).toBe(ensembleId);
-    expect(writers.acknowledged.filter((path) => node.tree.exists(path) === undefined)).toEqual([]);
-  }
+  test('goes from no secret to one, and then to another', () =>
+    RollingFleet.run(CURRENT, {}, async (fleet) => {
+      for (const [old, next] of [
+        [RollingFleet.NAME, OLD],
+        [OLD, NEW],
+      ]) {
+        await fleet.roll(CURRENT, { secret: [old, next] });
+        await fleet.logged('every copy accepts all secrets of this copy');
+        await fleet.roll(CURRENT, { secret: [next, old] });
+        await fleet.logged('every copy uses the first secret');
+        await fleet.roll(CURRENT, { secret: [next] });
+        await fleet.refuses(CURRENT, { secret: old }, 'different name or secret');
+      }
+    }));
 });

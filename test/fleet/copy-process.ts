@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Commands } from './copy-program.ts';
+
+export const COPY_PROGRAM = new URL('./copy-program.ts', import.meta.url);
+const PATIENCE = 90_000;
+
+export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+  for (const deadline = Date.now() + PATIENCE; !(await condition()); await sleep(25))
+    if (Date.now() > deadline) throw new Error(`timed out waiting for ${what}`);
+}
+
+/** Runs copy-program.ts. */
+export class CopyProcess {
+  log = '';
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #calls = new Map<number, (reply: { result?: unknown; error?: string }) => void>();
+  #lastCall = 0;
+  /** The exit code or the signal. */
+  #exit: number | string | null = null;
+
+  /** `command` is the runtime, its options, the bundled program and the library. */
+  constructor([runtime, ...args]: readonly string[], options: object) {
+    const child = spawn(runtime, [...args, JSON.stringify(options)]);
+    this.#child = child;
+    child.stdin.on('error', () => {});
+    child.stderr.on('data', (chunk) => (this.log += chunk));
+    createInterface({ input: child.stdout }).on('line', (line) => {
+      const reply = JSON.parse(line);
+      this.#calls.get(reply.id)?.(reply);
+    });
+    child.on('close', (code, signal) => {
+      this.#exit = code ?? signal;
+      for (const settle of this.#calls.values()) settle({ error: `the copy has exited with ${this.#exit}` });
+    });
+  }
+
+  call<Name extends keyof Commands>(name: Name, ...args: Parameters<Commands[Name]>): ReturnType<Commands[Name]> {
+    const id = ++this.#lastCall;
+    return new Promise((resolve, reject) => {
+      assert.equal(this.#exit, null, 'the copy has exited');
+      const timer = setTimeout(() => this.#calls.get(id)?.({ error: 'no reply' }), PATIENCE);
+      this.#calls.set(id, ({ result, error }) => {
+        clearTimeout(timer);
+        this.#calls.delete(id);
+        if (error === undefined) resolve(result);
+        else reject(new Error(`${name}: ${error}`));
+      });
+      this.#child.stdin.write(`${JSON.stringify([id, name, ...args])}\n`);
+    }) as ReturnType<Commands[Name]>;
+  }
+
+  logged(text: string): Promise<void> {
+    return until(`'${text}' in the log`, () => this.log.includes(text));
+  }
+
+  /** Shuts the copy down. Its process must then exit by itself. */
+  async stop(): Promise<void> {
+    this.#child.stdin.end();
+    await until('the exit of a stopped copy', () => this.#exit !== null);
+    assert.equal(this.#exit, 0);
+  }
+
+  async kill(): Promise<void> {
+    this.#child.kill('SIGKILL');
+    await until('the exit of a killed copy', () => this.#exit !== null);
+  }
+}
+
+/** Waits until all copies serve, and one voter can fail. */
+export const healthy = (copies: readonly CopyProcess[]): Promise<void> =>
+  until('a healthy fleet', async () => {
+    const statuses = await Promise.all(copies.map((copy) => copy.call('status')));
+    return statuses.every((status) => status?.tolerated === 1);
+  });
+
+/** The acknowledged writes to a fleet. */
+export class Ledger {
+  readonly #digests: Record<string, string> = {};
+  #started = 0;
+
+  get size(): number {
+    return Object.keys(this.#digests).length;
+  }
+
+  async write(copy: CopyProcess, data = `value ${this.#started}`): Promise<void> {
+    const path = await copy.call('create', `/n${this.#started++}`, data);
+    this.#digests[path] = createHash('sha256').update(data).digest('hex');
+  }
+
+  /** Each copy must have exactly these writes. */
+  async verify(copies: readonly CopyProcess[]): Promise<void> {
+    for (const copy of copies) assert.deepEqual(await copy.call('read'), this.#digests);
+  }
+}
