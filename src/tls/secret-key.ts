@@ -1,10 +1,10 @@
-import { createECDH, createHash, createPrivateKey, randomBytes, scryptSync, sign } from 'node:crypto';
+import { createECDH, createHash, createPrivateKey, pbkdf2Sync, randomBytes, sign } from 'node:crypto';
 import { writeDer } from '../util/der.ts';
 
 /* The key pair of a secret. Every constant here is part of the format (docs/internals/protocol/encryption.md). */
 
-/** A peer can test guesses against a public key, so each guess is made to cost 16 MiB and tens of milliseconds. */
-const SCRYPT = { N: 16384, r: 8, p: 1 };
+/** A peer can test guesses against a public key, so each is made slow. FIPS mode has no scrypt. */
+const ITERATIONS = 100_000;
 /** The order of the curve P-256, which the TLS of every runtime supports by default. */
 const ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
 /** 64 bits more than the order has, so that the reduction has no measurable bias. */
@@ -40,11 +40,11 @@ export interface SecretKey {
 
 const cache = new Map<string, SecretKey>();
 
-/** The key of a secret. The first call for a secret blocks for the duration of scrypt. */
+/** The key of a secret. The first call for a secret blocks for tens of milliseconds. */
 export function keyOf(scope: string, secret: string): SecretKey {
   const [salt, password] = [`zab-ensemble ${scope}`, secret.trim()];
   const id = JSON.stringify([salt, password]);
-  const key = cache.get(id) ?? keyFrom(scryptSync(password, salt, SEED_BYTES, SCRYPT));
+  const key = cache.get(id) ?? keyFrom(stretch(password, salt));
   if (!cache.has(id) && cache.size >= MAX_CACHED) cache.clear();
   cache.set(id, key);
   return key;
@@ -52,6 +52,10 @@ export function keyOf(scope: string, secret: string): SecretKey {
 
 /** A key that nobody else has. */
 export const randomKey = (): SecretKey => keyFrom(randomBytes(SEED_BYTES));
+
+/** The hash comes first because FIPS mode refuses short passwords. */
+const stretch = (password: string, salt: string): Buffer =>
+  pbkdf2Sync(createHash('sha256').update(password).digest(), salt, ITERATIONS, SEED_BYTES, 'sha512');
 
 function keyFrom(seed: Buffer): SecretKey {
   const scalar = hex(((BigInt(`0x${seed.toString('hex')}`) % (ORDER - 1n)) + 1n).toString(16).padStart(64, '0'));
