@@ -1,0 +1,31 @@
+import { execFile } from 'node:child_process';
+import { basename, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+
+export interface Runtime {
+  /** With its version. */
+  readonly name: string;
+  /** The program and its options. */
+  readonly command: readonly string[];
+}
+
+const run = promisify(execFile);
+
+/** Bun and Deno publish themselves on npm. Node.js does not, so it comes from conda-forge. */
+async function install(name: string, version: string, prefix: string): Promise<string> {
+  if (name === 'node') {
+    await run('micromamba', ['create', '--yes', '--prefix', prefix, '--channel', 'conda-forge', `nodejs=${version}`]);
+    return join(prefix, 'bin', name);
+  }
+  await run('npm', ['install', '--prefix', prefix, '--no-audit', '--no-fund', `${name}@${version}`]);
+  return join(prefix, 'node_modules', '.bin', name);
+}
+
+/** `given` is the path of a program, or a release such as `bun@1.3.11`, which is installed below `folder`. */
+export async function provideRuntime(given: string, folder: string): Promise<Runtime> {
+  const [, name, wanted] = /^(node|bun|deno)@([\d.]+)$/.exec(given) ?? [];
+  const program = name === undefined ? resolve(given) : await install(name, wanted, join(folder, name + wanted));
+  const [version] = /\d+\.\d+\.\d+/.exec((await run(program, ['--version'])).stdout) ?? [];
+  const options = basename(program).startsWith('deno') ? ['run', '--allow-all'] : [];
+  return { name: `${basename(program)} ${version}`, command: [program, ...options] };
+}
