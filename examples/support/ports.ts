@@ -19,21 +19,18 @@ const part = (Number(process.env.VITEST_POOL_ID ?? process.pid) + process.ppid) 
 let next = Math.floor(Math.random() * SIZE);
 
 /** Reserves `count` unused ports of 127.0.0.1. */
-export async function freePorts(count: number): Promise<number[]> {
-  const ports: number[] = [];
-  while (ports.length < count) {
-    const port = FIRST + part * SIZE + (next++ % SIZE);
-    if (await isFree(port)) ports.push(port);
-  }
-  return ports;
-}
+export const freePorts = (count: number): Promise<number[]> => freePortRanges(count, 1);
 
 /** Reserves `count` ranges of `length` consecutive ports, and returns the first port of each. */
 export async function freePortRanges(count: number, length: number): Promise<number[]> {
   const firsts: number[] = [];
   while (firsts.length < count) {
-    const ports = await freePorts(length);
-    if (ports.every((port, i) => port === ports[0] + i)) firsts.push(ports[0]);
+    // The whole range is taken before the first `await`, so that concurrent calls do not interleave.
+    if (next + length > SIZE) next = 0;
+    const first = FIRST + part * SIZE + next;
+    next += length;
+    const probes = await Promise.all(Array.from({ length }, (_, i) => isFree(first + i)));
+    if (probes.every(Boolean)) firsts.push(first);
   }
   return firsts;
 }
