@@ -234,6 +234,21 @@ test('deletes a znode after a question, on a phone too', async () => {
   expect(await session.exists('/app/made')).toBeNull();
 });
 
+test('shows a tree that is closed with clientSecret once it has the secret', async ({ onTestFinished }) => {
+  const clientSecret = '7c1f09be52a4d8e6613b';
+  const [port] = await freePorts(1);
+  const guarded = await createEnsembleNode({ dataDir: join(folder, 'guarded'), clientSecret, admin: { port } });
+  onTestFinished(() => guarded.stop());
+  await guarded.session.create('/kept', 'for clients only');
+  const visitor = await browser.newPage();
+  await visitor.goto(`http://127.0.0.1:${port}/#/tree/kept`);
+  await visitor.getByLabel('Scheme').selectOption('secret');
+  expect(await visitor.content()).not.toContain('for clients only');
+  await visitor.getByLabel('secret', { exact: true }).fill(clientSecret);
+  await visitor.getByRole('button', { name: 'Use these credentials' }).click();
+  await visitor.locator('pre', { hasText: 'for clients only' }).waitFor();
+});
+
 test('has made no error', () => {
   expect(errors).toEqual([]);
 });
