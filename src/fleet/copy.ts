@@ -365,10 +365,12 @@ class Copy {
       if (failure !== undefined) throw failure;
       // A forced membership changes the identity.
       const isRecorded = this.#record.hasServed && this.#record.ensemble?.id === membership.ensembleId;
+      // It might serve all the same, but a rollout must stop here.
+      const mismatch = this.#encryption.mismatchWith(this.#peers.round.peers);
       if (node.serving && !isRecorded)
         await this.#store({ ...this.#record, hasServed: true, ensemble: membership.state.ensemble });
-      else if (membership.isActive) return node;
-      else await this.#wait(this.#waitReason(node));
+      else if (membership.isActive && mismatch === undefined) return node;
+      else await this.#wait(mismatch ?? this.#waitReason(node));
     }
   }
 

@@ -72,6 +72,15 @@ export class Encryption {
     return { secrets: this.#secretIds, plaintext: this.#plaintext };
   }
 
+  /** Why the leader among these cannot connect to this copy, although this copy reaches it. */
+  mismatchWith(peers: readonly Peer[]): string | undefined {
+    const leader = peers.find(({ status }) => status.leader !== undefined);
+    const used = leader?.status.encryption?.secrets[0];
+    if (leader === undefined || used === undefined || this.#secretIds.includes(used)) return undefined;
+    const advice = 'a secret can be removed only once no copy has it first, and must be added before any has';
+    return `the leader at ${formatAddress(leader.address)} uses a secret that this copy does not have: ${advice}`;
+  }
+
   update({ ensembleId, members, peers, isActive }: EncryptionView): void {
     const own = peers.filter(({ status }) => (status.ensemble?.id ?? ensembleId) === ensembleId || !ensembleId);
     const states = members.map((id) => own.find(({ status }) => status.id === id)?.status.encryption);
@@ -85,10 +94,12 @@ export class Encryption {
     members: readonly (EncryptionState | undefined)[],
   ): void {
     const old = peers.filter(({ status }) => status.encryption === undefined);
-    const reports = peers.filter(({ status }) => status.ensemble).map(({ status }) => status.encryption?.plaintext);
+    const reporters = (plaintext: Plaintext): Peer[] =>
+      peers.filter(({ status }) => status.ensemble && status.encryption?.plaintext === plaintext);
     const canSeal = ensembleId !== undefined && !this.#allowsPlaintext;
-    if (canSeal && reports.includes('refused')) return this.#set('refused');
-    if (old.length > 0 || reports.includes('accepted')) this.#set('accepted');
+    // Any other copy might have missed a rollback.
+    if (canSeal && reporters('refused').some(({ status }) => status.leader)) return this.#set('refused');
+    if (old.length > 0 || reporters('accepted').length > 0) this.#set('accepted');
     const now = this.#clock.now();
     const allEncrypt = canSeal && !members.includes(undefined);
     this.#encryptedSince = allEncrypt ? (this.#encryptedSince ?? now) : undefined;

@@ -18,7 +18,7 @@ export interface FleetLogin {
   readonly secrets: readonly string[];
 }
 
-const OLD_COPY = 'a copy of release 0.3.0, which needs an upgrade or the option allowPlaintext on the others';
+const OLD_COPY = 'a copy of release 0.3.0, which this copy accepts only with the option allowPlaintext';
 
 const IGNORED: SocketHandler = { opened() {}, data() {}, ended() {}, closed() {} };
 

@@ -73,7 +73,8 @@ export function resolveQuorumAuth(options: QuorumSaslOptions, random: Random): Q
 export function addressedAuth(id: number, { name, secrets }: FleetLogin, random: Random): QuorumAuth {
   const loginTo = (server: number): SaslLogin => ({ username: `${name}/${server}`, password: secrets[0] });
   const login = loginTo(id);
-  const rejection = 'another copy has this address now';
+  const rejection =
+    'another copy has this address now, or the secrets differ in a trailing newline or other white space';
   return { login, loginTo, rejection, users: new Map([[login.username, secrets]]), isRequired: true, random };
 }
 

@@ -23,6 +23,16 @@ function restart(world: World, copy: SimCopy, deployment: Deployment): void {
   world.boot(copy);
 }
 
+/** Does not wait for the other copies. */
+function restarted(world: World, copy: SimCopy, deployment: Deployment): Promise<unknown> {
+  restart(world, copy, deployment);
+  return world.kernel.until(
+    () => copy.isReady,
+    15_000,
+    () => 'ready',
+  );
+}
+
 async function roll(world: World, deployment: Deployment, copies = world.copies): Promise<void> {
   for (const copy of copies) {
     restart(world, copy, deployment);
@@ -142,6 +152,40 @@ test('a rollback takes one round with allowPlaintext', async () => {
   await roll(world, OLD);
   await roll(world, NEW);
   await sealed(world);
+});
+
+test('a copy that has missed a rollback does not end plaintext for the others', async () => {
+  using world = await started(NEW, 4);
+  const [stale, first, ...others] = world.copies.toSorted((a) => (a.node!.role === 'observing' ? -1 : 1));
+  world.crash(stale);
+  for (const deployment of [{ ...NEW, allowPlaintext: true }, OLD])
+    for (const copy of [first, ...others]) await restarted(world, copy, deployment);
+  world.deployment = NEW;
+  world.boot(stale);
+  await restarted(world, first, NEW);
+  await world.kernel.sleep(60_000);
+  expect([isSealed(first), first.node?.serving]).toEqual([false, true]);
+  for (const copy of others) await restarted(world, copy, NEW);
+  await sealed(world);
+  await world.settle();
+});
+
+test.each<[Deployment['secret'], string]>([
+  [['old', 'new'], 'new'],
+  [['new', 'old'], 'old'],
+])('next to %j, no copy with only %j becomes ready, although it can connect', async (secret, skipped) => {
+  using world = await started({ secret });
+  for (const copy of world.copies) {
+    world.lines.length = 0;
+    world.crash(copy);
+    await world.kernel.sleep(3000);
+    world.deployment = { secret: skipped };
+    world.boot(copy);
+    await world.kernel.sleep(20_000);
+    expect(copy.isReady).toBe(false);
+    expect(count(world, /waiting to start: the leader .* uses a secret that this copy does not have/)).not.toBe(0);
+    await roll(world, { secret }, [copy]);
+  }
 });
 
 test.each([
