@@ -62,12 +62,15 @@ async function startNewcomer(ports: Ports): Promise<void> {
   await createEnsembleNode({ id: 4, servers, reconfigEnabled: true, dataDir: './data/4' }).start();
 }
 
+/** A weak one would cause a warning, which fails an example. */
+const SECRET = '7c1f09be52a4d8e6613be90a44d17bc2';
+
 /** Starts two copies, which wait for the third. */
 async function startCopies(): Promise<void> {
   const discover = (await freePortRanges(3, 3)).map((port) => `${host}:${port}`).join();
-  Object.assign(process.env, { DISCOVER: discover, SECRET: 'secret' });
+  Object.assign(process.env, { DISCOVER: discover, SECRET });
   for (const dataDir of ['./data/1', './data/2'])
-    void createEnsembleNode({ name: 'shop', discover, secret: 'secret', dataDir, logger: () => {} });
+    void createEnsembleNode({ name: 'shop', discover, secret: SECRET, dataDir, logger: () => {} });
 }
 
 function writeCertificates(): void {
@@ -115,6 +118,8 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
     writeCertificates();
     process.env.PEER_PASSWORD = 'secret';
   },
+  'docs/operations/server.md#close-the-port-with-a-secret': () =>
+    Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
   'docs/operations/server.md#load-the-file-from-code': (ports) =>
     writeFileSync('zoo.cfg', `dataDir=./data/1\nclientPort=${ports[2181]}\nclientPortAddress=${host}\n`),
 };
