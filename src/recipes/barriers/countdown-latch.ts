@@ -3,12 +3,12 @@ import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
+import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
 import { createParent } from '../parents.ts';
 import { Sentinel } from '../sentinel.ts';
 import { checkedWait, retryOnConnectionLoss, unlessAbandoned } from '../waits.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
-import { serialized } from './serialized.ts';
 
 /** Options of {@link CountdownLatch.countDown}. */
 export interface CountOptions extends WaitOptions {
@@ -52,8 +52,12 @@ export class CountdownLatch {
     return this.#calls.run(options, (session, signal) => {
       mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
       const own = mark;
-      // Concurrent countdowns would conflict, and all but one would have to be retried.
-      return serialized(session, this.#path, signal, () => this.#countOnce(session, own, signal));
+      return compareAndSet(session, {
+        queue: queueUnder(this.#path),
+        signal,
+        read: () => this.#readOrCreate(session, signal),
+        write: (state) => this.#decrement(session, state, own, signal),
+      });
     });
   }
 
@@ -90,29 +94,36 @@ export class CountdownLatch {
     return checkedTarget(childPath(this.#path, `count-${name}`));
   }
 
-  async #countOnce(session: Session, mark: string, signal: AbortSignal): Promise<number> {
+  async #decrement(
+    session: Session,
+    state: LatchState,
+    mark: string,
+    signal: AbortSignal,
+  ): Promise<number | typeof CONFLICT> {
+    const left = state.left - 1;
+    if (left < 0) return 0;
+    const operations: MultiOperation[] = [
+      { type: 'create', path: mark },
+      { type: 'setData', path: this.#path, data: `${left}/${this.#count}`, version: state.version },
+    ];
+    if (left === 0) operations.push({ type: 'create', path: this.#openPath });
+    try {
+      await unlessAbandoned(session, undefined, session.multi(operations, { signal }));
+      return left;
+    } catch (error) {
+      if (!(error instanceof ZabError)) throw error;
+      // Already counted, possibly by an earlier attempt whose reply was lost.
+      if (error.code === 'NODE_EXISTS') return (await this.#read(session, signal))?.left ?? 0;
+      if (!['BAD_VERSION', 'NO_NODE', 'CONNECTION_LOSS'].includes(error.code)) throw error;
+      return CONFLICT;
+    }
+  }
+
+  async #readOrCreate(session: Session, signal: AbortSignal): Promise<LatchState> {
     for (;;) {
       const state = await this.#read(session, signal);
-      if (state === undefined) {
-        await createParent(session, this.#path, signal, `${this.#count}/${this.#count}`);
-        continue;
-      }
-      const left = state.left - 1;
-      if (left < 0) return 0;
-      const operations: MultiOperation[] = [
-        { type: 'create', path: mark },
-        { type: 'setData', path: this.#path, data: `${left}/${this.#count}`, version: state.version },
-      ];
-      if (left === 0) operations.push({ type: 'create', path: this.#openPath });
-      try {
-        await unlessAbandoned(session, undefined, session.multi(operations, { signal }));
-        return left;
-      } catch (error) {
-        if (!(error instanceof ZabError)) throw error;
-        // Already counted, possibly by an earlier attempt whose reply was lost.
-        if (error.code === 'NODE_EXISTS') return (await this.#read(session, signal))?.left ?? 0;
-        if (!['BAD_VERSION', 'NO_NODE', 'CONNECTION_LOSS'].includes(error.code)) throw error;
-      }
+      if (state !== undefined) return state;
+      await createParent(session, this.#path, signal, `${this.#count}/${this.#count}`);
     }
   }
 
