@@ -1,25 +1,60 @@
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
+import { isStandardSchema, type StandardSchema, validated } from './standard-schema.ts';
 
-/** Converts values to znode data and back. */
-export interface Codec<T> {
+/**
+ * Converts values to znode data and back. Recipes decode what they are about to write, and refuse it if `decode` throws.
+ *
+ * `T` is the type that is read, and `Input` the type that is written. They differ for a schema with defaults or
+ * transformations.
+ */
+export interface Codec<T, Input = T> {
   /** Throws for a value that cannot be stored. */
-  encode(value: T): Uint8Array | string;
+  encode(value: Input): Uint8Array | string;
   /** Throws for invalid data. Empty data is passed as an empty array. */
   decode(data: Uint8Array): T;
 }
 
+/** The codec of a schema, whose two types recipes infer separately. */
+export interface SchemaCodec<T, Input = T> extends Codec<T, Input> {
+  readonly standardSchema: StandardSchema<T, Input>;
+}
+
+/** A value with its stored form. */
+export interface Stored<T> {
+  readonly value: T;
+  readonly data: Uint8Array | string;
+}
+
+/** What this library knows about its own codecs. A codec that is derived from one by spreading does not inherit it. */
+interface Traits {
+  /** `decode` accepts whatever `encode` returns, and does not transform it. */
+  readonly isPlain?: boolean;
+  /** `encode` without its check, for a caller that decodes the data anyway. */
+  readonly serialize?: (value: unknown) => string;
+}
+
+const TRAITS: unique symbol = Symbol.for('zab-ensemble.codec-traits');
+
+const withTraits = <T, Input>(traits: Traits, codec: Codec<T, Input>): Codec<T, Input> =>
+  Object.defineProperty(codec, TRAITS, { value: traits });
+
+const traitsOf = (codec: object): Traits => (codec as { readonly [TRAITS]?: Traits })[TRAITS] ?? {};
+
+const plain = <T>(codec: Codec<T>): Codec<T> => Object.freeze(withTraits({ isPlain: true }, codec));
+
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const utf8 = new TextEncoder();
 
 /** Raw bytes. */
-export const bytes: Codec<Uint8Array> = Object.freeze<Codec<Uint8Array>>({
+export const bytes: Codec<Uint8Array> = plain<Uint8Array>({
   encode: checkedBytes,
   decode: (data) => data,
 });
 
 /** UTF-8 text. */
-export const text: Codec<string> = Object.freeze<Codec<string>>({
+export const text: Codec<string> = plain<string>({
   encode: (value) => {
     if (typeof value !== 'string') throw new TypeError(`${show(value)} is not a string`);
     return value;
@@ -28,25 +63,43 @@ export const text: Codec<string> = Object.freeze<Codec<string>>({
 });
 
 /**
- * JSON. `check` validates the parsed value: it returns it as a `T` or throws. Without `check` the data is assumed to be
- * a `T`.
+ * JSON that is validated by a synchronous [Standard Schema](https://standardschema.dev), such as one of Zod, Valibot or
+ * ArkType. The schema's input is written and stored, and its output is read. It runs on the parsed JSON in both cases.
  */
-export function json<T>(check: (value: unknown) => T = (value) => value as T): Codec<T> {
-  return {
-    encode: (value) => {
-      const written: string | undefined = JSON.stringify(value);
-      if (written === undefined || (typeof value === 'number' && written === 'null')) {
-        throw new TypeError(`${show(value)} cannot be represented in JSON`);
-      }
-      if (written.includes('{}')) JSON.stringify(value, refuseOpaque);
-      return written;
-    },
-    decode: (data) => check(JSON.parse(strict.decode(data))),
+export function json<T, Input = T>(schema: StandardSchema<T, Input>): SchemaCodec<T, Input>;
+/**
+ * JSON. `check` validates the parsed value, on writing and on reading: it returns it as a `T` or throws. Without `check`
+ * the data is assumed to be a `T`.
+ */
+export function json<T>(check?: (value: unknown) => T): Codec<T>;
+export function json(validator?: StandardSchema<unknown> | ((value: unknown) => unknown)): Codec<unknown> {
+  const parse = (data: Uint8Array): unknown => JSON.parse(strict.decode(data));
+  if (validator === undefined) return withTraits({ isPlain: true }, { encode: serialize, decode: parse });
+  // ArkType's schemas are functions too.
+  const isSchema = isStandardSchema(validator);
+  const check = isSchema ? (value: unknown): unknown => validated(validator, value) : validator;
+  if (typeof check !== 'function')
+    throw badArgument(`json() takes a Standard Schema or a function, not ${show(validator)}`);
+  const encode = (value: unknown): string => {
+    const written = serialize(value);
+    ignoreRejection(check(JSON.parse(written)));
+    return written;
   };
+  const decode = (data: Uint8Array): unknown => check(parse(data));
+  return withTraits({ serialize }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
+}
+
+function serialize(value: unknown): string {
+  const written: string | undefined = JSON.stringify(value);
+  if (written === undefined || (typeof value === 'number' && written === 'null')) {
+    throw new TypeError(`${show(value)} cannot be represented in JSON`);
+  }
+  if (written.includes('{}')) JSON.stringify(value, refuseOpaque);
+  return written;
 }
 
 /** A number as decimal text, as kazoo's `Counter` stores it. */
-export const decimal: Codec<number> = Object.freeze<Codec<number>>({
+export const decimal: Codec<number> = plain<number>({
   encode: (value) => String(checkedNumber(value)),
   decode: (data) => {
     const digits = strict.decode(data).trim();
@@ -56,7 +109,7 @@ export const decimal: Codec<number> = Object.freeze<Codec<number>>({
 });
 
 /** A 32-bit integer, as Curator's `SharedCount` stores it. */
-export const int: Codec<number> = Object.freeze<Codec<number>>({
+export const int: Codec<number> = plain<number>({
   encode: (value) => {
     if (typeof value !== 'number' || (value | 0) !== value)
       throw new RangeError(`${show(value)} is not a 32-bit integer`);
@@ -68,7 +121,7 @@ export const int: Codec<number> = Object.freeze<Codec<number>>({
 /**
  * A 64-bit integer, as Curator's `DistributedAtomicLong` stores it. Only safe integers (up to 2^53 - 1) are supported.
  */
-export const long: Codec<number> = Object.freeze<Codec<number>>({
+export const long: Codec<number> = plain<number>({
   encode: (value) => {
     if (!Number.isSafeInteger(value)) throw new RangeError(`${show(value)} is not a safe integer (at most 2^53 - 1)`);
     return filled(8, (view) => view.setBigInt64(0, BigInt(value)));
@@ -117,34 +170,79 @@ function viewOf(data: Uint8Array, size: number): DataView {
 }
 
 /** Returns `codec`, or throws BAD_ARGUMENTS if it is not a codec. */
-export function checkedCodec<T>(codec: Codec<T>): Codec<T> {
+export function checkedCodec<T, Input>(codec: Codec<T, Input>): Codec<T, Input> {
   if (typeof codec?.encode === 'function' && typeof codec.decode === 'function') return codec;
   throw badArgument(`option codec must be json(), text or another object with encode and decode, not ${show(codec)}`);
 }
 
-/** Encodes a value into a private copy of its data. Throws BAD_ARGUMENTS if the codec rejects the value. */
-export function encoded<T>(codec: Codec<T>, value: T, path: string): Uint8Array | string {
+/** A private copy of the bytes that a reader receives. */
+export const bytesOf = (data: Uint8Array | string): Uint8Array =>
+  typeof data === 'string' ? utf8.encode(data) : new Uint8Array(data ?? []);
+
+/**
+ * Encodes a value into a private copy of its data. Throws BAD_ARGUMENTS if the codec rejects the value, or would reject
+ * the data.
+ */
+export function encoded<Input>(codec: Codec<unknown, Input>, value: Input, path: string): Uint8Array | string {
+  return roundTrip(codec, value, path).data;
+}
+
+/** Like {@link encoded}, with the value as the codec's check returns it. */
+export function roundTrip<T, Input>(codec: Codec<T, Input>, value: Input, path: string): Stored<T> {
+  const data = unverified(codec, value, path);
+  if (traitsOf(codec).isPlain) return { value: value as unknown as T, data };
+  try {
+    return { value: ignoreRejection(codec.decode(bytesOf(data))), data };
+  } catch (cause) {
+    throw unstorable(path, `readers would reject it: ${reasonOf(cause)}`, cause);
+  }
+}
+
+/**
+ * Like {@link encoded}, for the value that stands in for a missing one. Returns null for a placeholder that `decode`
+ * rejects, which must not be stored. A schema allows none, because only it can turn an input into an output.
+ */
+export function encodedInitial<Input>(
+  codec: Codec<unknown, Input>,
+  value: Input,
+  path: string,
+): Uint8Array | string | null {
+  if (traitsOf(codec).isPlain || 'standardSchema' in codec) return encoded(codec, value, path);
+  const data = unverified(codec, value, path);
+  try {
+    ignoreRejection(codec.decode(bytesOf(data)));
+    return data;
+  } catch {
+    return null;
+  }
+}
+
+function unverified<Input>(codec: Codec<unknown, Input>, value: Input, path: string): Uint8Array | string {
   try {
     if (isThenable(value)) throw new TypeError('it is a promise: await it first');
-    const data: Uint8Array | string | undefined = codec.encode(value);
+    const { serialize } = traitsOf(codec);
+    const data: Uint8Array | string | undefined = serialize ? serialize(value) : codec.encode(value);
     if (data === undefined || isThenable(data))
       throw new TypeError(`the codec returned ${data === undefined ? data : 'a promise'} instead of data`);
     return copyOfData(data);
   } catch (cause) {
-    throw new ZabError(
-      'BAD_ARGUMENTS',
-      `BAD_ARGUMENTS ${path}: the value cannot be stored: ${reasonOf(cause)}`,
-      'not-done',
-      path,
-      {
-        cause,
-      },
-    );
+    throw unstorable(path, reasonOf(cause), cause);
   }
 }
 
+const unstorable = (path: string, reason: string, cause: unknown): ZabError =>
+  new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS ${path}: the value cannot be stored: ${reason}`, 'not-done', path, {
+    cause,
+  });
+
+/** An async `decode` or check reports only to readers, which await it. On writing, nothing would handle its promise. */
+function ignoreRejection<T>(value: T): T {
+  if (isThenable(value)) value.then(undefined, () => {});
+  return value;
+}
+
 /** Decodes data. Throws MARSHALLING_ERROR if the codec rejects it. */
-export function decoded<T>(codec: Codec<T>, data: Uint8Array, path: string): T {
+export function decoded<T>(codec: Codec<T, never>, data: Uint8Array, path: string): T {
   try {
     return codec.decode(data);
   } catch (cause) {

@@ -6,7 +6,7 @@ import { checkedOptions } from '../options.ts';
 import { clockOf } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { SharedValue } from './shared-value.ts';
-import { Updates } from './updates.ts';
+import { submitUpdate } from './updates.ts';
 import { ValueZnode } from './value-znode.ts';
 
 /** Options of {@link Counter}. */
@@ -24,16 +24,18 @@ export interface CounterOptions {
 
 /**
  * A distributed atomic counter. Each `add` is applied exactly once, like an update of a {@link SharedValue}. Concurrent
- * calls on one object are batched into one transaction.
+ * calls in one session are batched into one transaction, and sessions that contend take turns.
  */
 export class Counter {
+  readonly #source: Session | KeptSession;
   readonly #value: SharedValue<number>;
-  readonly #updates: Updates<number>;
+  readonly #znode: ValueZnode<number>;
 
   constructor(source: Session | KeptSession, path: string, options: CounterOptions = {}) {
     const { codec = decimal, initial = 0, clock = clockOf(source) } = checkedOptions(options, path);
+    this.#source = source;
     this.#value = new SharedValue(source, path, { codec, initial, clock });
-    this.#updates = new Updates(source, new ValueZnode(path, codec, initial, clock), clock);
+    this.#znode = new ValueZnode(path, codec, initial, clock);
   }
 
   /** Reads the number from the session's server, which can lag slightly. */
@@ -44,6 +46,6 @@ export class Counter {
   /** Adds `amount`, which can be negative, and resolves to the new value. */
   async add(amount = 1, options?: WaitOptions): Promise<number> {
     if (!Number.isFinite(amount)) throw badArgument(`the amount must be a number, not ${show(amount)}`);
-    return this.#updates.submit((value) => value + amount, options, false);
+    return submitUpdate(this.#source, this.#znode, (value) => value + amount, options, false);
   }
 }

@@ -4,9 +4,10 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { clockOf, retryOnConnectionLoss, until, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { clockOf, until, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { unlessUnknown } from './unknown-outcome.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
@@ -94,30 +95,37 @@ export class IdAllocator {
     return this.#reserving;
   }
 
-  async #add(session: Session): Promise<void> {
-    const znode = this.#znode;
+  #add(session: Session): Promise<void> {
+    return compareAndSet(session, {
+      queue: queueUnder(this.#znode.path),
+      read: () => this.#read(session),
+      write: (found) => this.#write(session, found),
+    });
+  }
+
+  /** Creates the znode unless it was lost. */
+  async #read(session: Session): Promise<Reading<number>> {
     for (;;) {
-      const found = await znode.inspect(session);
-      this.#loss = this.#lossIn(found);
-      if (this.#loss !== undefined) {
-        this.#czxid = undefined;
-        return;
-      }
-      if (found.version === MISSING) {
-        await znode.create(session);
-        continue;
-      }
-      this.#czxid = found.czxid;
-      this.#highest = found.value;
-      const last = found.value + this.#size;
-      // After a lost reply the block might be reserved, so the next attempt takes another.
-      if (await znode.write(session, znode.encode(last), found).catch(unlessUnknown)) {
-        this.#highest = last;
-        this.#spare = { next: found.value + 1, last };
-        return;
-      }
-      await retryOnConnectionLoss(session, undefined, () => session.sync(znode.path));
+      const found = await this.#znode.inspect(session);
+      if (found.version !== MISSING || this.#lossIn(found) !== undefined) return found;
+      await this.#znode.create(session);
     }
+  }
+
+  async #write(session: Session, found: Reading<number>): Promise<undefined | typeof CONFLICT> {
+    const znode = this.#znode;
+    this.#loss = this.#lossIn(found);
+    if (this.#loss !== undefined) {
+      this.#czxid = undefined;
+      return;
+    }
+    this.#czxid = found.czxid;
+    this.#highest = found.value;
+    const last = found.value + this.#size;
+    // After a lost reply the block might be reserved, so the next attempt takes another.
+    if (!(await znode.write(session, znode.encode(last), found).catch(unlessUnknown))) return CONFLICT;
+    this.#highest = last;
+    this.#spare = { next: found.value + 1, last };
   }
 
   /** The allocator cannot repair the znode itself: other processes might have reserved ids that it has not seen. */

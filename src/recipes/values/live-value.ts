@@ -34,10 +34,12 @@ export interface LiveValue<T> extends EventEmitter<LiveValueEvents<T>>, AsyncDis
   close(): Promise<void>;
 }
 
+type Readable<T> = Pick<ValueZnode<T>, 'path' | 'read'>;
+
 /** Resolves when the first value is known. */
 export async function follow<T>(
   source: Session | KeptSession,
-  znode: ValueZnode<T>,
+  znode: Readable<T>,
   signal: AbortSignal,
 ): Promise<LiveValue<T>> {
   let watcher: ValueWatcher<T> | undefined;
@@ -54,7 +56,7 @@ export async function follow<T>(
 }
 
 class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValue<T> {
-  readonly #znode: ValueZnode<T>;
+  readonly #znode: Readable<T>;
   readonly #begun: () => void;
   readonly #failed: (error: unknown) => void;
   readonly #closing = new AbortController();
@@ -63,12 +65,7 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
   #session: Session | undefined;
   #current: Versioned<T> | undefined;
 
-  constructor(
-    source: Session | KeptSession,
-    znode: ValueZnode<T>,
-    begun: () => void,
-    failed: (error: unknown) => void,
-  ) {
+  constructor(source: Session | KeptSession, znode: Readable<T>, begun: () => void, failed: (error: unknown) => void) {
     super(logListenerErrors(silent));
     this.#znode = znode;
     this.#begun = begun;

@@ -5,17 +5,17 @@ import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
-import type { Codec } from './codecs.ts';
+import type { Codec, SchemaCodec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
-import { Updates } from './updates.ts';
+import { submitUpdate } from './updates.ts';
 import { ValueZnode, type Versioned } from './value-znode.ts';
 
 /** Options of {@link SharedValue}. */
-export interface SharedValueOptions<T> {
+export interface SharedValueOptions<T, Input = T> {
   /** How the value is stored: `json()`, `text`, `int`, `long`, `decimal`, `bytes`, or your own. */
-  readonly codec: Codec<T>;
+  readonly codec: Codec<T, Input>;
   /** The value until one is set. All clients should pass the same. */
-  readonly initial: T;
+  readonly initial: Input;
   /** @default the session's clock */
   readonly clock?: Clock;
 }
@@ -24,20 +24,34 @@ export interface SharedValueOptions<T> {
  * A value shared between clients, stored as the data of the znode at `path`. Each update is applied exactly once, even
  * if the connection is lost before its reply. If the session ends before the reply, the call rejects with the outcome
  * `unknown`.
+ *
+ * `T` is the type that is read, and `Input` the type that is written: see {@link Codec}.
  */
-export class SharedValue<T> {
+export class SharedValue<T, Input = T> {
   readonly #source: Session | KeptSession;
-  readonly #znode: ValueZnode<T>;
-  readonly #updates: Updates<T>;
+  readonly #znode: ValueZnode<T, Input>;
   readonly #subject: WaitSubject;
 
-  constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T>) {
+  /** With a schema, which alone determines both types. */
+  constructor(
+    source: Session | KeptSession,
+    path: string,
+    options: Omit<SharedValueOptions<[Input][Input extends unknown ? 0 : never]>, 'codec'> & {
+      readonly codec: SchemaCodec<T, Input>;
+    },
+  );
+  /** With any other codec. One type is inferred from the codec and the initial value together. */
+  constructor(
+    source: Session | KeptSession,
+    path: string,
+    options: SharedValueOptions<T> & { readonly codec: { readonly standardSchema?: undefined } },
+  );
+  constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T, Input>) {
     checkSession(source);
     const { codec, initial, clock = clockOf(source) } = checkedOptions(options, path);
     this.#source = source;
     this.#subject = { clock, source, path };
     this.#znode = new ValueZnode(path, codec, initial, clock);
-    this.#updates = new Updates(source, this.#znode, clock);
   }
 
   /**
@@ -51,12 +65,12 @@ export class SharedValue<T> {
   }
 
   /** Sets the value unconditionally. */
-  async set(value: T, options?: WaitOptions): Promise<void> {
+  async set(value: Input, options?: WaitOptions): Promise<void> {
     await this.#write(value, undefined, options);
   }
 
   /** Compare-and-set: sets the value if it still has this version, and otherwise resolves to false. */
-  trySet(value: T, version: number, options?: WaitOptions): Promise<boolean> {
+  trySet(value: Input, version: number, options?: WaitOptions): Promise<boolean> {
     if (!Number.isInteger(version) || version < -1)
       throw badArgument(`the version must be an integer of at least -1, not ${show(version)}`);
     return this.#write(value, version, options);
@@ -67,9 +81,9 @@ export class SharedValue<T> {
    * conflict with another client, so it should have no side effects and should not mutate its argument. It can be
    * async.
    */
-  async update(change: (value: T) => T | PromiseLike<T>, options?: WaitOptions): Promise<T> {
+  async update(change: (value: T) => Input | PromiseLike<Input>, options?: WaitOptions): Promise<T> {
     if (typeof change !== 'function') throw badArgument(`the change must be a function, not ${show(change)}`);
-    return this.#updates.submit(change, options, true);
+    return submitUpdate(this.#source, this.#znode, change, options, true);
   }
 
   /** Watches the value. Resolves after the first read; `options` apply only to that. */
@@ -77,7 +91,7 @@ export class SharedValue<T> {
     return withWaitOptions(this.#subject, options, ({ signal }) => follow(this.#source, this.#znode, signal));
   }
 
-  async #write(value: T, version: number | undefined, options: WaitOptions | undefined): Promise<boolean> {
+  async #write(value: Input, version: number | undefined, options: WaitOptions | undefined): Promise<boolean> {
     const data = this.#znode.encode(value);
     const write = (signal: AbortSignal) =>
       inSession(this.#source, signal, (session) => this.#znode.write(session, data, version, signal));

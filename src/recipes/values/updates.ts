@@ -2,16 +2,59 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
+import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
-import { abortable, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
+import { abortable, withWaitOptions } from '../waits.ts';
+import type { Stored } from './codecs.ts';
 import { PendingUpdate, type UpdateResult, type Updater } from './pending-update.ts';
-import type { Stored, ValueZnode } from './value-znode.ts';
+import { type Snapshot, snapshotOf, type ValueZnode } from './value-znode.ts';
 
 /** The value after a change. */
-type Applied<T> = readonly [change: PendingUpdate<T>, result: Stored<T>];
+type Applied = readonly [change: PendingUpdate, result: Stored<unknown>];
 
 /** How long a batch waits for async functions, in ms. */
 const BATCH_TIMEOUT = 250;
+
+/** The paths that have updates in progress. All recipe objects of a session or kept session share them. */
+const running = new WeakMap<Session | KeptSession, Map<string, Updates>>();
+
+/** Resolves to the value after this update. Internal functions need no async context, which is faster. */
+export function submitUpdate<T, Input>(
+  source: Session | KeptSession,
+  znode: ValueZnode<T, Input>,
+  updater: Updater<T, Input>,
+  options: WaitOptions | undefined,
+  needsContext: boolean,
+): Promise<T> {
+  const { path, clock } = znode;
+  let change: PendingUpdate | undefined;
+  const cause = (): string | undefined => {
+    if (change?.isPending)
+      return change.took > 0
+        ? 'the value kept changing before the update function returned'
+        : 'the update function has not returned';
+    return running.get(source)?.get(path)?.isAwaiting ? 'waiting for the function of another update' : undefined;
+  };
+  return withWaitOptions({ clock, source, path, cause }, options, async ({ signal }) => {
+    try {
+      return (await abortable<unknown>(signal, (resolve, reject) => {
+        const own = new PendingUpdate(updater as Updater<unknown, unknown>, znode, resolve, reject);
+        if (needsContext) own.captureContext();
+        change = own;
+        Updates.add(source, own);
+        return () => {
+          own.isOver = true;
+          running.get(source)?.get(path)?.forget(own);
+        };
+      })) as T;
+    } catch (error) {
+      if (!change?.isSent || !(error instanceof ZabError) || error.code !== 'ABORTED') throw error;
+      const message = `ABORTED ${path}: the update was sent and may still be applied`;
+      throw new ZabError('ABORTED', message, 'unknown', path, { cause: error.cause });
+    }
+  });
+}
 
 /**
  * Applies updates to a contended value. Updates that arrive during a write are applied in sequence and written as one
@@ -20,70 +63,54 @@ const BATCH_TIMEOUT = 250;
  * A batch proceeds without a slow async function. Its result joins a later batch if the value is unchanged. Otherwise
  * the function is called again, and that batch waits twice as long as the function took.
  */
-export class Updates<T> {
+class Updates {
   readonly #source: Session | KeptSession;
-  readonly #znode: ValueZnode<T>;
+  readonly #path: string;
   readonly #clock: Clock;
-  readonly #waiting = new Set<PendingUpdate<T>>();
+  readonly #waiting = new Set<PendingUpdate>();
   /** Aborted when no call is waiting. */
   #round = new AbortController();
   /** The async function that the batch is waiting for, and a way to skip it. */
-  #awaited: { readonly change: PendingUpdate<T>; readonly skip: () => void } | undefined;
-  #isRunning = false;
+  #awaited: { readonly change: PendingUpdate; readonly skip: () => void } | undefined;
 
-  constructor(source: Session | KeptSession, znode: ValueZnode<T>, clock: Clock) {
+  private constructor(source: Session | KeptSession, path: string, clock: Clock) {
     this.#source = source;
-    this.#znode = znode;
+    this.#path = path;
     this.#clock = clock;
   }
 
-  /** Resolves to the value after this update. Internal functions need no async context, which is faster. */
-  submit(updater: Updater<T>, options: WaitOptions | undefined, needsContext: boolean): Promise<T> {
-    const { path } = this.#znode;
-    let change: PendingUpdate<T> | undefined;
-    const cause = (): string | undefined => {
-      if (change?.isPending)
-        return change.took > 0
-          ? 'the value kept changing before the update function returned'
-          : 'the update function has not returned';
-      return this.#awaited && 'waiting for the function of another update';
-    };
-    return withWaitOptions({ clock: this.#clock, source: this.#source, path, cause }, options, async ({ signal }) => {
-      try {
-        return await abortable<T>(signal, (resolve, reject) => {
-          const own = new PendingUpdate(updater, this.#znode, resolve, reject);
-          if (needsContext) own.captureContext();
-          change = own;
-          this.#add(own);
-          return () => this.#forget(own);
-        });
-      } catch (error) {
-        if (!change?.isSent || !(error instanceof ZabError) || error.code !== 'ABORTED') throw error;
-        const message = `ABORTED ${path}: the update was sent and may still be applied`;
-        throw new ZabError('ABORTED', message, 'unknown', path, { cause: error.cause });
-      }
-    });
+  static add(source: Session | KeptSession, change: PendingUpdate): void {
+    const { path, clock } = change.znode;
+    const paths = getOrAdd(running, source, () => new Map<string, Updates>());
+    const isNew = !paths.has(path);
+    const updates = getOrAdd(paths, path, () => new Updates(source, path, clock));
+    updates.#waiting.add(change);
+    if (isNew) updates.#run();
   }
 
-  #add(change: PendingUpdate<T>): void {
-    this.#waiting.add(change);
-    if (!this.#isRunning) this.#run();
+  get isAwaiting(): boolean {
+    return this.#awaited !== undefined;
   }
 
-  #forget(change: PendingUpdate<T>): void {
-    change.isOver = true;
+  forget(change: PendingUpdate): void {
     if (this.#awaited?.change === change) this.#awaited.skip();
     this.#waiting.delete(change);
     if (this.#waiting.size === 0) this.#round.abort();
   }
 
   async #run(): Promise<void> {
-    this.#isRunning = true;
     while (this.#waiting.size > 0) {
       this.#round = new AbortController();
       const { signal } = this.#round;
       try {
-        await inSession(this.#source, signal, (session) => this.#write(session, signal));
+        await inSession(this.#source, signal, (session) =>
+          compareAndSet(session, {
+            queue: queueUnder(this.#path),
+            signal,
+            read: () => snapshotOf(session, this.#path, signal),
+            write: (found) => this.#write(session, found, signal),
+          }),
+        );
       } catch (error) {
         // All calls of this round were aborted. Those now waiting arrived later.
         if (signal.aborted) continue;
@@ -92,52 +119,54 @@ export class Updates<T> {
         for (const change of [...this.#waiting]) if (change.isSent || !isUnknown) change.reject(error);
       }
     }
-    this.#isRunning = false;
+    running.get(this.#source)?.delete(this.#path);
   }
 
-  /** Reads the value, then applies and writes the updates that are waiting by then. */
-  async #write(session: Session, signal: AbortSignal): Promise<void> {
-    for (;;) {
-      const found = await this.#znode.inspect(session, signal);
-      const applied = await this.#applyAll(found);
-      // Later results include the update of a caller that has since aborted.
-      const gap = applied.findIndex(([change]) => change.isOver);
-      if (gap >= 0) applied.length = gap;
-      const last = applied.at(-1);
-      if (last === undefined) return;
-      for (const [change] of applied) change.isSent = true;
-      try {
-        if (await this.#znode.write(session, last[1].data, found, signal)) {
-          for (const [change, { value }] of applied) change.resolve(value);
-          return;
-        }
-      } catch (error) {
-        if (error instanceof ZabError && error.outcome === 'not-done')
-          for (const [change] of applied) change.isSent = false;
-        throw error;
+  /** Applies and writes the updates that are waiting. */
+  async #write(session: Session, found: Snapshot, signal: AbortSignal): Promise<undefined | typeof CONFLICT> {
+    const applied = await this.#applyAll(found);
+    // Later results include the update of a caller that has since aborted.
+    const gap = applied.findIndex(([change]) => change.isOver);
+    if (gap >= 0) applied.length = gap;
+    const last = applied.at(-1);
+    if (last === undefined) return;
+    // The first update was computed from its own initial value, if the znode is missing.
+    const [[first]] = applied;
+    for (const [change] of applied) change.isSent = true;
+    try {
+      if (await first.znode.write(session, last[1].data, found, signal)) {
+        for (const [change, { value }] of applied) change.resolve(value);
+        return;
       }
+    } catch (error) {
+      if (!(error instanceof ZabError) || error.outcome !== 'not-done') throw error;
       for (const [change] of applied) change.isSent = false;
-      // Another client won the race. This session's server might not have its write yet.
-      await retryOnConnectionLoss(session, signal, () => session.sync(this.#znode.path, { signal }));
+      if (error.code !== 'BAD_ARGUMENTS' && error.code !== 'QUOTA_EXCEEDED') throw error;
+      // A value that is too large must fail only the update that produced it.
+      if (applied.length === 1) first.reject(error);
+      else for (const [change] of applied) change.isAlone = true;
+      return;
     }
+    for (const [change] of applied) change.isSent = false;
+    return CONFLICT;
   }
 
   /** Skips updates that fail or are slow. */
-  async #applyAll(found: Stored<T>): Promise<Applied<T>[]> {
-    const applied: Applied<T>[] = [];
-    let current = found;
+  async #applyAll({ data }: Snapshot): Promise<Applied[]> {
+    const applied: Applied[] = [];
     let firstWait: number | undefined;
     for (const change of [...this.#waiting]) {
-      if (firstWait !== undefined && applied.length > 0 && this.#clock.now() - firstWait >= BATCH_TIMEOUT) break;
-      const outcome = change.apply(current);
+      if (applied.length > 0) {
+        if (change.isAlone || applied[0][0].isAlone) break;
+        if (firstWait !== undefined && this.#clock.now() - firstWait >= BATCH_TIMEOUT) break;
+      }
+      const outcome = change.apply(applied.length === 0 ? data : applied[applied.length - 1][1].data);
       let result = outcome instanceof Promise ? await outcome : outcome;
       if (result !== undefined && 'later' in result) {
         firstWait ??= this.#clock.now();
         result = await this.#inTime(change, result.later);
       }
       if (result !== undefined) applied.push([change, result]);
-      // A skipped function might have mutated its argument.
-      current = result ?? this.#znode.copyOf(current);
     }
     return applied;
   }
@@ -146,10 +175,10 @@ export class Updates<T> {
    * The result of an async function, or undefined if the batch proceeds without it. The update is then queued again
    * when the function returns.
    */
-  #inTime(change: PendingUpdate<T>, later: Promise<UpdateResult<T>>): Promise<UpdateResult<T>> {
+  #inTime(change: PendingUpdate, later: Promise<UpdateResult>): Promise<UpdateResult> {
     const clock = this.#clock;
     const begun = clock.now();
-    return abortable<UpdateResult<T>>(undefined, (resolve) => {
+    return abortable<UpdateResult>(undefined, (resolve) => {
       const skip = (): void => {
         this.#waiting.delete(change);
         resolve(undefined);
@@ -159,7 +188,7 @@ export class Updates<T> {
       later.then((result) => {
         change.took = Math.max(change.took, clock.now() - begun);
         if (this.#waiting.has(change)) resolve(result);
-        else if (!change.isOver) this.#add(change);
+        else if (!change.isOver) Updates.add(this.#source, change);
       });
       if (change.isOver) skip();
       return () => {

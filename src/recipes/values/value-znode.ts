@@ -4,12 +4,20 @@ import { ZabError } from '../../model/errors.ts';
 import { ZXID_NONE } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { checkedPath } from '../../session/arguments.ts';
-import { copyOfData } from '../../session/copies.ts';
-import { type Octets, octetsFromBytes, octetsFromText, octetsToBytes } from '../../util/bytes.ts';
+import { type Octets, octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
 import { ExactlyOnce } from '../exactly-once.ts';
 import { createParent } from '../parents.ts';
 import { retryOnConnectionLoss } from '../waits.ts';
-import { type Codec, checkedCodec, decoded, encoded } from './codecs.ts';
+import {
+  bytesOf,
+  type Codec,
+  checkedCodec,
+  decoded,
+  encoded,
+  encodedInitial,
+  roundTrip,
+  type Stored,
+} from './codecs.ts';
 
 /** A value with its version. */
 export interface Versioned<T> {
@@ -20,18 +28,21 @@ export interface Versioned<T> {
   readonly zxid: Long;
 }
 
-/** A value with its stored form. */
-export interface Stored<T> {
-  readonly value: T;
-  readonly data: Uint8Array | string;
-}
+/** The data of a znode. Null means that no value is set. */
+export type Data = Uint8Array | string | null;
 
-/** The result of a read. */
-export interface Reading<T> extends Versioned<T>, Stored<T> {
+/** The result of a read, before it is decoded. */
+export interface Snapshot extends Omit<Versioned<unknown>, 'value'> {
+  readonly data: Data;
   /** The transaction that created the znode. 0 while it does not exist. */
   readonly czxid: Long;
   /** The last transaction that changed its children. */
   readonly pzxid: Long;
+}
+
+/** The result of a read. */
+export interface Reading<T> extends Snapshot {
+  readonly value: T;
 }
 
 /** The version of a znode that does not exist. */
@@ -40,23 +51,57 @@ export const MISSING = -1;
 export const octetsOf = (data: Uint8Array | string): Octets =>
   typeof data === 'string' ? octetsFromText(data) : octetsFromBytes(data);
 
-/** A znode whose data is one value. */
-export class ValueZnode<T> {
-  readonly path: string;
-  readonly #codec: Codec<T>;
-  readonly #initial: Stored<T>;
-  readonly #clock: Clock;
+/** Reads a znode from the session's server. */
+export async function snapshotOf(session: Session, path: string, signal?: AbortSignal): Promise<Snapshot> {
+  try {
+    const { data, stat } = await retryOnConnectionLoss(session, signal, () => session.getData(path, { signal }));
+    return { data, version: stat.version, zxid: stat.mzxid, czxid: stat.czxid, pzxid: stat.pzxid };
+  } catch (error) {
+    if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
+    return { data: null, version: MISSING, zxid: ZXID_NONE, czxid: ZXID_NONE, pzxid: ZXID_NONE };
+  }
+}
 
-  constructor(path: string, codec: Codec<T>, initial: T, clock: Clock) {
+/** A znode whose data is one value. */
+export class ValueZnode<T, Input = T> {
+  readonly path: string;
+  readonly clock: Clock;
+  readonly #codec: Codec<T, Input>;
+  readonly #initial: Input;
+  /** The data with which the znode is created. Null if the initial value is a placeholder that readers would reject. */
+  readonly #initialData: Data;
+
+  constructor(path: string, codec: Codec<T, Input>, initial: Input, clock: Clock) {
     this.path = checkedPath(path);
     this.#codec = checkedCodec(codec);
-    this.#clock = clock;
-    this.#initial = { value: initial, data: this.encode(initial) };
+    this.clock = clock;
+    this.#initial = initial;
+    this.#initialData = encodedInitial(codec, initial, this.path);
   }
 
-  /** Throws BAD_ARGUMENTS for a value that cannot be stored. */
-  encode(value: T): Uint8Array | string {
+  /** Throws BAD_ARGUMENTS for a value that cannot be stored, or that readers would reject. */
+  encode(value: Input): Uint8Array | string {
     return encoded(this.#codec, value, this.path);
+  }
+
+  /** Like `encode`, with the value that readers get. */
+  store(value: Input): Stored<T> {
+    return roundTrip(this.#codec, value, this.path);
+  }
+
+  /**
+   * Decodes a private copy of the value. Throws MARSHALLING_ERROR if the codec rejects the data. Null data, or empty data
+   * that does not decode, means "not set yet". kazoo's recipes create such znodes.
+   */
+  decode(data: Data): T {
+    if (data === null)
+      return this.#initialData === null ? (this.#initial as unknown as T) : this.#decodeCopy(this.#initialData);
+    try {
+      return this.#decodeCopy(data);
+    } catch (error) {
+      if (data.length === 0) return this.decode(null);
+      throw error;
+    }
   }
 
   /** Reads the value from the session's server. Throws MARSHALLING_ERROR if it cannot be decoded. */
@@ -67,43 +112,30 @@ export class ValueZnode<T> {
 
   /** Like `read`, with the fields that only recipes need. */
   async inspect(session: Session, signal?: AbortSignal): Promise<Reading<T>> {
-    try {
-      const { data, stat } = await retryOnConnectionLoss(session, signal, () => session.getData(this.path, { signal }));
-      const stored = this.#stored(data);
-      return {
-        value: stored.value,
-        data: stored.data,
-        version: stat.version,
-        zxid: stat.mzxid,
-        czxid: stat.czxid,
-        pzxid: stat.pzxid,
-      };
-    } catch (error) {
-      if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
-      return { ...this.copyOf(this.#initial), version: MISSING, zxid: ZXID_NONE, czxid: ZXID_NONE, pzxid: ZXID_NONE };
-    }
+    const found = await snapshotOf(session, this.path, signal);
+    return { ...found, value: this.decode(found.data) };
   }
 
   /**
-   * Sets the data exactly once, provided that the znode has the version `basis` or is unchanged since that reading.
+   * Sets the data exactly once, provided that the znode has the version `basis` or is unchanged since that snapshot.
    * Without `basis` the write is unconditional. Resolves to false on a conflict.
    */
   async write(
     session: Session,
     data: Uint8Array | string,
-    basis?: number | Reading<T>,
+    basis?: number | Snapshot,
     signal?: AbortSignal,
   ): Promise<boolean> {
     const version = typeof basis === 'object' ? basis.version : basis;
     const expected = version === MISSING ? 0 : version;
-    let reading = typeof basis === 'object' ? basis : undefined;
+    let snapshot = typeof basis === 'object' ? basis : undefined;
     if (version === MISSING) {
-      reading = await this.create(session, signal);
-      if (reading === undefined) return false;
+      snapshot = await this.create(session, signal);
+      if (snapshot === undefined) return false;
     }
-    const once = ExactlyOnce.of(session, this.path, this.#clock, this.#initial.data);
+    const once = ExactlyOnce.of(session, this.path, this.clock, this.#initialData);
     try {
-      await once.multi([{ type: 'setData', path: this.path, data, version: expected }], signal, reading);
+      await once.multi([{ type: 'setData', path: this.path, data, version: expected }], signal, snapshot);
       return true;
     } catch (error) {
       if (error instanceof ZabError && error.code === 'BAD_VERSION') return false;
@@ -115,38 +147,28 @@ export class ValueZnode<T> {
    * Creates the znode with the initial value. Resolves to undefined if it has another value: Curator's clients create
    * it with the first value that they set.
    */
-  async create(session: Session, signal?: AbortSignal): Promise<Reading<T> | undefined> {
-    const initial = this.#initial.data;
-    await createParent(session, this.path, signal, initial).catch((error: unknown) => {
+  async create(session: Session, signal?: AbortSignal): Promise<Snapshot | undefined> {
+    await createParent(session, this.path, signal, this.#initialData).catch((error: unknown) => {
       // A parent was deleted concurrently. The write's marker recreates it.
       if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
     });
-    const found = await this.inspect(session, signal);
-    return found.version <= 0 && String(this.encode(found.value)) === String(initial) ? found : undefined;
+    const found = await snapshotOf(session, this.path, signal);
+    return found.version <= 0 && this.#isInitial(found.data) ? found : undefined;
   }
 
-  /** Decodes an object again, so that the result is not shared. */
-  copyOf(stored: Stored<T>): Stored<T> {
-    const { value, data } = stored;
-    if (typeof value !== 'object' || value === null) return stored;
+  #isInitial(data: Data): boolean {
+    if (data === null || octetsOf(data) === octetsOf(this.#initialData ?? '')) return true;
+    if (data.length > 0) return false;
     try {
-      return { value: this.#codec.decode(octetsToBytes(octetsOf(data))), data };
+      this.#decodeCopy(data);
+      return false;
     } catch {
-      // A placeholder that the codec's check rejects.
-      return stored;
+      return true;
     }
   }
 
-  /** Null data, or empty data that does not decode, means "not set yet". kazoo's recipes create such znodes. */
-  #stored(data: Uint8Array | null): Stored<T> {
-    if (data === null) return this.copyOf(this.#initial);
-    try {
-      const value = decoded(this.#codec, data, this.path);
-      // A value that is a view of the data could mutate it.
-      return { value, data: ArrayBuffer.isView(value) ? copyOfData(data) : data };
-    } catch (error) {
-      if (data.length === 0) return this.copyOf(this.#initial);
-      throw error;
-    }
+  /** A value that is a view of the data could mutate it. */
+  #decodeCopy(data: Uint8Array | string): T {
+    return decoded(this.#codec, bytesOf(data), this.path);
   }
 }

@@ -31,6 +31,10 @@ const counters: [what: string, library: string, command: string, codec: Codec<nu
   ["kazoo's Counter", 'kazoo', 'add', decimal],
 ];
 
+async function addAll(counter: Counter): Promise<void> {
+  for (let i = 0; i < ADDITIONS; i++) await counter.add();
+}
+
 /** None if the directory is missing, as an empty container soon is. */
 async function childrenOf(session: Session, path: string): Promise<string[]> {
   const [result] = await session.multiRead([{ type: 'getChildren', path }]);
@@ -124,12 +128,13 @@ describe.each([
   test.each(counters)('%s and ours count together', async (_what, library, command, codec) => {
     const path = `/${library}-${command}`;
     const counter = new Counter(session, path, { codec });
+    await using rival = await connect(`127.0.0.1:${ensemble.ports[0]}`);
     await using live = await new SharedValue(session, path, { codec, initial: 0 }).follow();
     const theirs = ask(library, `${command} ${path} ${ADDITIONS}`);
-    for (let i = 0; i < ADDITIONS; i++) await counter.add();
-    await theirs;
-    expect(await counter.get()).toBe(2 * ADDITIONS);
-    await expect.poll(() => live.current.value).toBe(2 * ADDITIONS);
-    expect(await ask(library, `${command} ${path} 0`)).toBe(String(2 * ADDITIONS));
+    await Promise.all([theirs, ...[session, rival].map((one) => addAll(new Counter(one, path, { codec })))]);
+    expect(await counter.get()).toBe(3 * ADDITIONS);
+    await expect.poll(() => live.current.value).toBe(3 * ADDITIONS);
+    expect(await ask(library, `${command} ${path} 0`)).toBe(String(3 * ADDITIONS));
+    await expect.poll(() => session.exists(`${path}/mark-turns`)).toBeNull();
   });
 });

@@ -152,6 +152,50 @@ export const expiredCounter: Rule = (options) =>
     ...options,
   });
 
+/** How many rounds of additions {@link fairCounter} measures, and how many concurrent calls a round has. */
+const ROUNDS = 200;
+const CALLS = 5;
+
+/**
+ * When the faults have ended and all clients add without a break, each gets its share and the cost is linear. Each call
+ * makes a new object, and a stalled client is at the front of the queue.
+ */
+export const fairCounter: Rule = (options) =>
+  contest((sim, eventually) => {
+    const rounds = new Map<string, number>();
+    let [isBusy, transactions] = [false, 0];
+    sim.addProbe({
+      applied: (server) => {
+        if (server === sim.servers[0] && rounds.size === PLACES.length) transactions++;
+      },
+    });
+    eventually('Progress', () => {
+      isBusy = true;
+      return [...rounds.values()].reduce((sum, count) => sum + count, 0) >= ROUNDS;
+    });
+    eventually('FairAndLinear', () => {
+      const counts = [...rounds.values()];
+      // A turn has one to eight rounds, depending on the latency.
+      if (Math.min(...counts) * 16 < Math.max(...counts))
+        throw new Error(`FairShares: the clients had ${counts} rounds`);
+      if (transactions > 4 * ROUNDS) throw new Error(`LinearCost: ${ROUNDS} rounds took ${transactions} transactions`);
+      return true;
+    });
+    const stall = async ({ source }: Client): Promise<unknown> =>
+      (await source.ready()).createPath('/fair/mark-turns/stalled_500_', null, { mode: 'ephemeralSequential' });
+    return async (client) => {
+      const { source, sleep, chance, label, turn } = client;
+      const round = (): Promise<unknown> =>
+        Promise.all(Array.from({ length: CALLS }, () => new Counter(source, '/fair').add().then(turn, mayHappen)));
+      while (!isBusy) await round().then(() => sleep(chance.between(50, 600)));
+      if (label === 'first') await stall(client).catch(mayHappen);
+      for (rounds.set(label, 0); ; ) {
+        await round();
+        if (rounds.size === PLACES.length) rounds.set(label, rounds.get(label)! + 1);
+      }
+    };
+  }, options);
+
 /** Ids never repeat, whatever becomes of the processes that have reserved them. */
 export const ids: Rule = (options) =>
   contest((sim) => {
