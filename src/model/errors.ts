@@ -131,6 +131,7 @@ export class TlsError extends ZabError {
     super('CONNECTION_LOSS', `${fault}: ${problem}`, outcome);
   }
 }
+brand(TlsError, 'TlsError');
 
 /**
  * A server cannot use its stored data.

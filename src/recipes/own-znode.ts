@@ -3,6 +3,7 @@ import type { CreateMode, CreateOptions, DataInput, MultiOperation } from '../ap
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Stat } from '../model/records.ts';
+import { acrossCopies } from '../util/across-copies.ts';
 import { confirming } from './lease.ts';
 import { connected, isOver, retryOnConnectionLoss, unlessAbandoned } from './waits.ts';
 
@@ -14,7 +15,7 @@ export interface OwnZnode {
 }
 
 /** The number of names that this process has generated for each session. */
-const names = new WeakMap<Session, number>();
+const names = acrossCopies('name-counts', () => new WeakMap<Session, number>());
 
 /** A unique name, built from the session id, the time and a counter. */
 export function uniqueId(session: Session, wallTime: number): string {

@@ -1,4 +1,5 @@
 import { ZabError } from '../model/errors.ts';
+import { brand } from '../util/brand.ts';
 import { listenToAbort, unlistenToAbort } from './abort.ts';
 
 /** The reason with which a shutdown aborts work and rejects calls. */
@@ -7,6 +8,7 @@ export class ShutdownError extends ZabError {
     super('NODE_STOPPED', 'NODE_STOPPED: the node is shutting down', 'not-done');
   }
 }
+brand(ShutdownError, 'ShutdownError');
 
 /** Counts running work, so that a shutdown can tell it to end and then wait for it. */
 export class Drain {

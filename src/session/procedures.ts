@@ -6,6 +6,7 @@ import type { Acl, MultiRequest } from '../model/records.ts';
 import { OPEN_ACL } from '../tree/acl.ts';
 import { callRequest, isResponsePath, parseResponse } from '../tree/procedure-call.ts';
 import type { OpResult } from '../tree/tree.ts';
+import { brand } from '../util/brand.ts';
 import { octetsFromText } from '../util/bytes.ts';
 import { badArgument, checkOptions, show } from './arguments.ts';
 import { MultiError, multiResults, rejectionError } from './results.ts';
@@ -26,6 +27,7 @@ export class ProcedureError extends ZabError {
     super(code, `${code}: procedure ${procedure} ${problem}`, 'not-done');
   }
 }
+brand(ProcedureError, 'ProcedureError');
 
 /** Whether `name` is a valid procedure name. */
 export const isProcedureName = (name: unknown): name is string =>

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { transformSync } from 'esbuild';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -226,6 +226,11 @@ console.log(await sim.run(new Lock(session, '/a/lock', options).run(() => new Co
 `;
   writeFileSync(join(project, 'mixed.mjs'), mixed);
   expect(node('mixed.mjs')).toBe('2\n');
+});
+
+test('recipes of both module systems share a session', () => {
+  copyFileSync(new URL('two-copies.mjs', import.meta.url), join(project, 'two-copies.mjs'));
+  expect(node('two-copies.mjs')).toBe('done\n');
 });
 
 test('the entry for tests takes nothing of Node, directly or by what it imports', () => {
