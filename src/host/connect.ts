@@ -1,4 +1,5 @@
 // biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+
 import type { Session } from '../api/session.ts';
 import { connectSession as uncheckedConnect } from '../client/connect.ts';
 import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/options.ts';
@@ -8,6 +9,7 @@ import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
 import { checkOptions } from '../session/arguments.ts';
 import { checkedOptions, warnerOf, warnIneffective } from '../session/option-rules.ts';
+import { detached } from '../util/detached.ts';
 import { nodeSockets } from './net/sockets.ts';
 
 /** Options of {@link connect}. */
@@ -50,7 +52,7 @@ export async function connect<Procedures = any>(
     random = systemRandom(),
     ...rest
   } = checked;
-  return uncheckedConnect(servers, { ...rest, sockets, clock, random });
+  return detached(() => uncheckedConnect(servers, { ...rest, sockets, clock, random }));
 }
 
 /**
@@ -61,8 +63,6 @@ export async function connectSession<Procedures = any>(
   options: PortableConnectOptions,
 ): Promise<Session<Procedures>> {
   checkOptions('connect', options);
-  return uncheckedConnect(
-    servers,
-    checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options), ['sockets', 'clock', 'random']),
-  );
+  const checked = checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options), ['sockets', 'clock', 'random']);
+  return detached(() => uncheckedConnect(servers, checked));
 }

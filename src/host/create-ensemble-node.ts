@@ -1,4 +1,5 @@
 // biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+import { detached } from '../util/detached.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../model/errors.ts';
@@ -45,6 +46,10 @@ export function createEnsembleNode<Procedures = any>(
  */
 export function createEnsembleNode<Procedures = any>(options: JoinOptions): Promise<EnsembleNode<Procedures>>;
 export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
+  return detached(() => createFrom(options));
+}
+
+function createFrom(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   const warn = warnerOf(options);
   if (options?.discover !== undefined) return createCopy(options as FleetOptions, warn);
   const fleetOnly = FLEET_ONLY.filter((name) => options?.[name] !== undefined);

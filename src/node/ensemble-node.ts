@@ -29,6 +29,7 @@ import { TreeEvents } from '../session/tree-events.ts';
 import { WatchOwner, watchOf } from '../session/watch-owner.ts';
 import { Watches } from '../session/watches.ts';
 import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
+import { detached } from '../util/detached.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
 import { KeptNodeSession } from './node-session.ts';
@@ -231,7 +232,16 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   // ---- lifecycle ----
 
+  /** Whether a stop or a shutdown has begun. */
+  get isStopping(): boolean {
+    return this.#ended !== null || this.#sessions.stopped !== null || this.#sessions.drain.signal.aborted;
+  }
+
   start(): Promise<void> {
+    return detached(() => this.#start());
+  }
+
+  #start(): Promise<void> {
     // A node that has served and was stopped cannot restart. One that failed to start reports the same error every
     // time.
     if (this.#ended !== null && (this.#starting === null || this.#hasServed)) {
@@ -280,7 +290,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   shutdown(options?: { readonly timeout?: number }): Promise<void> {
-    return this.shutdownSequence.run(options);
+    return detached(() => this.shutdownSequence.run(options));
   }
 
   get #leadsOthers(): boolean {

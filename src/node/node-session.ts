@@ -5,6 +5,7 @@ import { ZabError } from '../model/errors.ts';
 import { SessionLoop } from '../recipes/kept-session.ts';
 import { isUnusable } from '../recipes/waits.ts';
 import { overloaded } from '../session/calls.ts';
+import { detached } from '../util/detached.ts';
 import type { Sessions } from './sessions.ts';
 
 type CallName = Exclude<keyof NodeSession, keyof KeptSession>;
@@ -70,7 +71,8 @@ export class KeptNodeSession extends SessionLoop implements NodeSession {
   #sendWaiting(session: Session): void {
     for (const send of this.#waiting) {
       this.#waiting.delete(send);
-      send(session);
+      // The call belongs to another caller than the current one.
+      detached(() => send(session));
     }
   }
 }

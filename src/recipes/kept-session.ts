@@ -9,6 +9,7 @@ import { badArgument, show } from '../session/arguments.ts';
 import { Drain, ShutdownError } from '../session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, type ListenerErrors, logListenerErrors, silent } from '../session/listeners.ts';
+import { detached } from '../util/detached.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { checkedOptions } from './options.ts';
 import { SessionClock } from './session-clock.ts';
@@ -91,7 +92,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
       unavailableReason: (): unknown =>
         this.current ? internalsOf(this.current).unavailableReason?.() : (this.#failure ?? 'no session is open yet'),
     };
-    this.#done = this.#run();
+    this.#done = detached(() => this.#run());
   }
 
   get isClosed(): boolean {

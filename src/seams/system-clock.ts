@@ -1,3 +1,4 @@
+import { detached } from '../util/detached.ts';
 import { afterTurn, clearTimeout, monotonicNow, setTimeout } from '../util/host-timers.ts';
 import type { Clock, TimerHandle } from './clock.ts';
 import type { Random } from './random.ts';
@@ -11,7 +12,7 @@ export const simulatedHost: { current?: () => { readonly clock: Clock; readonly 
 /**
  * The host's clock. Functions deferred in one turn share one wake-up and run in order. Functions that they defer run
  * after the event loop has handled I/O again. If a deferred function or a timer throws, the others still run, and the
- * host receives the error as an uncaught exception.
+ * host receives the error as an uncaught exception. They run outside the `AsyncLocalStorage` context of the caller.
  *
  * It uses the timers that the host had when this library was loaded, so a test's fake timers do not stop it. `wall`
  * follows a faked `Date`. In a program of the simulator it returns the clock of the simulated process.
@@ -21,7 +22,7 @@ export function systemClock(): Clock {
   if (simulated !== undefined) return simulated.clock;
   let queue: (() => void)[] = [];
   let running: (() => void)[] = [];
-  const wake = afterTurn(() => {
+  const schedule = afterTurn(() => {
     const batch = queue;
     queue = running;
     running = batch;
@@ -38,12 +39,14 @@ export function systemClock(): Clock {
       batch.length = 0;
     }
   });
+  const wake = (): void => detached(schedule);
   return {
     now: monotonicNow,
     // Look up `Date` at each call, so that a test's fake date appears in its Stats.
     wall: () => Date.now(),
     // Add 1, because the host counts from the last full millisecond and can fire up to 1 ms early.
-    setTimer: (ms, fn): TimerHandle => setTimeout(fn, ms > 0 ? Math.min(Math.ceil(ms) + 1, MAX_DELAY) : 0),
+    setTimer: (ms, fn): TimerHandle =>
+      detached(() => setTimeout(fn, ms > 0 ? Math.min(Math.ceil(ms) + 1, MAX_DELAY) : 0)),
     clearTimer: (handle) => clearTimeout(handle as ReturnType<typeof setTimeout>),
     defer(fn) {
       queue.push(fn);

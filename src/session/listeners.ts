@@ -1,5 +1,6 @@
 import { EventEmitter } from 'eventemitter3';
 import type { Logger } from '../seams/logger.ts';
+import { detached } from '../util/detached.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 
 /**
@@ -26,10 +27,13 @@ export function logListenerErrors(logger: Logger): ListenerErrors {
   return (error, listener) => logger('error', LISTENER_FAILED, { listener, error });
 }
 
-/** Calls an application listener. If it throws or its promise rejects, the error goes only to `failed`. */
+/**
+ * Calls an application listener, outside the async context of whoever caused the event. If it throws or its promise
+ * rejects, the error goes only to `failed`.
+ */
 export function callListener(call: () => unknown, failed: (error: unknown) => void): void {
   try {
-    const result = call();
+    const result = detached(call);
     if (typeof result !== 'object' || result === null) return;
     const { then } = result as { then?: unknown };
     if (typeof then === 'function') then.call(result, undefined, failed);

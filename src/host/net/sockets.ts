@@ -16,6 +16,7 @@ import { keyOf } from '../../tls/secret-key.ts';
 import { DeferredSocket } from '../../transport/deferred-socket.ts';
 import type { ListenDone } from '../../transport/listen-addresses.ts';
 import { NetSocket } from '../../transport/net-socket.ts';
+import { detached } from '../../util/detached.ts';
 import { setImmediate } from '../../util/host-timers.ts';
 import { listenOptions } from './listen-options.ts';
 
@@ -94,7 +95,7 @@ type ClientTls = Pick<TlsClient, 'connect' | 'explain'>;
 const connecting =
   (resolve: LookupFunction, tls: ClientTls | null): Sockets['connect'] =>
   (host, port, handler, name = host, source = undefined) => {
-    const socket = dial({ host, port, localAddress: source }, resolve, tls, name);
+    const socket = detached(() => dial({ host, port, localAddress: source }, resolve, tls, name));
     const dialled = new NetSocket(socket, `${host}:${port}`, tls?.explain);
     if (tls instanceof SecretClient) dialled.secretIndex = 0;
     dialled.setHandler(handler);

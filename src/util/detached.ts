@@ -1,0 +1,78 @@
+/*
+ * Timers, sockets and promises inherit the async context (the stores of every `AsyncLocalStorage`) of the code that
+ * creates them. A node or a session works for all its callers, so that work must neither run in the context of whichever
+ * request happened to trigger it nor keep that context alive.
+ */
+
+interface AsyncResource {
+  runInAsyncScope<T>(fn: () => T): T;
+  emitDestroy(): unknown;
+}
+
+type NewResource = new (type: string, options: { readonly requireManualDestroy: boolean }) => AsyncResource;
+
+/** The part of an `AsyncLocalStorage` that is needed to keep its store. */
+interface ContextStorage {
+  getStore(): unknown;
+  run<T>(store: unknown, fn: () => T): T;
+}
+
+const KEPT = Symbol.for('zab-ensemble.kept-storages');
+
+const host = globalThis as unknown as {
+  /** Only Node.js has it. */
+  readonly process?: { getBuiltinModule?(name: string): { readonly AsyncResource?: NewResource } | undefined };
+  [KEPT]?: Set<ContextStorage>;
+};
+
+/** Undefined in a browser and before Node.js 20.16. */
+const Resource = host.process?.getBuiltinModule?.('node:async_hooks')?.AsyncResource;
+
+const TYPE = 'ZabEnsemble';
+const MANUAL = { requireManualDestroy: true };
+
+/** The descriptions of the symbols under which a resource holds its context: up to Node.js 22, and from 24 on. */
+const CONTEXT_KEYS: readonly unknown[] = ['kResourceStore', 'context_frame'];
+
+/**
+ * A resource without a context. A framework can load this module during a request, and no API leaves all contexts, so
+ * the inherited one is erased. On a runtime that stores it elsewhere, the context of the first import remains.
+ */
+function emptyResource(New: NewResource): AsyncResource {
+  const resource = new New(TYPE, MANUAL);
+  for (const key of Object.getOwnPropertySymbols(resource))
+    if (CONTEXT_KEYS.includes(key.description)) Reflect.set(resource, key, undefined);
+  // It stays usable, and a test runner does not report it as an open handle.
+  resource.emitDestroy();
+  return resource;
+}
+
+const empty = Resource && emptyResource(Resource);
+
+/** The storages whose stores survive {@link detached}: the simulator's. All copies of this package share the set. */
+export function keptStorages(): Set<ContextStorage> {
+  host[KEPT] ??= new Set();
+  return host[KEPT];
+}
+
+/** Calls `fn` synchronously, outside the caller's async context. */
+export function detached<T>(fn: () => T): T {
+  if (Resource === undefined || empty === undefined) return fn();
+  const task = host[KEPT]?.size ? keeping(host[KEPT], fn) : fn;
+  // Each call has its own resource, because `enterWith` changes the one that it runs in.
+  const own = empty.runInAsyncScope(() => new Resource(TYPE, MANUAL));
+  try {
+    return own.runInAsyncScope(task);
+  } finally {
+    own.emitDestroy();
+  }
+}
+
+function keeping<T>(storages: Iterable<ContextStorage>, fn: () => T): () => T {
+  let task = fn;
+  for (const storage of storages) {
+    const [store, inner] = [storage.getStore(), task];
+    if (store !== undefined) task = () => storage.run(store, inner);
+  }
+  return task;
+}
