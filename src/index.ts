@@ -80,7 +80,7 @@ export { createNode } from './node/create.ts';
 export { type LineLoggerOptions, lineLogger } from './node/line-logger.ts';
 export type { Clock, TimerHandle } from './seams/clock.ts';
 export type { AdminOptions, HttpAddress, PrometheusOptions } from './seams/http.ts';
-export type { Logger, LogLevel } from './seams/logger.ts';
+export type { Logger, LogLevel, ObjectLogger } from './seams/logger.ts';
 export type { ProcessMeter } from './seams/process-meter.ts';
 export type { QuorumSaslOptions, QuorumSecurity, QuorumTlsOptions } from './seams/quorum-security.ts';
 export type { Random } from './seams/random.ts';

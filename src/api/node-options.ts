@@ -1,7 +1,7 @@
 import type { Id } from '../model/records.ts';
 import type { LongInput } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
-import type { Logger } from '../seams/logger.ts';
+import type { Logger, ObjectLogger } from '../seams/logger.ts';
 import type { ProcessMeter } from '../seams/process-meter.ts';
 import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
@@ -63,7 +63,7 @@ export interface PortableNodeOptions {
   /** The source of random numbers. */
   readonly random: Random;
   /** Receives the log lines of this server. @default no logging */
-  readonly logger?: Logger;
+  readonly logger?: Logger | ObjectLogger;
   /** The length of a tick, in ms: the unit of `initLimit`, `syncLimit` and session expiry. @default 2000 */
   readonly tickTime?: number;
   /** How long a follower or observer can take to connect to the leader and synchronise, in ticks. @default 10 */

@@ -6,7 +6,7 @@ import { secretsOf } from '../auth/secrets.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Acl } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
-import type { Logger } from '../seams/logger.ts';
+import type { Logger, ObjectLogger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import { withSecrets } from '../seams/secret-sockets.ts';
 import type { Sockets } from '../seams/sockets.ts';
@@ -14,6 +14,7 @@ import { badArgument, checkedTimeout } from '../session/arguments.ts';
 import { copyOfData } from '../session/copies.ts';
 import { checkedDefaultAcl } from '../session/default-acl.ts';
 import { silent } from '../session/listeners.ts';
+import { loggerOf } from '../session/logging.ts';
 import { integerOption } from '../session/options.ts';
 import { checkedSession } from '../session/saved-session.ts';
 import { MAX_INT } from '../util/integer.ts';
@@ -36,7 +37,7 @@ export interface ConnectOptions extends SessionOptions {
   /** The source of random numbers. */
   readonly random: Random;
   /** Receives log lines about connections and session expiry. @default no logging */
-  readonly logger?: Logger;
+  readonly logger?: Logger | ObjectLogger;
   /** Credentials to authenticate with on every connection. `addAuth` can add more later. */
   readonly auth?: readonly Credential[];
   /**
@@ -130,7 +131,7 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
     hasSecret: options.secret !== undefined,
     clock: options.clock,
     random: options.random,
-    logger: options.logger ?? silent,
+    logger: loggerOf(options.logger) ?? silent,
     auth: (options.auth ?? []).map(checkedCredential),
     sasl: options.sasl === undefined ? null : checkedLogin(options.sasl),
     readOnly: options.readOnly ?? false,

@@ -1,3 +1,4 @@
+import { loggerOf } from '../session/logging.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import { HOW_TO_MAKE_SECRET, secretsOf } from '../auth/secrets.ts';
 import { type CopyHost, startCopy } from '../fleet/copy.ts';
@@ -68,6 +69,7 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
     sockets: quorumSockets(options, {}).sockets,
     clock: options.clock ?? systemClock(),
     random: options.random ?? systemRandom(),
+    logger: loggerOf(options.logger),
     client: clientOf(options),
     signal,
     create,

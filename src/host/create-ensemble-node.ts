@@ -1,4 +1,5 @@
 // biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+import { loggerOf } from '../session/logging.ts';
 import { detached } from '../util/detached.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
@@ -81,8 +82,9 @@ async function join(given: JoinOptions, warn: Warn): Promise<EnsembleNode> {
   // Reports invalid options of the HTTP ports before the search.
   servicesOf(options);
   const parts = withDefaults(start?.module ? withoutModuleParts(options) : options, false);
+  const searchParts = { ...parts, logger: loggerOf(parts.logger) };
   const search = (target: SearchTarget): Promise<FoundEnsemble> =>
-    start?.module ? searchInThread(start, target, parts, warn) : new MemberSearch(target, parts).found;
+    start?.module ? searchInThread(start, target, searchParts, warn) : new MemberSearch(target, searchParts).found;
   const create = ({ id, servers, configVersion, reconfigEnabled, ensembleId }: PortableNodeOptions): EnsembleNode =>
     buildNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId }, warn).node;
   const memory = dataDir === undefined ? null : membershipStore(dataDir, own.fileMode);

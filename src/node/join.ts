@@ -12,6 +12,7 @@ import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
 import { silent } from '../session/listeners.ts';
+import { loggerOf } from '../session/logging.ts';
 import { isApplied } from '../session/members.ts';
 import { badOption } from '../session/options.ts';
 import { octetsFromText } from '../util/bytes.ts';
@@ -108,7 +109,7 @@ export async function joinEnsemble(
   { memory, hasStorage, search, create }: JoinHost,
 ): Promise<EnsembleNode> {
   const { join, self, id, signal, ...rest } = options;
-  const logger = rest.logger ?? silent;
+  const logger = loggerOf(rest.logger) ?? silent;
   const { servers, chroot } = parseConnectString(join, 'join');
   if (chroot !== '') throw badOption('join', 'must be a list of host:electionPort', join);
   if ('standalone' in rest && rest.standalone === true) throw badOption('standalone', 'must be false with join', true);
@@ -164,7 +165,8 @@ export async function joinEnsemble(
  * is then the same member on every start, and one that has lost its data is an empty voter.
  */
 async function storedIn(storage: Storage | null, options: JoiningNodeOptions): Promise<StoredMembership> {
-  const { self, clock, logger = silent } = options;
+  const { self, clock } = options;
+  const logger = loggerOf(options.logger) ?? silent;
   const hash = Number.parseInt(
     md5Hex(octetsFromText(`${self.host} ${self.quorumPort} ${self.electionPort}`)).slice(0, 8),
     16,

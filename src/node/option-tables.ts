@@ -8,6 +8,7 @@ import type { Id } from '../model/records.ts';
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../seams/http.ts';
 import type { QuorumSaslOptions, QuorumSecurity, QuorumTlsOptions } from '../seams/quorum-security.ts';
 import type { TlsClientOptions, TlsOptions, TlsServerOptions } from '../seams/tls.ts';
+import { isLogger, LOGGER_FORMS } from '../session/logging.ts';
 import {
   boolean,
   callback,
@@ -280,7 +281,7 @@ export const CONNECT_SESSION_RULES = {
   sockets: withMethods('connect'),
   clock: withMethods('now', 'setTimer', 'clearTimer'),
   random: withMethods('below'),
-  logger: orNull(callback),
+  logger: orNull(typed(LOGGER_FORMS, isLogger)),
   auth: orNull(listOf(fields<Credential>({ scheme: checkedOnUse, credential: checkedOnUse }))),
   sasl: fields<SaslLogin>({ username: checkedOnUse, password: checkedOnUse }),
   secret: string,

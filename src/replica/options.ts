@@ -17,6 +17,7 @@ import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
 import { Audit } from '../session/audit.ts';
 import { silent } from '../session/listeners.ts';
+import { isLogger, LOGGER_FORMS, loggerOf } from '../session/logging.ts';
 import { badOption, flag, integerOption } from '../session/options.ts';
 import { isProcedureName } from '../session/procedures.ts';
 import { MAX_SERVER_ID, type SessionIdShare } from '../session/session-id.ts';
@@ -133,10 +134,11 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
   const self = servers.find((server) => server.id === id);
   if (self === undefined)
     throw badOption('id', `must be the id of one of the servers (${servers.map((s) => s.id).join(', ')})`, id);
-  if (options.logger !== undefined && typeof options.logger !== 'function')
-    throw badOption('logger', 'must be a function', options.logger);
+  if (options.logger !== undefined && !isLogger(options.logger))
+    throw badOption('logger', `must be ${LOGGER_FORMS}`, options.logger);
+  const logger = loggerOf(options.logger) ?? silent;
   const configVersion = resolveVersion(options.configVersion ?? ZXID_NONE);
-  const auth = resolveAuth(options, options.logger ?? silent);
+  const auth = resolveAuth(options, logger);
   return {
     id,
     self,
@@ -151,7 +153,7 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
     storage: seam('storage', options.storage, ['open', 'recover', 'append']),
     clock: seam('clock', options.clock, ['now', 'wall', 'setTimer', 'clearTimer', 'defer']),
     random: seam('random', options.random, ['below']),
-    logger: options.logger ?? silent,
+    logger,
     metrics: new ServerMetrics(),
     processMeter:
       options.processMeter === undefined
@@ -165,7 +167,7 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
     procedures: resolveProcedures(options.procedures ?? {}),
     // This validates `environment`, which the audit log calls.
     port: resolvePort(options, auth.clientSecrets),
-    audit: resolveAudit(options),
+    audit: resolveAudit(options, logger),
   };
 }
 
@@ -189,12 +191,10 @@ function resolveVersion(version: unknown): Long {
   return long;
 }
 
-function resolveAudit({
-  audit = false,
-  logger = silent,
-  environment = () => [],
-  id,
-}: PortableNodeOptions): Audit | null {
+function resolveAudit(
+  { audit = false, environment = () => [], id }: PortableNodeOptions,
+  logger: Logger,
+): Audit | null {
   if (typeof audit !== 'boolean' && typeof audit !== 'function')
     throw badOption('audit', 'must be true, false or a function', audit);
   if (audit === false) return null;

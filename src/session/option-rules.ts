@@ -1,7 +1,8 @@
 import { ZabError } from '../model/errors.ts';
-import type { Logger } from '../seams/logger.ts';
+import type { Logger, ObjectLogger } from '../seams/logger.ts';
 import { closest } from '../util/closest.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
+import { loggerOf } from './logging.ts';
 
 /*
  * Validates an options object against a table of rules. An error names the type of an invalid value but never the
@@ -18,14 +19,14 @@ export type OptionRule = (value: unknown, name: string, warn: Warn) => unknown;
 export type OptionRules<Options> = Readonly<Record<keyof Options, OptionRule>>;
 
 /** Emits each distinct warning once, as a process warning and to the logger in `options`. */
-export function warnerOf(options?: { readonly logger?: Logger }): Warn {
-  const logger = options?.logger;
+export function warnerOf(options?: { readonly logger?: Logger | ObjectLogger }): Warn {
+  const logger = loggerOf(options?.logger);
   const seen = new Set<string>();
   return (message) => {
     if (seen.has(message)) return;
     seen.add(message);
     emitHostWarning(message);
-    if (typeof logger === 'function') logger('warn', message);
+    logger?.('warn', message);
   };
 }
 

@@ -4,6 +4,7 @@ import type { ConnectOptions } from '../client/options.ts';
 import { CONNECT_SESSION_RULES } from '../node/option-tables.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { LISTENER_FAILED } from '../session/listeners.ts';
+import { loggerOf } from '../session/logging.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import { awaitable } from './awaitable.ts';
 import type { CrashKind } from './network/network.ts';
@@ -154,7 +155,7 @@ export class SimClient {
       logger: (level, message, fields) => {
         if (level !== 'debug') machine.kernel.note(this.id, `${level}: ${message}`);
         if (message === LISTENER_FAILED) this.#setup.failed(fields?.error);
-        options.logger?.(level, message, fields);
+        loggerOf(options.logger)?.(level, message, fields);
       },
     });
     session.on('state', (state) => {

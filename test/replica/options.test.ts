@@ -140,7 +140,7 @@ test.each<[string, Partial<Record<keyof PortableNodeOptions, unknown>>]>([
   ['storage: must be an object', { storage: {} }],
   ['clock: must be an object', { clock: { now: Date.now } }],
   ['random: must be an object', { random: Math.random }],
-  ['logger: must be a function', { logger: console }],
+  ['logger: must be a function', { logger: { info() {} } }],
   ['tickTime: must be an integer from 1', { tickTime: 0 }],
   ['tickTime: must be an integer from 1', { tickTime: 1.5 }],
   ['initLimit: must be an integer from 1', { initLimit: -1 }],
