@@ -71,7 +71,7 @@ export interface CopyHost {
 }
 
 /** Starts one copy of a fleet, and resolves once it serves as a member. */
-export function startCopy(fleet: ResolvedFleet, host: CopyHost): Promise<EnsembleNode> {
+export function startCopy(fleet: ResolvedFleet, host: CopyHost): Promise<LocalNode> {
   return new Copy(fleet, host).start();
 }
 
@@ -120,7 +120,7 @@ class Copy {
     this.#startedAt = clock.now();
   }
 
-  async start(): Promise<EnsembleNode> {
+  async start(): Promise<LocalNode> {
     const { signal } = this.#host;
     const aborted = (): void => {
       this.#abortLock();
@@ -337,7 +337,7 @@ class Copy {
 
   // ---- the node ----
 
-  async #serve(ensemble: EnsembleInfo): Promise<EnsembleNode> {
+  async #serve(ensemble: EnsembleInfo): Promise<LocalNode> {
     const { id, hasServed = false } = this.#record;
     const { clock, client } = this.#host;
     const address = (): Address => this.#peers.ownAddress ?? { host: '127.0.0.1', port: this.#slot.port };

@@ -1,15 +1,17 @@
-import { loggerOf } from '../session/logging.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import { HOW_TO_MAKE_SECRET, secretsOf } from '../auth/secrets.ts';
 import { type CopyHost, startCopy } from '../fleet/copy.ts';
 import { type ResolvedFleet, resolveFleet } from '../fleet/options.ts';
 import { PORTS_PER_COPY } from '../fleet/status.ts';
 import { ZabError } from '../model/errors.ts';
+import type { LocalNode } from '../node/ensemble-node.ts';
 import { clientOf } from '../node/join.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
+import { loggerOf } from '../session/logging.ts';
 import type { Warn } from '../session/option-rules.ts';
 import { badOption } from '../session/options.ts';
 import { buildNode } from './build-node.ts';
+import { startInDirectory } from './claimed-directories.ts';
 import { type AnyOptions, checkedNodeOptions } from './defaults.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import type { FleetOptions, SingleServerOptions } from './fleet-options.ts';
@@ -63,7 +65,7 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
   checkClientAccess(checked, fleet, warn);
   const create: CopyHost['create'] = (own, service) =>
     buildNode({ ...options, ...own }, warn, { copy: service, transparentFailover: true });
-  return startCopy(fleet, {
+  const parts: CopyHost = {
     ...options,
     fs: nodeFileSystem({ roots: [dataDir], fileMode: rest.fileMode }),
     sockets: quorumSockets(options, {}).sockets,
@@ -73,7 +75,8 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
     client: clientOf(options),
     signal,
     create,
-  });
+  };
+  return startInDirectory(checked, warn, () => startCopy(fleet, parts));
 }
 
 /** The start would otherwise wait for the copy itself to release the port. */
@@ -107,6 +110,12 @@ export async function createSingleServer(given: SingleServerOptions, warn: Warn)
   const checked = checkedNodeOptions({ ...given, standalone: true }, warn);
   const options = { releaseTimeout: RELEASE_TIMEOUT, ...checked, id: SOLE_SERVER.id, servers: [SOLE_SERVER] };
   const { node } = buildNode(options, warn, { transparentFailover: true });
+  const { dataDir, storage } = checked;
+  if (dataDir === undefined || storage !== undefined) return startOrStop(node);
+  return startInDirectory({ ...checked, dataDir }, warn, () => startOrStop(node));
+}
+
+async function startOrStop(node: LocalNode): Promise<LocalNode> {
   try {
     await node.start();
     return node;

@@ -1,12 +1,13 @@
 // biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
-import { loggerOf } from '../session/logging.ts';
-import { detached } from '../util/detached.ts';
+
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../model/errors.ts';
 import { type DiscoveredOptions, type JoinSettings, joinEnsemble } from '../node/join.ts';
 import { type FoundEnsemble, MemberSearch, type SearchTarget } from '../node/member-search.ts';
+import { loggerOf } from '../session/logging.ts';
 import { type Warn, warnerOf, warnIneffective } from '../session/option-rules.ts';
+import { detached } from '../util/detached.ts';
 import { buildNode } from './build-node.ts';
 import { membershipStore } from './config/stored-members.ts';
 import { createCopy, createSingleServer, FLEET_ONLY } from './create-copy.ts';
@@ -31,7 +32,8 @@ export function createEnsembleNode<Procedures = any>(options: EnsembleNodeOption
  * `discover`, it starts a single server that opens no port for other servers.
  *
  * Rejects with BAD_OPTIONS, with ABORTED if the signal aborts, with DIRECTORY_LOCKED or PORT_UNAVAILABLE after
- * `releaseTimeout`, and with a {@link DataError} if the data directory belongs to another server or ensemble.
+ * `releaseTimeout`, and with a {@link DataError} if the data directory belongs to another server or ensemble. Unless
+ * `releaseTimeout` is set, DIRECTORY_LOCKED comes after a second if a node of this process keeps running there.
  */
 export function createEnsembleNode<Procedures = any>(
   options: FleetOptions | SingleServerOptions,

@@ -163,7 +163,7 @@ test('a directory that does not belong to this copy is refused and left alone', 
 test('a start waits until its predecessor has released the directory', async () => {
   const options = { discover: listOf(await slots(1)), voters: 1 };
   const old = await start(0, options);
-  const logger = (_level: string, text: string) => text.includes('for the previous process') && void old.shutdown();
+  const logger = (_level: string, text: string) => text.includes('for the previous node') && void old.shutdown();
   expect((await start(0, { ...options, logger })).id).toBe(old.id);
 });
 
