@@ -11,13 +11,15 @@ import { PageError } from './page-error.ts';
 export interface HistoryQuery {
   readonly signal: AbortSignal;
   readonly recursive?: boolean;
+  /** See {@link ReplicaPosition.applied}. */
+  readonly applied?: Long;
   /** Gets the ACL that the oldest snapshot has for a znode that is older than the log. */
   readonly onFirstAcl?: (acl: readonly Acl[]) => void;
 }
 
 /** The history of this server, read from its files. */
 export interface PageArchive {
-  openAt(moment: Moment, signal: AbortSignal): Promise<PastTree>;
+  openAt(moment: Moment, signal: AbortSignal, applied?: Long): Promise<PastTree>;
   history(path: string, query: HistoryQuery): AsyncIterable<ZnodeChange>;
   /** The earliest time that can be shown, in ms. Undefined if there is none yet. */
   beginning(signal: AbortSignal): Promise<number | undefined>;
@@ -32,6 +34,8 @@ const IDLE_TIMEOUT = 60_000;
 export interface ReplicaPosition {
   readonly epoch: number;
   readonly lastZxid: Long;
+  /** `lastZxid` if the replica is serving. Otherwise its tree can include the uncommitted end of its log. */
+  readonly applied?: Long;
 }
 
 interface CachedTree {
@@ -39,6 +43,7 @@ interface CachedTree {
   readonly tree: PastTree;
   /** The replica's last transaction before the build. */
   readonly head: Long;
+  readonly wasServing: boolean;
 }
 
 /** Builds one point-in-time tree at a time, and caches the last one, because the page reads many of its znodes. */
@@ -63,21 +68,21 @@ export class PastTrees {
     });
   }
 
-  async #get(moment: Moment, { epoch, lastZxid }: ReplicaPosition, signal: AbortSignal): Promise<PastTree> {
+  async #get(moment: Moment, { epoch, lastZxid, applied }: ReplicaPosition, signal: AbortSignal): Promise<PastTree> {
     if (signal.aborted) throw abortError(signal, undefined, 'not-done');
     // The history can be replaced between two epochs.
     const key = `${epoch} ${'zxid' in moment ? `zxid ${moment.zxid}` : moment.time}`;
-    if (this.#cached?.key === key && isCurrent(this.#cached, lastZxid)) return this.#cached.tree;
+    if (this.#cached?.key === key && isCurrent(this.#cached, lastZxid, applied)) return this.#cached.tree;
     this.#cached = undefined;
     // Without a logged transaction, nothing dates the snapshot, which might be the result of a restore.
     if ((await this.#archive.beginning(signal)) === undefined)
       throw new PageError(404, 'The log of this server has no transaction yet, so no past state is known.');
-    const tree = await this.#archive.openAt(moment, signal);
-    this.#cached = { key, tree, head: lastZxid };
+    const tree = await this.#archive.openAt(moment, signal, applied);
+    this.#cached = { key, tree, head: lastZxid, wasServing: applied !== undefined };
     return tree;
   }
 }
 
-/** A tree that reached the end of the log might lack transactions that have arrived since. */
-const isCurrent = ({ tree, head }: CachedTree, lastZxid: Long): boolean =>
-  compareZxid(tree.lastZxid, head) < 0 || zxidEquals(head, lastZxid);
+/** A tree that reached the end of the log might lack transactions that have arrived or been committed since. */
+const isCurrent = ({ tree, head, wasServing }: CachedTree, lastZxid: Long, applied: Long | undefined): boolean =>
+  (compareZxid(tree.lastZxid, head) < 0 || zxidEquals(head, lastZxid)) && wasServing === (applied !== undefined);

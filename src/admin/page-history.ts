@@ -2,7 +2,7 @@ import type { ZnodeChange } from '../archive/path-search.ts';
 import { Perms } from '../model/codes.ts';
 import type { Acl } from '../model/records.ts';
 import type { Caller } from './caller.ts';
-import type { PageArchive } from './page-archive.ts';
+import type { HistoryQuery, PageArchive } from './page-archive.ts';
 
 /** The maximum number of changes in one response. */
 const MAX_CHANGES = 200;
@@ -27,7 +27,7 @@ export async function visibleHistory(
   path: string,
   archive: PageArchive,
   caller: Caller,
-  signal: AbortSignal,
+  query: Pick<HistoryQuery, 'signal' | 'applied'>,
 ): Promise<VisibleHistory> {
   const isDeniedNow = (): boolean => caller.permitsAt(path, Perms.READ) === false;
   if (isDeniedNow()) return HIDDEN;
@@ -44,7 +44,7 @@ export async function visibleHistory(
     changes = [];
     total = 0;
   };
-  for await (const change of archive.history(path, { signal, onFirstAcl: (found) => void (aclInSnapshot = found) })) {
+  for await (const change of archive.history(path, { ...query, onFirstAcl: (found) => void (aclInSnapshot = found) })) {
     // The snapshot can be newer than an ACL change, so it does not show the ACL before that change.
     if (acl === undefined && change.type === 'aclChanged' && denies(undefined)) hideEarlier();
     acl = change.acl ?? acl;

@@ -39,7 +39,12 @@ interface ReadableTree {
   readonly rights: ReadRights;
   /** Set if corrupt or missing files make a past tree older than requested: its last transaction. */
   readonly damagedAfter?: string;
+  /** Set if the transactions of a past tree after this one are not known to be committed. */
+  readonly unconfirmedAfter?: string;
 }
+
+/** A serving replica knows of commits that its files do not show yet. */
+const appliedBy = ({ node }: ServiceHost): Long | undefined => (node.serving ? node.tree.lastZxid : undefined);
 
 /** The page's API for the tree. The caller sees what the client port would return to the same identities. */
 export class PageTree {
@@ -57,7 +62,8 @@ export class PageTree {
     const from = request.url.searchParams.get('from') ?? '0';
     if (!/^\d{1,10}$/.test(from)) throw new PageError(400, 'The parameter from must be the index of a child.');
     const view = await this.#viewOf(request, path);
-    return { ...(await this.#znode(path, view, request, Number(from))), damagedAfter: view.damagedAfter };
+    const { damagedAfter, unconfirmedAfter } = view;
+    return { ...(await this.#znode(path, view, request, Number(from))), damagedAfter, unconfirmedAfter };
   }
 
   /** Finds the paths that contain the text, yielding to the replica between slices. */
@@ -79,16 +85,18 @@ export class PageTree {
   /** The last changes of a znode, the newest first. */
   async history(request: PageRequest): Promise<unknown> {
     const { host, caller, signal } = request;
-    const { total, changes, isHidden } = await visibleHistory(pathOf(request), this.#past().archive, caller, signal);
+    const query = { signal, applied: appliedBy(host) };
+    const { total, changes, isHidden } = await visibleHistory(pathOf(request), this.#past().archive, caller, query);
     // The id of a session is enough to close it.
     const seesSessions = operators('dump')(caller, host) === undefined;
-    const shown = changes.map(({ type, time, zxid, session, data, bytes }) => ({
+    const shown = changes.map(({ type, time, zxid, session, data, bytes, unconfirmed }) => ({
       type,
       time,
       zxid: formatZxid(zxid),
       session: session === undefined || !seesSessions ? null : formatZxid(session),
       bytes,
       data: data ? base64(data) : null,
+      unconfirmed,
     }));
     return { total, changes: shown.reverse(), isHidden };
   }
@@ -130,11 +138,12 @@ export class PageTree {
     }
     const { archive, trees } = this.#past();
     const { epoch, tree: current } = host.node;
-    const past = await trees.at(momentOf(at), { epoch, lastZxid: current.lastZxid }, signal);
+    const past = await trees.at(momentOf(at), { epoch, lastZxid: current.lastZxid, applied: appliedBy(host) }, signal);
     return {
       tree: past,
       rights: pastRights(caller, { past, current, archive, root, signal }),
       damagedAfter: past.damage === undefined ? undefined : formatZxid(past.lastZxid),
+      unconfirmedAfter: past.unconfirmedAfter && formatZxid(past.unconfirmedAfter),
     };
   }
 

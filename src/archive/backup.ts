@@ -10,7 +10,7 @@ import type { ZnodeTree } from '../tree/tree.ts';
 import { octetsFromText } from '../util/bytes.ts';
 import { SnapshotError } from '../wire/snapshot.ts';
 import { type ArchiveOptions, checkPaths, type DataFiles, findFiles } from './data-files.ts';
-import { copyOfMoment, type Moment, readPast } from './past-tree.ts';
+import { copyOfMoment, type Moment, type PastState, readPast } from './past-tree.ts';
 import { READ_ATTEMPTS, runToCompletion } from './run-steps.ts';
 import { StateSink } from './state-sink.ts';
 
@@ -29,7 +29,15 @@ export interface Backup {
   readonly digest: Long;
   readonly znodes: number;
   readonly sessions: number;
+  /**
+   * Set if the state was read from a data directory that does not show that the transactions after this zxid were
+   * committed. They are included, because they might have been acknowledged. A backup file does not record this.
+   */
+  readonly unconfirmedAfter?: Long;
 }
+
+/** A state to write, from a data directory or a backup file. */
+export type ReadState = Pick<PastState, 'tree'> & Partial<Pick<PastState, 'unconfirmedAfter'>>;
 
 export interface BackupOptions extends ArchiveOptions {
   /**
@@ -70,8 +78,8 @@ function* save(dataDir: string, target: string, options: BackupOptions): Steps<B
 }
 
 /** Writes a state to a directory and reads it back. The file gets its final name once it is verified. */
-export function* store(disk: Disk, directory: string, reading: Steps<ZnodeTree>): Steps<Backup> {
-  const { temporary, zxid, digest } = yield* write(disk, directory, reading);
+export function* store(disk: Disk, directory: string, reading: Steps<ReadState>): Steps<Backup> {
+  const { temporary, zxid, digest, unconfirmedAfter } = yield* write(disk, directory, reading);
   try {
     const written = yield* check(disk, { path: temporary, zxid, compression: 'none' });
     if (!written.digest.equals(digest))
@@ -80,7 +88,7 @@ export function* store(disk: Disk, directory: string, reading: Steps<ZnodeTree>)
     yield* rejectForeignBackup(disk, { path: file, zxid, compression: 'none' }, digest);
     yield* disk.rename(temporary, file);
     yield* disk.syncDir(directory);
-    return { ...written, file };
+    return { ...written, file, ...(unconfirmedAfter && { unconfirmedAfter }) };
   } catch (error) {
     yield* discard(disk, temporary);
     throw error;
@@ -91,9 +99,9 @@ export function* store(disk: Disk, directory: string, reading: Steps<ZnodeTree>)
 function* write(
   disk: Disk,
   directory: string,
-  reading: Steps<ZnodeTree>,
-): Steps<{ temporary: string; zxid: Long; digest: Long }> {
-  const tree = yield* reading;
+  reading: Steps<ReadState>,
+): Steps<{ temporary: string; zxid: Long; digest: Long; unconfirmedAfter: Long | undefined }> {
+  const { tree, unconfirmedAfter } = yield* reading;
   // The membership is the old ensemble's. A new ensemble would adopt it as its own.
   tree.setConfig(octetsFromText(''), ZXID_NONE, 0);
   const source = tree.openSnapshot();
@@ -106,19 +114,19 @@ function* write(
   } finally {
     source.close();
   }
-  return { temporary, zxid: tree.lastZxid, digest: tree.digest() };
+  return { temporary, zxid: tree.lastZxid, digest: tree.digest(), unconfirmedAfter };
 }
 
 /** Reads the entire state and verifies its digests, retrying if a running server changes the files. */
-export function* readWithRetry(find: () => Steps<DataFiles>, options: BackupOptions): Steps<ZnodeTree> {
+export function* readWithRetry(find: () => Steps<DataFiles>, options: BackupOptions): Steps<ReadState> {
   for (let attempt = 1; ; attempt++) {
     try {
       const files = yield* find();
-      const { tree, damage: corruption } = yield* readPast(
-        files,
-        options.moment ?? { zxid: Long.MAX_UNSIGNED_VALUE },
-        true,
-      );
+      const {
+        tree,
+        damage: corruption,
+        unconfirmedAfter,
+      } = yield* readPast(files, options.moment ?? { zxid: Long.MAX_UNSIGNED_VALUE }, true);
       if (corruption !== undefined) {
         throw corrupt(
           `${corruption}. Nothing was written. The readable state ends at ${formatZxid(tree.lastZxid)}: \`backup --to\` saves it`,
@@ -126,7 +134,7 @@ export function* readWithRetry(find: () => Steps<DataFiles>, options: BackupOpti
       }
       if (tree.digestMismatches > 0)
         throw corrupt(`${files.dirs.snapshots}: the digests in its files do not match its znodes`);
-      return tree;
+      return { tree, unconfirmedAfter };
     } catch (error) {
       const isTransient = !(error instanceof DiskError) || error.code === 'ENOENT';
       if (!isTransient || attempt === READ_ATTEMPTS || options.signal?.aborted) throw error;

@@ -32,6 +32,8 @@ export interface ArchiveOptions {
   readonly fs: FileSystem;
   readonly gunzip?: NewGunzip;
   readonly clock: Clock;
+  /** The last transaction of the server that uses the files, taken while it was serving and before this call. */
+  readonly applied?: Long;
 }
 
 /** The files of a data directory. They are only read, so a server can be using them. */
@@ -43,6 +45,8 @@ export interface DataFiles {
   /** Oldest first. */
   readonly logs: readonly LogFile[];
   readonly watermark: Watermark;
+  /** See {@link ArchiveOptions.applied}. */
+  readonly applied: Long | undefined;
 }
 
 /**
@@ -108,6 +112,7 @@ export function* findFiles(
     disk,
     dirs,
     watermark,
+    applied: options.applied,
     snapshots: yield* listSnapshots(disk, snapshots),
     logs: yield* listLogs(disk, dirs.logs),
   };

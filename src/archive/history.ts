@@ -10,6 +10,7 @@ import { OPEN_ACL } from '../tree/acl.ts';
 import { OPEN_KEY } from '../tree/acl-table.ts';
 import { inner } from '../tree/paths.ts';
 import { decodeTxn } from '../wire/txn.ts';
+import { readCommitted } from './committed.ts';
 import { replayComplete } from './completeness.ts';
 import { type ArchiveOptions, type DataFiles, findFiles, precedingZxid } from './data-files.ts';
 import { PathSearch, type ZnodeChange } from './path-search.ts';
@@ -35,18 +36,22 @@ export async function* history(
   onFirstAcl?: (acl: readonly Acl[]) => void,
 ): AsyncGenerator<ZnodeChange, void, undefined> {
   const found: ZnodeChange[] = [];
-  const search = new PathSearch(checkedPath(path), options.recursive ?? false, (change) => void found.push(change));
-  yield* streamResults(read(dataDir, search, options, inner(path), onFirstAcl), found, options.signal);
+  yield* streamResults(read(dataDir, checkedPath(path), options, found, onFirstAcl), found, options.signal);
 }
 
 function* read(
   dataDir: string,
-  search: PathSearch,
-  options: ArchiveOptions,
   path: string,
+  options: HistoryOptions,
+  found: ZnodeChange[],
   onFirstAcl?: (acl: readonly Acl[]) => void,
 ): Steps<void> {
+  const { recursive = false } = options;
   const files = yield* findFiles(dataDir, options);
+  const committed = yield* readCommitted(files);
+  const search = new PathSearch(path, recursive, (change) => {
+    found.push(committed.includes(change.zxid) ? change : { ...change, unconfirmed: true });
+  });
   const { disk, logs } = files;
   let base = logs.length === 0 ? undefined : precedingZxid(logs[0].zxid);
   if (base === undefined || !zxidEquals(base, ZXID_NONE)) {
@@ -57,7 +62,7 @@ function* read(
       for (const record of batch) {
         // The log records all later changes.
         if (isBeforeLog(record.mzxid)) search.record(record);
-        if (record.path !== path || !isBeforeLog(record.czxid)) continue;
+        if (record.path !== inner(path) || !isBeforeLog(record.czxid)) continue;
         const acl = record.aclKey === OPEN_KEY ? OPEN_ACL : acls.find(({ key }) => key === record.aclKey)?.acl;
         if (acl !== undefined) onFirstAcl?.(acl);
       }

@@ -17,6 +17,7 @@ import { TreeLoader } from '../tree/tree-loader.ts';
 import { SnapshotError } from '../wire/snapshot.ts';
 import { decodeTxn } from '../wire/txn.ts';
 import { payloadTime } from '../wire/txnlog.ts';
+import { readCommitted } from './committed.ts';
 import { replayComplete } from './completeness.ts';
 import { type ArchiveOptions, type DataFiles, findFiles, precedingZxid } from './data-files.ts';
 import { runToCompletion } from './run-steps.ts';
@@ -31,11 +32,20 @@ export class PastTree extends TreeView {
    * the requested one.
    */
   readonly damage: string | undefined;
+  /**
+   * Whether the tree includes transactions that the files do not show to be committed. They might have been
+   * acknowledged a moment ago, or dropped by the next leader.
+   */
+  readonly unconfirmed: boolean;
+  /** If the tree is {@link unconfirmed}, the zxid after which those transactions begin. */
+  readonly unconfirmedAfter: Long | undefined;
   readonly #tree: ZnodeTree;
 
-  constructor(tree: ZnodeTree, damage: string | undefined) {
+  constructor(tree: ZnodeTree, damage: string | undefined, unconfirmedAfter?: Long) {
     super({ tree });
     this.damage = damage;
+    this.unconfirmed = unconfirmedAfter !== undefined;
+    this.unconfirmedAfter = unconfirmedAfter;
     this.#tree = tree;
   }
 
@@ -69,18 +79,20 @@ export function copyOfMoment(moment: Moment): Moment {
 }
 
 function* read(dataDir: string, moment: Moment, options: ArchiveOptions): Steps<PastTree> {
-  const { tree, damage } = yield* readPast(yield* findFiles(dataDir, options), moment, false);
-  return new PastTree(tree, damage);
+  const { tree, damage, unconfirmedAfter } = yield* readPast(yield* findFiles(dataDir, options), moment, false);
+  return new PastTree(tree, damage, unconfirmedAfter);
 }
 
-/** A past tree, and why it is older than requested. */
+/** A past tree, with the fields of {@link PastTree}. */
 export interface PastState {
   readonly tree: ZnodeTree;
   readonly damage: string | undefined;
+  readonly unconfirmedAfter: Long | undefined;
 }
 
 /** Reads the tree at a point in time. With `digest`, it verifies the digests in the files. */
 export function* readPast(files: DataFiles, moment: Moment, digest: boolean): Steps<PastState> {
+  const committed = yield* readCommitted(files);
   const { limit, precedesLog } =
     'zxid' in moment
       ? { limit: checkedLong('the zxid', moment.zxid), precedesLog: false }
@@ -105,7 +117,8 @@ export function* readPast(files: DataFiles, moment: Moment, digest: boolean): St
   }
   start ??= { tree: new ZnodeTree({ digest }), reach: ZXID_NONE };
   const corruption = yield* untilCorruption(complete(files, start, limit));
-  return { tree: start.tree, damage: corruption === undefined ? undefined : [corruption, ...faults].join('; ') };
+  const damage = corruption === undefined ? undefined : [corruption, ...faults].join('; ');
+  return { tree: start.tree, damage, unconfirmedAfter: committed.endBefore(start.tree.lastZxid) };
 }
 
 /** The tree of a fuzzy snapshot, and the last transaction that it partly contains. */

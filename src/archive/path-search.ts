@@ -24,6 +24,11 @@ export interface ZnodeChange {
   readonly data?: Uint8Array | null;
   /** The new ACL, for `created` and `aclChanged`. */
   readonly acl?: readonly Acl[];
+  /**
+   * Set if the files do not show that the change was committed. It might have been acknowledged a moment ago, or
+   * dropped by the next leader.
+   */
+  readonly unconfirmed?: true;
 }
 
 /**

@@ -8,9 +8,16 @@ import { openDirs, storeDirsOf } from '../storage/placement.ts';
 import { isSnappy } from '../storage/snappy.ts';
 import { type Steps, step } from '../storage/steps.ts';
 import { EMPTY_WATERMARK, encodeSlot, SLOT_BYTES } from '../storage/watermark.ts';
-import type { ZnodeTree } from '../tree/tree.ts';
 import { JuteWriter } from '../wire/jute.ts';
-import { type Backup, isServerDirectory, loadBackup, readWithRetry, store, summaryOf } from './backup.ts';
+import {
+  type Backup,
+  isServerDirectory,
+  loadBackup,
+  type ReadState,
+  readWithRetry,
+  store,
+  summaryOf,
+} from './backup.ts';
 import { type ArchiveOptions, checkPaths, findFiles, namesIfDirectory } from './data-files.ts';
 import { runToCompletion } from './run-steps.ts';
 
@@ -43,11 +50,11 @@ function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<B
     // The new ensemble must not derive the same epoch from the clock as one that has just stopped.
     yield* step((done) => clock.setTimer(EPOCH_TIME - (clock.wall() % EPOCH_TIME), () => done(null)));
     let restored!: Backup;
-    function* restoring(): Steps<ZnodeTree> {
-      const tree = yield* reading;
-      restored = summaryOf(source, tree);
+    function* restoring(): Steps<ReadState> {
+      const { tree, unconfirmedAfter } = yield* reading;
+      restored = { ...summaryOf(source, tree), ...(unconfirmedAfter && { unconfirmedAfter }) };
       markRestored(tree, zxidAfter(tree.lastZxid));
-      return tree;
+      return { tree };
     }
     const { file, zxid } = yield* store(disk, snapshots, restoring());
     yield* writeWatermark(disk, snapshots, zxid);
@@ -75,7 +82,7 @@ function* writeWatermark(disk: Disk, directory: string, zxid: Long): Steps<void>
 }
 
 /** Determines what kind of source `source` is. Returns the steps that read its state. */
-function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps<Steps<ZnodeTree>> {
+function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps<Steps<ReadState>> {
   if ((yield* disk.size(source)) < 0) throw badArgument(`${source} does not exist`);
   const names = yield* namesIfDirectory(disk, source);
   if (names === undefined) return readFile(disk, source, options);
@@ -84,18 +91,23 @@ function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps
   const [newest] = yield* listSnapshots(disk, source);
   if (newest === undefined)
     throw badArgument(`${source} holds no backup named snapshot.<zxid>: specify the file itself`);
-  return loadBackup(disk, newest);
+  return readBackup(disk, newest);
 }
 
-function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<ZnodeTree> {
+function* readBackup(disk: Disk, file: SnapshotFile): Steps<ReadState> {
+  return { tree: yield* loadBackup(disk, file) };
+}
+
+function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<ReadState> {
   const named = snapshotAt(path);
   // A root keeps its slash: on Windows, `C:` alone is the current directory of that drive.
   const directory = path.includes('/') ? parentDirOf(path).replace(/^(?:[a-z]:)?$/i, '$&/') : '.';
   if (named === undefined || !isServerDirectory(directory, yield* disk.readdir(directory))) {
-    return yield* loadBackup(disk, { path, zxid: ZXID_NONE, compression: yield* compressionOf(disk, path) });
+    return yield* readBackup(disk, { path, zxid: ZXID_NONE, compression: yield* compressionOf(disk, path) });
   }
-  const tree = yield* readWithRetry(() => findFiles(directory, options, directory), options);
-  if (zxidEquals(tree.lastZxid, named.zxid)) return tree;
+  const state = yield* readWithRetry(() => findFiles(directory, options, directory), options);
+  const { tree } = state;
+  if (zxidEquals(tree.lastZxid, named.zxid)) return state;
   throw badArgument(
     `${path} is not a valid backup: the files next to it continue to ${formatZxid(tree.lastZxid)}. Restore ${directory} to include them`,
   );

@@ -38,7 +38,8 @@ export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> 
 /**
  * Reads a data directory at a point in time: after the transaction `zxid`, or at `time`, which means before the first
  * transaction with a later timestamp. A moment after the end of the log returns the latest tree. The files are only
- * read, so a running server can be using them, including Apache ZooKeeper.
+ * read, so a running server can be using them, including Apache ZooKeeper. The result is `unconfirmed` if it includes
+ * transactions that are not known to be committed.
  *
  * Rejects with BAD_ARGUMENTS if the moment precedes the oldest files, or if `dataDir` is not a data directory.
  */
@@ -51,7 +52,8 @@ export interface HistoryOptions extends Omit<PortableHistoryOptions, HostParts>,
 
 /**
  * Yields every change of a znode since the oldest log in a data directory, in order. The files are only read, so a
- * running server can be using them. They are streamed, so the history can be larger than memory.
+ * running server can be using them. They are streamed, so the history can be larger than memory. A change that is not
+ * known to be committed is `unconfirmed`.
  *
  * Throws BAD_ARGUMENTS for an invalid path, or if `dataDir` is not a data directory. If the log is corrupt, it throws
  * after yielding the changes before the corruption.
@@ -103,7 +105,7 @@ const withSlashes = (path: string): string =>
  *
  * @internal
  */
-type HostParts = 'fs' | 'gunzip' | 'clock';
+type HostParts = 'fs' | 'gunzip' | 'clock' | 'applied';
 
 /** `written` are the directories that the call writes to. archive/ reports those that are not paths. */
 function hostParts(
@@ -122,7 +124,7 @@ function hostParts(
 
 /** The admin page's access to the history in a server's own files. */
 export const pageArchive = (dataDir: string, dataLogDir: string | undefined): PageArchive => ({
-  openAt: (moment, signal) => portableOpenAt(dataDir, moment, { dataLogDir, signal, ...hostParts() }),
+  openAt: (moment, signal, applied) => portableOpenAt(dataDir, moment, { dataLogDir, signal, applied, ...hostParts() }),
   history: (path, { onFirstAcl, ...query }) =>
     portableHistory(dataDir, path, { dataLogDir, ...query, ...hostParts() }, onFirstAcl),
   beginning: (signal) => historyStartOf(dataDir, { dataLogDir, signal, ...hostParts() }),

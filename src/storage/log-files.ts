@@ -17,7 +17,7 @@ import { firstLogFor, type LogFile, listLogs, listSnapshots, type StoreDirs } fr
 import type { Steps } from './steps.ts';
 
 /** Reads one file up to byte `limit`. Errors name the file. */
-function* readLogFile(
+export function* readLogFile(
   disk: Disk,
   file: LogFile,
   limit: number,

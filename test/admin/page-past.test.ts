@@ -54,6 +54,15 @@ describe('PastTrees', () => {
     expect([await isBuilt(1, 6), await isBuilt(1, 7)]).toEqual([true, false]);
     expect([await isBuilt(2, 7), await isBuilt(1, 7), await isBuilt(1, 7, 2)]).toEqual([true, true, true]);
   });
+
+  it('builds a tree again once the replica serves, which can confirm it', async () => {
+    const { lastZxid } = position(5);
+    const open = vi.fn<PageArchive['openAt']>(async () => ({ lastZxid }) as PastTree);
+    const trees = treesOf(open);
+    for (const applied of [undefined, lastZxid, lastZxid])
+      await trees.at({ time: 1 }, { ...position(5), applied }, signal);
+    expect(open.mock.calls.map(([, , applied]) => applied)).toEqual([undefined, lastZxid]);
+  });
 });
 
 it('shows the tree after a zxid, and no time before a live restore', async () => {

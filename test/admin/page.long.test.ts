@@ -316,6 +316,25 @@ describe.runIf(has('chromium'))('with credentials', () => {
   });
 });
 
+describe.runIf(has('chromium'))('unconfirmed transactions', () => {
+  // test/archive/unconfirmed.long.test.ts shows when a server sets these fields.
+  it('marks changes and past trees that are not known to be committed', async () => {
+    const { node, port } = await startServer({ dataDir: join(folder, 'unconfirmed') });
+    await node.session.create('/a', 'doubtful');
+    const tab = await newTab();
+    await tab.route(/api\/(?:znode|history)/, async (route) => {
+      const body = await (await route.fetch()).json();
+      for (const change of body.changes ?? []) change.unconfirmed = true;
+      await route.fulfill({ json: { ...body, unconfirmedAfter: '0x100000001' } });
+    });
+    await tab.goto(`http://127.0.0.1:${port}/#/tree/a?at=${Date.now()}`);
+    await shows('.error', 'after 0x100000001 that are not known to be committed', tab);
+    await shows('td', 'created (unconfirmed)', tab);
+    await shows('.history', 'does not know whether they were committed', tab);
+    await tab.close();
+  });
+});
+
 describe.runIf(has('chromium'))('after failures', () => {
   it('cancels an abandoned past tree, refuses a time before a restore, and reports damaged files', async () => {
     const { node, port } = await startServer({ dataDir: join(folder, 'restored'), admin: { restore: true } });

@@ -169,7 +169,9 @@ describe('files of ZooKeeper', () => {
     const { code, stdout } = await run('backup', '--to', '0x100000030', dataDir, join(folder, 'earlier'));
     expect([code, stdout]).toEqual([
       0,
-      expect.stringMatching(/snapshot\.100000030\nzxid 0x100000030, digest 0x\w+, \d+ znodes, \d+ sessions\n$/),
+      expect.stringMatching(
+        /snapshot\.100000030\nzxid 0x100000030, digest 0x\w+, \d+ znodes, \d+ sessions, unconfirmed after 0x100000000\n$/,
+      ),
     ]);
     const [kept, past] = [
       await openAt(join(folder, 'earlier'), { time: Date.now() }).catch(() => undefined),

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { formatZxid, OPEN_ACL, openAt, READ_ACL } from '../../src/index.ts';
+import { eventually } from '../ensemble/client.ts';
 import { unpack, writeFiles } from '../storage/datadirs.ts';
 import { run } from './in-process.ts';
 import { COMMAND } from './server-process.ts';
@@ -51,6 +52,10 @@ describe('round trips', () => {
 
   it.each([[[]], [['--auth', 'digest:bob:pass']]])('creates children that the ACLs forbid, as %j', async (auth) => {
     const root = `/restricted${auth.length}`;
+    await eventually(
+      'the files show every commit',
+      async () => !(await openAt(dataDir, { time: Date.now() })).unconfirmed,
+    );
     expect(await run('copy', dataDir, '/variety', address, root, ...auth)).toMatchObject({ code: 0, stderr: '' });
     expect(await contents(session, root)).toEqual(await contents(session, '/variety'));
   });

@@ -64,6 +64,8 @@ export interface Znode {
   readonly page?: { readonly from: number; readonly size: number; readonly total: number };
   /** Set if damaged files end a past tree early: its last transaction. */
   readonly damagedAfter?: string;
+  /** Set if the transactions of a past tree after this one are not known to be committed. */
+  readonly unconfirmedAfter?: string;
   /** The changes that these credentials permit. Absent if the page is read-only. */
   readonly may?: Readonly<Record<PageChange['kind'], boolean>>;
 }
@@ -96,6 +98,8 @@ export interface HistoryEntry {
   readonly data: string | null;
   /** The size of all data. */
   readonly bytes: number;
+  /** Set if the change is not known to be committed. */
+  readonly unconfirmed?: true;
 }
 
 export interface History {

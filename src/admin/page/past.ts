@@ -46,7 +46,7 @@ export async function fillHistory(element: HTMLElement, path: string, signal: Ab
     const { total, changes, isHidden } = await fetchApi<History>('history', { path }, signal);
     const rows = changes.map((change) => [
       h('a', { href: linkTo(path, change) }, time(change.time)),
-      change.type,
+      change.unconfirmed ? `${change.type} (unconfirmed)` : change.type,
       change.zxid,
       change.session ?? '',
       dataText(change),
@@ -58,6 +58,8 @@ export async function fillHistory(element: HTMLElement, path: string, signal: Ab
       table(['time', 'change', 'zxid', 'session', 'data'], rows),
       more,
       isHidden && ' An earlier ACL hides older changes.',
+      changes.some(({ unconfirmed }) => unconfirmed) &&
+        ' This server has logged the unconfirmed changes, but does not know whether they were committed.',
     );
   } catch (error) {
     if (error instanceof UnreachableError) throw error;

@@ -33,6 +33,8 @@ export async function showTree(
     body,
     znode.damagedAfter !== undefined &&
       problem(`The files are damaged. This is the tree after ${znode.damagedAfter}, which is older than requested.`),
+    znode.unconfirmedAfter !== undefined &&
+      problem(`This tree includes transactions after ${znode.unconfirmedAfter} that are not known to be committed.`),
     h('div', { class: 'tree' }, new ChildList(znode, at, signal).element, h('div', { class: 'stack' }, ...details)),
   );
   await fillHistory(history, path, signal);

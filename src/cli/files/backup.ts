@@ -7,6 +7,7 @@ import { EXIT, type Subcommand } from '../subcommand.ts';
 import { findDirectories } from './directories.ts';
 import { FILE_MODE_OPTION, fileModeOf } from './file-mode.ts';
 import { progressOn } from './text.ts';
+import { unconfirmedState } from './unconfirmed.ts';
 
 const EXITS = 'Exit codes: 0 success, 1 failure (the reason is printed), 2 invalid command line or file.\n';
 
@@ -14,7 +15,8 @@ const BACKUP_USAGE = `Usage: zab-ensemble backup [options] <dataDir | zoo.cfg> <
 
 Writes the state of a server to snapshot.<zxid> in the directory, and verifies it by reading it back.
 The server can be running, and can be Apache ZooKeeper. Checksums and digests are verified too.
-Prints the file name, its last transaction and the digest of its znodes.
+Prints the file name, its last transaction and the digest of its znodes. "unconfirmed after ZXID"
+means that the later transactions are included, although the files do not show that they were committed.
 
   --to MOMENT       back up the state at that moment
   --file-mode MODE  the mode of new files, such as 0640; the default is fileMode in zoo.cfg, or 0600
@@ -60,7 +62,10 @@ export const restoreCommand: Subcommand<typeof FILE_MODE_OPTION> = {
   async run({ words: [source, place], values }, output) {
     const { dataDir, dataLogDir, fileMode: key } = await findDirectories(place);
     const fileMode = modeOf(values, key);
-    print(await restore(resolve(source), dataDir, { dataLogDir, fileMode, onProgress: progressOn(output) }), output);
+    const restored = await restore(resolve(source), dataDir, { dataLogDir, fileMode, onProgress: progressOn(output) });
+    print(restored, output);
+    if (restored.unconfirmedAfter !== undefined)
+      output.note(unconfirmedState(restored.unconfirmedAfter, 'A backup with --to'));
     await output.flush();
     return EXIT.ok;
   },
@@ -70,8 +75,9 @@ const modeOf = (values: { readonly 'file-mode'?: string }, key: string | undefin
   fileModeOf(values['file-mode']) ?? fileModeOf(key, 'fileMode');
 
 function print(done: Backup, output: Output): void {
-  const { file, zxid, digest, znodes, sessions } = done;
+  const { file, zxid, digest, znodes, sessions, unconfirmedAfter } = done;
   if (output.isJson) return output.line(jsonText(done));
   output.line(file);
-  output.line(`zxid ${formatZxid(zxid)}, digest ${formatZxid(digest)}, ${znodes} znodes, ${sessions} sessions`);
+  const doubt = unconfirmedAfter === undefined ? '' : `, unconfirmed after ${formatZxid(unconfirmedAfter)}`;
+  output.line(`zxid ${formatZxid(zxid)}, digest ${formatZxid(digest)}, ${znodes} znodes, ${sessions} sessions${doubt}`);
 }

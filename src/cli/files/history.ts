@@ -4,11 +4,13 @@ import { jsonText } from '../shell/text.ts';
 import { EXIT, type Subcommand } from '../subcommand.ts';
 import { findDirectories } from './directories.ts';
 import { aclText, dataText, progressOn, timeText } from './text.ts';
+import { unconfirmedChanges } from './unconfirmed.ts';
 
 const USAGE = `Usage: zab-ensemble history [options] <dataDir | zoo.cfg> <path>
 
 Prints every change of a znode that is recorded in the files of a server: time, zxid, session, type
-of change and data. The server can be running.
+of change and data. The server can be running. A line ends with (unconfirmed) if the files do not
+show that its change was committed.
 
   --from MOMENT    omit earlier changes
   --to MOMENT      omit later changes
@@ -35,6 +37,7 @@ export const historyCommand: Subcommand<typeof OPTIONS> = {
     const onProgress = progressOn(output);
     const { dataDir, dataLogDir } = await findDirectories(place);
     let isEmpty = true;
+    let unconfirmed = 0;
     try {
       for await (const change of history(dataDir, path, { dataLogDir, recursive: isRecursive, onProgress })) {
         if (from !== undefined && isBefore(change, from)) continue;
@@ -44,11 +47,13 @@ export const historyCommand: Subcommand<typeof OPTIONS> = {
           break;
         }
         isEmpty = false;
+        if (change.unconfirmed) unconfirmed++;
         output.line(output.isJson ? jsonOf(change) : textOf(change, isRecursive));
         if (!(await output.flushLater())) return EXIT.ok;
       }
     } finally {
       await output.flush();
+      if (unconfirmed > 0) output.note(unconfirmedChanges(unconfirmed));
     }
     if (isEmpty && !output.isJson)
       output.note(`${path}: no changes recorded in ${dataDir}${from || to ? ' for that period' : ''}`);
@@ -64,10 +69,11 @@ const isAfter = ({ zxid, time }: ZnodeChange, moment: GivenMoment): boolean =>
 
 const jsonOf = ({ time, ...change }: ZnodeChange): string => jsonText({ time: timeText(time), ...change });
 
-function textOf({ time, zxid, session, type, path, data, acl }: ZnodeChange, hasPath: boolean): string {
+function textOf({ time, zxid, session, type, path, data, acl, unconfirmed }: ZnodeChange, hasPath: boolean): string {
   const words = [timeText(time), formatZxid(zxid), session === undefined ? '-' : formatZxid(session), type];
   if (hasPath) words.push(path);
   if (data !== undefined) words.push(dataText(data));
   else if (acl !== undefined) words.push(aclText(acl));
+  if (unconfirmed) words.push('(unconfirmed)');
   return words.join(' ');
 }

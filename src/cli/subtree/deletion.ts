@@ -13,13 +13,18 @@ export interface Deletion {
   count: number;
   /** Whether it ended with the root of the subtree. */
   isComplete: boolean;
+  /** Set if its last transaction is not known to be committed. */
+  unconfirmed?: true;
 }
 
 /** The clients' deletions in the subtree `root`, in order of their start. It omits single znodes below the root. */
 export async function findDeletions(dataDir: string, root: string, options: HistoryOptions): Promise<Deletion[]> {
   const current = new Map<string, Deletion>();
   const found = new Set<Deletion>();
-  for await (const { type, path, zxid, time, session } of history(dataDir, root, { ...options, recursive: true })) {
+  for await (const { type, path, zxid, time, session, unconfirmed } of history(dataDir, root, {
+    ...options,
+    recursive: true,
+  })) {
     const key = session === undefined ? '' : formatZxid(session);
     let deletion = current.get(key);
     current.delete(key);
@@ -28,6 +33,7 @@ export async function findDeletions(dataDir: string, root: string, options: Hist
     if (deletion === undefined || time - deletion.lastTime > MAX_PAUSE)
       deletion = { zxid, time, lastZxid: zxid, lastTime: time, count: 0, isComplete: false };
     Object.assign(deletion, { lastZxid: zxid, lastTime: time, count: deletion.count + 1, isComplete: path === root });
+    if (unconfirmed) deletion.unconfirmed = true;
     if (!deletion.isComplete) current.set(key, deletion);
     if (deletion.isComplete || deletion.count > 1) found.add(deletion);
   }

@@ -64,5 +64,5 @@ function beforeDeletion(deletions: readonly Deletion[], output: Output): GivenMo
 const largest = (deletions: readonly Deletion[]): Deletion | undefined =>
   [...deletions].sort((a, b) => a.count - b.count).at(-1);
 
-const describe = ({ count, zxid, time }: Deletion): string =>
-  `the deletion of ${counted(count)} began with ${formatZxid(zxid)} at ${describeTime(time)}`;
+const describe = ({ count, zxid, time, unconfirmed }: Deletion): string =>
+  `the deletion of ${counted(count)} began with ${formatZxid(zxid)} at ${describeTime(time)}${unconfirmed ? ' (unconfirmed)' : ''}`;

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { type ConnectOptions, compareZxid, formatZxid, Long, openAt, ZabError } from '../../index.ts';
 import { findDirectories } from '../files/directories.ts';
 import { progressOn } from '../files/text.ts';
+import { unconfirmedState } from '../files/unconfirmed.ts';
 import type { Output } from '../output.ts';
 import { UsageError } from '../parse-options.ts';
 import { findDeletions } from './deletion.ts';
@@ -77,6 +78,7 @@ async function readFiles(source: Source, output: Output): Promise<Subtree> {
   const last = formatZxid(tree.lastZxid);
   if (tree.damage !== undefined) throw new Error(`${tree.damage}. The last readable state is --at ${last}`);
   if (moment !== undefined) output.note(`the last transaction up to that moment is ${last}`);
+  if (tree.unconfirmedAfter !== undefined) output.note(unconfirmedState(tree.unconfirmedAfter, '--at'));
   const znodes: StoredZnode[] = [];
   for (const [path, { data, stat }] of tree.walk(root)) {
     if (isWithin(path, SYSTEM_PATH)) continue;
