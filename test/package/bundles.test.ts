@@ -61,6 +61,17 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
+test('the built code constructs no Worker from a computed path, for which Turbopack compiles the whole package', () => {
+  const dist = join(root, 'dist');
+  const code = readdirSync(dist)
+    .filter((name) => /\.c?js$/.test(name))
+    .map((name) => readFileSync(join(dist, name), 'utf8'));
+  const scripts = code
+    .filter((text) => text.includes('node:worker_threads'))
+    .flatMap((text) => [...text.matchAll(/new [\w.]*Worker\((\w+)/g)]);
+  expect(new Set(scripts.map(([, script]) => script))).toEqual(new Set(['PROGRAM']));
+});
+
 test('without a bundler, the thread runs the installed worker.js', () => {
   expect(unbundled.missingModule.stack).toContain('/node_modules/zab-ensemble/dist/worker.js:');
 });

@@ -1,6 +1,6 @@
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { Worker } from 'node:worker_threads';
+import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { ZabError } from '../../model/errors.ts';
 import type { SearchTarget } from '../../node/member-search.ts';
 import type { Warn } from '../../session/option-rules.ts';
@@ -76,7 +76,9 @@ function moduleOf(thread: unknown): string | null {
  */
 export function startThread(name: string, start: ThreadStart, warn: Warn): ReplicaLink {
   const file = installedFile('worker.js');
-  const worker = new Worker(file ?? workerScript(), { workerData: start, name, eval: file === undefined });
+  const options: WorkerOptions = { workerData: start, name, eval: file === undefined };
+  // For `new` with a computed path, Turbopack compiles every file of the package, and fails on the declarations.
+  const worker: Worker = Reflect.construct(Worker, [file ?? workerScript(), options]);
   return new WorkerLink(worker, warn);
 }
 
