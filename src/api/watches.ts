@@ -4,7 +4,7 @@ import type Long from 'long';
 export interface WatchEvent {
   /**
    * The kind of change. `overflow` means that events might be missing, because the consumer fell behind by more than
-   * `capacity` or because the session was disconnected. Read the state again after it. The events that follow are
+   * `capacity`, the session was disconnected, or the replica has replaced its tree. Read the state again after it. The events that follow are
    * complete.
    */
   readonly type: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged' | 'overflow';

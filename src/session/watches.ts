@@ -267,8 +267,8 @@ export class Watches implements TreeWatcher, WatchRegistry {
   }
 
   /**
-   * The replica has replaced its whole tree. Every watch gets the events that it would have seen
-   * had the tree changed step by step.
+   * The replica has replaced its whole tree. Every watch gets the difference. That hides the changes in between, so a
+   * persistent watch then gets `overflow`.
    */
   treeReplaced(oldTree: ZnodeTree, newTree: ZnodeTree): void {
     const [before, after, zxid] = [oldTree.table, newTree.table, newTree.lastZxid];
@@ -283,6 +283,7 @@ export class Watches implements TreeWatcher, WatchRegistry {
     for (const watch of this.#persistent) {
       if (!watch.recursive)
         diffZnode(before, after, watch.path, (type, path) => this.#fire(watch, { type: typeName(type), path, zxid }));
+      this.#fire(watch, { type: 'overflow', path: watch.path, zxid });
     }
     for (const oneShots of this.#oneShots) {
       for (const watched of new Set([...oneShots.data.keys(), ...oneShots.child.keys()])) {

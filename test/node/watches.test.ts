@@ -271,13 +271,32 @@ test('a tree that is replaced fires what differs, once', async () => {
       'dataChanged /changed',
       'deleted /again',
       'deleted /gone',
+      'overflow /',
     ].sort(),
   );
-  expect(flat.seen).toEqual(['childrenChanged /parent']);
+  expect(flat.seen).toEqual(['childrenChanged /parent', 'overflow /parent']);
   // What fired is gone from the table, what did not is still there, and the new tree's events count.
   shots.seen.length = 0;
   for (const path of ['/same', '/changed', '/again', '/new', '/parent']) replica.elsewhere(setData(path, 'later'));
   expect(shots.seen).toEqual(['dataChanged /same']);
+});
+
+test('persistent watches get overflow if a new tree hides every change', async () => {
+  const { session, replica, node } = await openRig();
+  const { seen, note } = recorder();
+  node.watch('/brief', note);
+  session.watch('/', note, { recursive: true });
+  const events = node.watch('/brief');
+  replica.serve(false);
+  replica.replaceTree(
+    copyOf(replica.tree, (write) => [create('/brief'), remove('/brief')].forEach((op) => void write(op))),
+  );
+  expect(seen).toEqual([]);
+  replica.serve(true);
+  await session.ready();
+  replica.elsewhere(create('/later'));
+  expect(seen).toEqual(['overflow /brief', 'overflow /', 'created /later']);
+  expect((await events.next()).value).toMatchObject({ type: 'overflow', path: '/brief' });
 });
 
 const shotFor: Record<string, string> = {

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { Session } from '../../src/api/session.ts';
 import type { TreeReader } from '../../src/api/tree.ts';
+import type { WatchEvent } from '../../src/api/watches.ts';
 import { StateSink } from '../../src/archive/state-sink.ts';
 import { ZabError } from '../../src/model/errors.ts';
 import { epochOf, formatZxid, makeZxid, maxZxid, ZXID_NONE } from '../../src/model/zxid.ts';
@@ -14,6 +15,7 @@ import { REPLICAS } from '../../src/testing/server.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { ExactSnapshot } from '../../src/tree/exact-snapshot.ts';
+import { CONFIG_PATH } from '../../src/tree/paths.ts';
 import type { ZnodeTree } from '../../src/tree/tree.ts';
 import { restorePoint } from '../../src/tree/tree-diff.ts';
 import type { ZnodeData } from '../../src/tree/znode-data.ts';
@@ -44,7 +46,8 @@ const KINDS: readonly FaultKind[] = [
  * - RestoreAnswer: a restore that succeeded took effect, and one that was refused did not.
  * - ZxidsGrow: a write comes after all acknowledged ones, and after those of a backup's ensemble.
  * - RestoreEndsSessions: no session works on both sides of a restore.
- * - WatchesFollow: a copy that is kept by a recursive watch equals the tree.
+ * - WatchesFollow: a copy that is kept by a recursive watch equals the tree, and the watch reports
+ *   `overflow` for each restore.
  */
 export function restores(seed: number): RunOptions {
   const chance = new Chance(seed, 'restores');
@@ -227,7 +230,10 @@ class RestoreRun {
   async #watch({ node, server, sleep }: Program): Promise<void> {
     await node.start();
     const copy = new Map(node.tree.walk('/'));
-    const update = ({ path }: { readonly path: string }): void => {
+    const lastRestore = (): Long => node.tree.exists(CONFIG_PATH)!.pzxid;
+    let reported = lastRestore();
+    const update = ({ type, path }: WatchEvent): void => {
+      if (type === 'overflow') reported = lastRestore();
       const znode = node.tree.getData(path);
       if (znode === undefined) copy.delete(path);
       else copy.set(path, znode);
@@ -237,6 +243,8 @@ class RestoreRun {
       const [kept, shown] = [textOf([...copy].filter(([path]) => path.startsWith('/w'))), textOf(written(node.tree))];
       if (node.serving)
         this.#require(kept === shown, 'WatchesFollow', `server ${server} has [${shown}], its watch knows [${kept}]`);
+      if (node.serving)
+        this.#require(reported.eq(lastRestore()), 'WatchesFollow', `server ${server} has not reported a restore`);
       await sleep(2 * this.#sim.tickTime);
     }
   }

@@ -185,8 +185,8 @@ test('an application that leaves too much unread gets a new tree, and its watche
   await session.ready();
   expect(states).toEqual(['suspended', 'connected']);
   expect(threads.isLevel()).toBe(true);
-  expect(seen.map(({ type }) => type)).toEqual(Array.from({ length: 201 }, () => 'created'));
-  expect(new Set(seen.map(({ path }) => path)).size).toBe(201);
+  expect(seen.map(({ type }) => type)).toEqual([...Array.from({ length: 201 }, () => 'created'), 'overflow']);
+  expect(new Set(seen.map(({ path }) => path)).size).toBe(202);
 });
 
 test('the answer to a sync that was given up does not answer the next one', async () => {

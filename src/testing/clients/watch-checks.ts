@@ -7,14 +7,16 @@ import type { CommittedHistory, NodeLife, Step } from './committed.ts';
 import type { Handle } from './handle.ts';
 import type { LostWatch } from './lost-watch.ts';
 import type { ProcessLife } from './process-life.ts';
-import { isWithin, type ReportViolation, type TreeEvent } from './reference.ts';
+import { isWithin, type ReportViolation } from './reference.ts';
 import type { WireWatch } from './wire-log.ts';
 import { WirePersistentCheck } from './wire-watches.ts';
+
+type DueEvent = Omit<WatchEvent, 'zxid'>;
 
 /** The events that one watch must get for one step. */
 interface Due {
   readonly zxid: Long;
-  readonly events: TreeEvent[];
+  readonly events: DueEvent[];
   /** After a snapshot the order of the events is only partly defined. */
   readonly loose: boolean;
 }
@@ -29,12 +31,11 @@ export interface WatchHolder {
   isHeldBack(): boolean;
 }
 
-const describe = (event: TreeEvent & { zxid: Long }): string =>
-  `${event.type} ${event.path} at 0x${zxidHex(event.zxid)}`;
+const describe = (event: WatchEvent): string => `${event.type} ${event.path} at 0x${zxidHex(event.zxid)}`;
 
 /**
  * Checks a persistent watch with a listener. It must get each change below its path exactly once
- * and in order, from its registration to its end.
+ * and in order, from its registration to its end. For a replaced tree it must get the difference, and then `overflow`.
  */
 export class PersistentCheck {
   readonly name: string;
@@ -66,8 +67,7 @@ export class PersistentCheck {
   readonly #step = (step: Step): void => {
     if (this.owner.isOpen()) this.caughtUp();
     if (this.over) return;
-    const due = dueIn(this.#committed, step, this.path, this.#recursive);
-    if (due !== null) this.#due.push(due);
+    this.#due.push(...dueForPersistent(this.#committed, step, this.path, this.#recursive));
   };
 
   readonly deliver = (event: WatchEvent): void => {
@@ -102,8 +102,8 @@ export class PersistentCheck {
 }
 
 /** Index of an event among those that are due; -1 if it may not come next. */
-function place(due: Due, event: TreeEvent): number {
-  const same = (other: TreeEvent): boolean => other.type === event.type && other.path === event.path;
+function place(due: Due, event: DueEvent): number {
+  const same = (other: DueEvent): boolean => other.type === event.type && other.path === event.path;
   if (!due.loose) return same(due.events[0]) ? 0 : -1;
   const index = due.events.findIndex(same);
   // Deletions come first, children before parents. Then come the others, parents before children.
@@ -127,9 +127,16 @@ function dueIn(committed: CommittedHistory, step: Step, path: string, recursive:
   return events.length === 0 ? null : { zxid: entry.txn.header.zxid, events, loose: false };
 }
 
+function dueForPersistent(committed: CommittedHistory, step: Step, path: string, recursive: boolean): Due[] {
+  const changes = dueIn(committed, step, path, recursive);
+  const due = changes === null ? [] : [changes];
+  if (step.kind === 'replaced') due.push({ zxid: step.zxid, events: [{ type: 'overflow', path }], loose: false });
+  return due;
+}
+
 /**
  * Checks a persistent watch as an iterator with a small capacity. It may lose events only if its
- * consumer is slow, and then it must give `overflow`.
+ * consumer is slow or the tree is replaced, and then it must give `overflow`.
  */
 export class StreamCheck {
   readonly #name: string;
@@ -138,7 +145,7 @@ export class StreamCheck {
   readonly #committed: CommittedHistory;
   readonly #violation: ReportViolation;
   readonly #life: NodeLife;
-  readonly #due: (TreeEvent & { readonly zxid: Long })[] = [];
+  readonly #due: WatchEvent[] = [];
   /** How many events of `#due` may have been delivered or lost so far. */
   #reached: ReadonlySet<number> = new Set([0]);
   over = false;
@@ -162,8 +169,8 @@ export class StreamCheck {
   }
 
   readonly #step = (step: Step): void => {
-    const due = dueIn(this.#committed, step, this.#path, false);
-    for (const event of due?.events ?? []) this.#due.push({ ...event, zxid: due!.zxid });
+    for (const { events, zxid } of dueForPersistent(this.#committed, step, this.#path, false))
+      for (const event of events) this.#due.push({ ...event, zxid });
   };
 
   /** Called when the consumer took an event. */
@@ -172,14 +179,12 @@ export class StreamCheck {
     const isOverflow = event.type === 'overflow';
     if (isOverflow) this.overflows++;
     for (const at of this.#reached) {
-      // An overflow stands for at least one event more than the capacity, and has the zxid of the
-      // last of them.
-      const last = isOverflow ? this.#due.length - 1 : at;
-      for (let i = isOverflow ? at + this.#capacity : at; i <= last && i < this.#due.length; i++) {
-        const due = this.#due[i];
-        if (zxidEquals(due.zxid, event.zxid) && (isOverflow || (due.type === event.type && due.path === event.path)))
-          reached.add(i + 1);
-      }
+      const next = this.#due[at];
+      if (next?.type === event.type && next.path === event.path && zxidEquals(next.zxid, event.zxid))
+        reached.add(at + 1);
+      // Any other overflow stands for at least one event more than the capacity, and has the zxid of the last of them.
+      for (let i = at + this.#capacity; isOverflow && i < this.#due.length; i++)
+        if (zxidEquals(this.#due[i].zxid, event.zxid)) reached.add(i + 1);
     }
     if (reached.size > 0) {
       this.#reached = reached;
@@ -230,9 +235,9 @@ export class OneShotCheck {
   readonly #violation: ReportViolation;
   readonly #owner: WatchHolder;
   /** Changes before the answer of the read. The watch may have been set before any of them. */
-  readonly #early: (TreeEvent & { zxid: Long })[] = [];
+  readonly #early: WatchEvent[] = [];
   #set = false;
-  #due: (TreeEvent & { zxid: Long }) | null = null;
+  #due: WatchEvent | null = null;
   #received: WatchEvent | null = null;
   over = false;
 
