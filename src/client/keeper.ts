@@ -55,6 +55,8 @@ const SHORT_LIVED_MS = 100;
 const FAST_RECONNECTS = 8;
 /** How long a round waits for slow DNS lookups while it has other addresses to try, in ms. */
 const LOOKUP_WAIT = 500;
+/** The shortest timeout that ZooKeeper grants with its default tick, in ms. */
+const USUAL_MINIMUM = 4000;
 
 /**
  * Keeps one session connected: picks a server from the list, detects when it fails, and resumes the session on another.
@@ -67,6 +69,11 @@ export class SessionKeeper implements ConnectionOwner {
   password: Uint8Array;
   /** In ms. The requested timeout until a server has granted one. */
   timeout: number;
+  /**
+   * A lower bound of the timeout with which the session was created, and with which a new leader starts. Other servers
+   * than this version's grant a longer one on request, and nothing tells a client that resumes the original.
+   */
+  assuredTimeout: number;
   readOnly = false;
   /** The highest zxid seen in a reply. */
   lastZxid: Long = ZXID_NONE;
@@ -107,6 +114,7 @@ export class SessionKeeper implements ConnectionOwner {
     this.id = options.resume?.id ?? Long.UZERO;
     this.password = options.resume?.password ?? noPassword();
     this.timeout = options.timeout;
+    this.assuredTimeout = options.resume === null ? Number.POSITIVE_INFINITY : USUAL_MINIMUM;
     this.#servers = new ServerList(options);
     this.#attempt = new Timer(options.clock);
     this.#expiry = new Timer(options.clock);
@@ -200,6 +208,7 @@ export class SessionKeeper implements ConnectionOwner {
       this.password = new Uint8Array(response.password);
     }
     this.timeout = response.timeout;
+    this.assuredTimeout = Math.min(this.assuredTimeout, response.timeout);
     this.readOnly = readOnly;
     if (this.readOnly) this.#search.start();
     else this.#isKnownToQuorum = true;

@@ -101,6 +101,10 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return this.#keeper.timeout;
   }
 
+  protected override get assuredTimeout(): number {
+    return this.#keeper.assuredTimeout;
+  }
+
   override get isFinal(): boolean {
     return this.#hasEnded;
   }

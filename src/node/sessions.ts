@@ -228,8 +228,9 @@ export class Sessions implements SessionHost, SessionHolder {
     });
   }
 
-  #add(opening: PendingOpen, lastCxid: number): void {
-    const session = new LocalSession(this, opening.id, opening.settings, lastCxid);
+  /** A resumed session cannot have a longer timeout than the stored one, with which the next leader starts. */
+  #add(opening: PendingOpen, lastCxid: number, timeout = opening.settings.timeout): void {
+    const session = new LocalSession(this, opening.id, { ...opening.settings, timeout }, lastCxid);
     this.#sessions.set(session.id, session);
     this.control.holds?.(session.id, session.timeout);
     opening.succeed(session);
@@ -313,12 +314,14 @@ export class Sessions implements SessionHost, SessionHolder {
     if (opening === undefined) return;
     if (openings?.length === 0) this.#resuming.delete(sessionId);
     if (opening.wasAborted) return;
-    if (!opening.valid || !this.control.tree.sessions.has(sessionId))
+    const stored = this.control.tree.sessions.get(sessionId);
+    if (!opening.valid || stored === undefined)
       return opening.fail(unknownSession('the session has expired or was closed'));
     this.#sessions.get(sessionId)?.moved();
     this.#host.taken(sessionId, this);
     // Requests of an earlier handle might still complete. A random starting cxid avoids collisions with them.
-    this.#add(opening, this.random.below(0x40000000));
+    const timeout = Math.min(opening.settings.timeout, stored.timeout);
+    this.#add(opening, this.random.below(0x40000000), timeout);
   }
 
   /**

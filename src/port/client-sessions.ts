@@ -137,11 +137,17 @@ export class ClientSessions implements SessionHolder, SessionService {
     const { minSessionTimeout, maxSessionTimeout } = this.#options;
     const { control, ids } = this.#replica;
     const isNew = sessionId.isZero();
+    const wanted = Math.min(Math.max(timeout, minSessionTimeout), maxSessionTimeout);
     return {
       id: isNew ? ids.next((candidate) => control.tree.sessions.has(candidate) || this.isLocal(candidate)) : sessionId,
-      timeout: Math.min(Math.max(timeout, minSessionTimeout), maxSessionTimeout),
+      timeout: isNew ? wanted : this.#limited(sessionId, wanted),
       isNew,
     };
+  }
+
+  /** The next leader starts with the stored timeout, so a client must not count on a longer one. */
+  #limited(id: Long, timeout: number): number {
+    return Math.min(timeout, this.#replica.control.tree.sessions.get(id)?.timeout ?? timeout);
   }
 
   grant(client: Client, { id, timeout, isNew }: OfferedSession): void {
@@ -198,7 +204,8 @@ export class ClientSessions implements SessionHolder, SessionService {
       this.#sessions.get(id)?.close('its client has reconnected');
       this.#sessions.set(id, client);
       this.#replica.taken(id, this);
-      return client.open(id, timeout, sessionPassword(id));
+      // This server might have applied the creation only now.
+      return client.open(id, this.#limited(id, timeout), sessionPassword(id));
     }
     this.#confirmMissing(client, id);
   }

@@ -1,22 +1,16 @@
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
+import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../session/internals.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { clockOf, connected, isUnusable, onState, sessionEndedError, unlessAbandoned, until } from './waits.ts';
 
 /*
- * The leader expires sessions, but a client can be connected to any server. A partitioned follower keeps answering
- * pings until it times out on its leader, which can be long after the session expired. So a live connection proves
- * nothing. An acknowledged write or sync does, because it went through the leader.
- *
- * The constants are fractions of the session timeout.
+ * The client's side of the argument in docs/internals/protocol/sessions.md#holds. The constants are fractions of the
+ * session's assured timeout.
  */
 
-/**
- * How long after a request was sent its reply proves that the session is alive. The other half is a safety margin:
- * followers report their sessions to the leader only every half tick, which is up to a quarter of the timeout, and an
- * idle client pings only every third of it.
- */
+/** How long after a request was sent its reply proves that the session is alive. The rest is for clock drift. */
 const DURATION = 1 / 2;
 /** The age at which a lease in use is renewed. */
 const RENEW_AFTER = 1 / 6;
@@ -26,6 +20,8 @@ const FRESH = 1 / 4;
 const PAUSE = 1 / 12;
 /** The time allowed for a renewal after such a pause. Another thread might have kept the session alive. */
 const GRACE = 1 / 6;
+
+const timeoutOf = (session: Session): number => internalsOf(session).assuredTimeout?.() ?? session.timeout;
 
 /** The period during which the leader definitely has not expired a session. */
 class Lease {
@@ -47,7 +43,7 @@ class Lease {
 
   /** As a fraction of the timeout. */
   get age(): number {
-    return (this.#clock.now() - this.#confirmedAt) / this.#session.timeout;
+    return (this.#clock.now() - this.#confirmedAt) / timeoutOf(this.#session);
   }
 
   renewBy(request: Promise<unknown>): void {
@@ -82,7 +78,7 @@ class Lease {
   }
 
   #check(due = Number.POSITIVE_INFINITY): void {
-    const { timeout } = this.#session;
+    const timeout = timeoutOf(this.#session);
     const now = this.#clock.now();
     this.#timer = null;
     if (now - due > PAUSE * timeout && !this.#hadGrace) {
@@ -152,6 +148,8 @@ export function onDoubt(session: Session, path: string, listener: (reason: ZabEr
     if (isUnusable(session)) doubt(sessionEndedError(session));
     else if (session.state === 'suspended') mayBeLost('the session is suspended');
   };
+  const observer = (clockOf(session) as ObservingClock)[HOLD_OBSERVER];
+  if (observer !== undefined) stops.push(observer(session.id, timeoutOf(session), path));
   stops.push(onState(session, check));
   check();
   if (!isDone) stops.push(leaseOf(session).use(mayBeLost));

@@ -14,6 +14,8 @@ import { RequestWindow } from './request-window.ts';
 export interface BackpressureHost extends Omit<GateHost, 'pass'> {
   /** The session's client is alive. */
   touch(touch: SessionTouch): void;
+  /** A request of the session enters the protocol. If this server leads, the session must live for its timeout. */
+  promise(sessionId: Long, from: LinkToken | null): void;
 }
 
 /**
@@ -124,6 +126,7 @@ export class Backpressure {
   #pass(message: SessionMessage, from: LinkToken | null): void {
     const peer = this.#peer;
     if (this.#expiries.size > 0 && this.#expire(message)) return;
+    if (message.type === Packet.REQUEST) this.#host.promise(message.request.sessionId, from);
     if (from !== null) peer.forwarded(from, message);
     else if (message.type === Packet.REQUEST) peer.request(message.request);
     else peer.revalidate(message.sessionId, message.timeout as number);

@@ -352,6 +352,10 @@ export class ReplicaState implements StateMachine {
     for (const { sessionId, timeout } of touches) this.#touchKnown(sessionId, timeout, now);
   }
 
+  promise(sessionId: Long, from: LinkToken | null): void {
+    this.#tracker?.promise(sessionId, from ?? this.#localOwner, this.#host.now());
+  }
+
   revalidate(sessionId: Long, timeout: number, from: LinkToken | null): boolean {
     if (from !== null) this.#options.metrics.revalidations.add();
     if (!this.#touchKnown(sessionId, timeout, this.#host.now())) return false;

@@ -128,6 +128,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#backpressure = new Backpressure(this.#peer, options.clock, {
       uncommittedBytes: () => this.#state.uncommittedBytes,
       touch: (touch) => this.#state.touch([touch]),
+      promise: (sessionId, from) => this.#state.promise(sessionId, from),
       wake: () => this.#step(() => this.#backpressure.advance()),
     });
     this.#pacer = new LinkPacer(slicing);

@@ -3,7 +3,14 @@ import { LongMap } from '../util/long-map.ts';
 
 interface TrackedSession {
   readonly id: Long;
+  /** The timeout of its creation. No handle counts on a longer one. */
+  readonly opened: number;
+  /** The timeout that its owner was granted. */
+  granted: number;
+  /** The timeout of the last touch. */
   timeout: number;
+  /** It must not expire earlier, whatever later touches say. */
+  promised: number;
   /** The deadline of the bucket that it is in. */
   deadline: number;
   /** Reported as expired: no touch revives it. */
@@ -40,19 +47,35 @@ export class SessionTracker {
   touch(id: Long, timeout: number, now: number): boolean {
     let session = this.#sessions.get(id);
     if (session === undefined) {
-      session = { id, timeout, deadline: Number.NaN, closing: false, owner: null };
+      const timeouts = { opened: timeout, granted: timeout, timeout };
+      session = { id, ...timeouts, promised: now + timeout, deadline: Number.NaN, closing: false, owner: null };
       this.#sessions.set(id, session);
     }
     if (session.closing) return false;
     session.timeout = timeout;
-    const deadline = (Math.floor((now + timeout) / this.#tick) + 1) * this.#tick;
-    if (deadline === session.deadline) return true;
+    this.#schedule(session, now + timeout);
+    return true;
+  }
+
+  /**
+   * A request of the session has arrived through `from`. Its reply lets the client count on the session for a timeout
+   * (docs/internals/protocol/sessions.md#holds). A handle that has lost the session can have any timeout.
+   */
+  promise(id: Long, from: object, now: number): void {
+    const session = this.#sessions.get(id);
+    if (session === undefined) return;
+    const timeout = Math.max(session.timeout, session.owner === from ? session.granted : session.opened);
+    session.promised = Math.max(session.promised, now + timeout);
+  }
+
+  #schedule(session: TrackedSession, end: number): void {
+    const deadline = (Math.floor(end / this.#tick) + 1) * this.#tick;
+    if (deadline === session.deadline) return;
     this.#leaveBucket(session);
     session.deadline = deadline;
     const bucket = this.#buckets.get(deadline);
     if (bucket !== undefined) bucket.add(session);
     else this.#buckets.set(deadline, new Set([session]));
-    return true;
   }
 
   #leaveBucket(session: TrackedSession): void {
@@ -77,8 +100,9 @@ export class SessionTracker {
     const due = [...this.#buckets.keys()].filter((deadline) => deadline <= now).sort((a, b) => a - b);
     for (const deadline of due) {
       for (const session of this.#buckets.get(deadline) ?? []) {
-        session.closing = true;
-        out.push(session);
+        session.closing = session.promised <= now;
+        if (session.closing) out.push(session);
+        else this.#schedule(session, session.promised);
       }
       this.#buckets.delete(deadline);
     }
@@ -92,10 +116,13 @@ export class SessionTracker {
 
   /**
    * Makes `owner`, which represents a server's connection, the only one through which the session can send requests.
+   * It was granted the timeout of the last touch.
    */
   setOwner(id: Long, owner: object): void {
     const session = this.#sessions.get(id);
-    if (session !== undefined) session.owner = owner;
+    if (session === undefined) return;
+    session.owner = owner;
+    session.granted = session.timeout;
   }
 
   /**

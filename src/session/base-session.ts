@@ -91,6 +91,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       closing: this.closeCalled.signal,
       drain: options.drain,
       retainsCalls: options.transparentFailover,
+      assuredTimeout: () => this.assuredTimeout,
       suspendedAt: () => this.suspendedAt,
       unavailableReason: () => (this.currentState === 'suspended' ? this.suspensionReason() : undefined),
     };
@@ -98,6 +99,10 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   get state(): SessionState {
     return this.currentState;
+  }
+
+  protected get assuredTimeout(): number {
+    return this.timeout;
   }
 
   get isFinal(): boolean {

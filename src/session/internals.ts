@@ -1,3 +1,4 @@
+import type Long from 'long';
 import type { Clock } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
 import type { Drain } from './drain.ts';
@@ -15,10 +16,20 @@ export interface SessionInternals {
   readonly retainsCalls?: boolean;
   /** Ends the recipes on this session when its node shuts down. A network session has none. */
   readonly drain?: Drain;
+  /** A timeout that no leader undercuts, in ms (docs/internals/protocol/sessions.md#holds). */
+  assuredTimeout(): number;
   /** When the session was last suspended, by `clock.now()`. */
   suspendedAt(): number;
   /** Why calls cannot be served now; undefined if no reason is known. */
   unavailableReason(): unknown;
+}
+
+/** The key under which a simulated clock learns of the holds of its process. */
+export const HOLD_OBSERVER: unique symbol = Symbol.for('zab-ensemble.hold-observer');
+
+export interface ObservingClock extends Clock {
+  /** A hold has started. The returned function is called when it is in doubt or has ended. */
+  [HOLD_OBSERVER]?: (sessionId: Long, timeout: number, path: string) => () => void;
 }
 
 /** Empty for a session that this library did not create. */

@@ -10,6 +10,7 @@ import type { ZnodeTree } from '../tree/tree.ts';
 import { asError } from '../util/assert.ts';
 import { awaitable } from './awaitable.ts';
 import { Checks } from './checks/all.ts';
+import { Holds } from './checks/holds.ts';
 import { type ClientOptions, SimClient } from './client.ts';
 import { type Remains, SimDisk } from './disk/disk.ts';
 import { SimNetwork } from './network/network.ts';
@@ -85,6 +86,7 @@ export class Simulation implements Disposable {
   readonly #scopes: Scopes;
   readonly #ensemble: SharedOptions;
   readonly #probes: ProbeFanOut;
+  readonly #holds: Holds;
   /** The tick of every node, ms. */
   readonly tickTime: number;
   #filter: SendFilter | null = null;
@@ -112,7 +114,8 @@ export class Simulation implements Disposable {
     const [min, max] = options.latency ?? [0.1, 2];
     this.network.latency = { min, max };
     this.checks = new Checks(specs, (violation) => this.kernel.fail(violation));
-    this.#probes = new ProbeFanOut([this.checks, this.durable]);
+    this.#holds = new Holds(this.kernel);
+    this.#probes = new ProbeFanOut([this.checks, this.durable, this.#holds]);
     this.tickTime = this.#ensemble.tickTime ?? 2000;
     for (const spec of specs) this.#servers.set(spec.id, this.#newServer(spec, [...specs]));
     this.network.alias(ENSEMBLE_NAME, this.servers);
@@ -184,6 +187,7 @@ export class Simulation implements Disposable {
   #newMachine(id: number, chance: Chance): Machine {
     const machine = new Machine(this.kernel, id, chance.below(1_000_000));
     if (this.#options.simulateGlobals) machine.jumpWall(this.now - machine.clock.now());
+    this.#holds.observe(machine);
     return machine;
   }
 

@@ -1,4 +1,4 @@
-import { compareZxid, type Session } from 'zab-ensemble';
+import { compareZxid, type Session, type SessionOptions } from 'zab-ensemble';
 import { type KeptSession, keepSession } from 'zab-ensemble/recipes';
 import { type Chance, type ExploreOptions, explore, type Simulation } from 'zab-ensemble/testing';
 import { Operator, type OperatorOptions } from './operator.ts';
@@ -125,6 +125,9 @@ export const KINDS = [
 /** Demands a condition that must hold at some moment after the faults, while the clients go on. */
 export type Eventually = (rule: string, condition: () => boolean) => void;
 
+/** Gets a client its next session. `open` has the client's usual options. */
+export type Opening = (open: (options: SessionOptions) => Promise<Session>, chance: Chance) => Promise<Session>;
+
 /**
  * Runs five clients under many seeds. `begin` makes the contender of one run, with its rules. Everyone
  * must get a turn after the faults.
@@ -132,6 +135,7 @@ export type Eventually = (rule: string, condition: () => boolean) => void;
 export async function contest(
   begin: (sim: Simulation, eventually: Eventually, operate: Operate) => Contender,
   options: Partial<ExploreOptions> = {},
+  opening: Opening = (open) => open({}),
 ): Promise<number> {
   let turns = 0;
   await explore({
@@ -162,7 +166,10 @@ export async function contest(
         sim.spawn(id, async ({ node, clock, sleep, chance }) => {
           await node.start();
           const transparentFailover = chance.fork('transparent failover').chance(0.5);
-          const source = keepSession((signal) => node.openSession({ signal, timeout, transparentFailover }), { clock });
+          const source = keepSession(
+            (signal) => opening((more) => node.openSession({ signal, timeout, transparentFailover, ...more }), chance),
+            { clock },
+          );
           await contender({
             source,
             timeout,
@@ -177,7 +184,9 @@ export async function contest(
       }
       for (const client of clients) {
         client.spawn(async ({ connect, clock, sleep, chance, name }) => {
-          const source = keepSession((signal) => connect({ signal, timeout }), { clock });
+          const source = keepSession((signal) => opening((more) => connect({ signal, timeout, ...more }), chance), {
+            clock,
+          });
           await contender({
             source,
             timeout,

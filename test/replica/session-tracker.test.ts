@@ -61,6 +61,30 @@ describe('SessionTracker', () => {
     tracker.expired(20);
     expect(shown()).toEqual([[60, [session(3)]]]);
   });
+});
+
+describe('SessionTracker, for requests', () => {
+  it('keeps a session for a timeout after a request, whatever later touches say', () => {
+    const [tracker, owner] = [new SessionTracker(10), {}];
+    tracker.touch(session(1), 100, 0);
+    tracker.setOwner(session(1), owner);
+    tracker.promise(session(1), owner, 50);
+    tracker.touch(session(1), 20, 60);
+    expect([expired(tracker, 149), deadlines(tracker)]).toEqual([[], [160]]);
+    expect(expired(tracker, 160)).toEqual([session(1)]);
+  });
+
+  it.each([
+    ['its owner', true, 230],
+    ['a former owner', false, 310],
+  ])('promises a session with a shortened timeout to %s', (_who, isOwner, end) => {
+    const [tracker, owner] = [new SessionTracker(10), {}];
+    tracker.touch(session(1), 100, 0);
+    tracker.touch(session(1), 20, 190);
+    tracker.setOwner(session(1), owner);
+    tracker.promise(session(1), isOwner ? owner : {}, 200);
+    expect([expired(tracker, end - 11), expired(tracker, end)]).toEqual([[], [session(1)]]);
+  });
 
   it('notices a session that moved', () => {
     const tracker = new SessionTracker(10);

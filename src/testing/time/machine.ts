@@ -33,6 +33,8 @@ export class Machine implements Owner {
   /** @internal */
   inScope: ((event: () => void) => void) | undefined;
   #rate = 1;
+  /** @internal The extremes of its clock's rate so far. */
+  readonly rates = { min: 1, max: 1 };
   /** Own monotonic time at the simulated time `#since`. */
   #base: number;
   #since = 0;
@@ -75,6 +77,8 @@ export class Machine implements Owner {
     this.#base = this.#now();
     this.#since = this.kernel.now;
     this.#rate = rate;
+    this.rates.min = Math.min(this.rates.min, rate);
+    this.rates.max = Math.max(this.rates.max, rate);
   }
 
   /** Moves its wall clock, not its monotonic one, by `ms`, back if negative. */

@@ -1,6 +1,7 @@
 import type { Clock } from 'zab-ensemble';
+import type { Simulation } from 'zab-ensemble/testing';
 import { ACTIVITIES, type Activity, aborted, EXCLUSIVE, expected, type Part } from '../activities.ts';
-import { type Client, contest, KINDS, type Rule } from '../contest.ts';
+import { type Client, contest, KINDS, type Opening, type Rule } from '../contest.ts';
 import { ClearSignals } from '../signals.ts';
 
 /* Rules that all recipes keep. Each process takes part in all of them at once. */
@@ -43,6 +44,65 @@ export const clearSignals: Rule = (options) =>
       ...options,
     },
   );
+
+/** The next leader then starts a holder's session with the stored timeout, and never hears from it. */
+function cutOffAndDepose(sim: Simulation): void {
+  const { leader } = sim;
+  if (leader === undefined) return;
+  sim.isolate(sim.chance.pick([...sim.servers, ...sim.clients.map(({ id }) => id)].filter((id) => id !== leader)));
+  sim.crash(leader);
+  sim.restart(leader);
+  sim.clock.setTimer(1500, () => sim.heal());
+}
+
+/** Opens a session with one timeout, and resumes it with another. */
+const resuming: Opening = async (open, chance) => {
+  const timeouts = [400, 400, 1500, 4000];
+  const first = await open({ timeout: chance.pick(timeouts) });
+  await first.detach();
+  return open({ timeout: chance.pick(timeouts), resume: first });
+};
+
+/**
+ * The same for resumed sessions, with leaders that change while a holder is cut off, and with a follower whose requests
+ * reach the leader although its pings do not.
+ */
+const resumed =
+  (threadLatency?: readonly [number, number]): Rule =>
+  (options) =>
+    contest(
+      (sim) => {
+        const signals = new ClearSignals(sim);
+        for (const at of [1500, 4000]) sim.clock.setTimer(at, () => cutOffAndDepose(sim));
+        const muted = sim.seed % 3 === 0 ? sim.servers[0] : undefined;
+        sim.filterSends((from, _to, message, send) => {
+          if (from !== muted || sim.now > 5000 || !('touches' in message) || message.touches === null) return true;
+          sim.clock.setTimer(5000 - sim.now, send);
+          return false;
+        });
+        return (client) => {
+          const work: Part['work'] = async (resource, { signal }) => {
+            const end = signals.hold(client, resource, signal);
+            client.turn();
+            await Promise.race([aborted(signal), client.sleep(client.chance.between(500, 4000))]);
+            end();
+          };
+          const { signal } = new AbortController();
+          // Besides the lock that all want, each client holds one of its own.
+          const parts = ['/shared', `/${client.label}`].map((path) => ({ ...client, path, signal, work }));
+          return Promise.race(parts.map((part) => repeat(EXCLUSIVE.Lock, part, client)));
+        };
+      },
+      {
+        simulation: { ensemble: { tickTime: 200, finalizeWait: 20 }, threadLatency },
+        faults: { kinds: ['isolate', 'oneWay', 'oneWay', 'crash', 'clockDrift'], density: 12, clients: 2 },
+        ...options,
+      },
+      resuming,
+    );
+
+export const resumedHolds: Rule = resumed();
+export const resumedHoldsWithThreads: Rule = resumed([0.01, 20]);
 
 /** A clock that knows how many of its timers are pending. */
 function counting(inner: Clock): Clock & { readonly pending: ReadonlySet<unknown> } {

@@ -1,0 +1,63 @@
+import type Long from 'long';
+import { Op } from '../../model/codes.ts';
+import type { Txn } from '../../model/records.ts';
+import { formatZxid, zxidEquals } from '../../model/zxid.ts';
+import { HOLD_OBSERVER, type ObservingClock } from '../../session/internals.ts';
+import { NoopProbe, Violation } from '../probes/probe.ts';
+import type { Kernel } from '../time/kernel.ts';
+import type { Machine } from '../time/machine.ts';
+import { whoIs } from '../time/trace.ts';
+
+/** How much faster than a holder's clock a leader's can run before the promise of a hold ends. */
+const MAX_DRIFT = 2;
+
+interface ClearHold {
+  readonly machine: Machine;
+  readonly life: number;
+  readonly sessionId: Long;
+  readonly timeout: number;
+  readonly path: string;
+}
+
+/**
+ * DoubtBeforeExpiry: when a server applies the expiry of a session, and so lets the next client in, all holds of that
+ * session are already in doubt (docs/internals/protocol/sessions.md#holds).
+ */
+export class Holds extends NoopProbe {
+  readonly #kernel: Kernel;
+  readonly #machines: Machine[] = [];
+  readonly #clear = new Set<ClearHold>();
+
+  constructor(kernel: Kernel) {
+    super();
+    this.#kernel = kernel;
+  }
+
+  /** Checks the holds of all sessions that use the machine's clock. */
+  observe(machine: Machine): void {
+    this.#machines.push(machine);
+    (machine.clock as ObservingClock)[HOLD_OBSERVER] = (sessionId, timeout, path) => {
+      const hold = { machine, life: machine.life, sessionId, timeout, path };
+      this.#clear.add(hold);
+      return () => void this.#clear.delete(hold);
+    };
+  }
+
+  override applied(server: number, { header: { type, cxid, clientId } }: Txn): void {
+    if (type !== Op.closeSession || cxid !== 0) return;
+    for (const hold of this.#clear) {
+      if (hold.life !== hold.machine.life) this.#clear.delete(hold);
+      else if (zxidEquals(hold.sessionId, clientId) && !this.#isExcused(hold)) {
+        const holder = `${whoIs(hold.machine.id)} still holds ${hold.path} with a clear signal`;
+        const expiry = `server ${server} applies the expiry of its session ${formatZxid(clientId)}`;
+        this.#kernel.fail(new Violation('DoubtBeforeExpiry', `${holder} when ${expiry}`));
+      }
+    }
+  }
+
+  /** A paused process needs some time to find out. */
+  #isExcused({ machine, timeout }: ClearHold): boolean {
+    if (machine.pausedUntil > 0 && this.#kernel.now <= machine.pausedUntil + timeout / 3) return true;
+    return this.#machines.some(({ rates }) => rates.max >= MAX_DRIFT * machine.rates.min);
+  }
+}
