@@ -215,8 +215,8 @@ it('fires watches although the other ensemble had the same zxids, and continues 
   fresh.nodes[0].watch('/app', ({ type }) => void near.push(type));
   fresh.nodes[0].watch('/app', ({ type, path }) => void below.push(`${type} ${path}`), { recursive: true });
   expect(await restoreAt(fresh, 1, snapshot)).toMatchObject({ status: 200 });
-  expect(near).toEqual(['dataChanged', 'childrenChanged']);
-  expect(below).toEqual(['deleted /app/fresh', 'dataChanged /app', 'created /app/lost']);
+  expect(near).toEqual(['dataChanged', 'childrenChanged', 'overflow']);
+  expect(below).toEqual(['deleted /app/fresh', 'dataChanged /app', 'created /app/lost', 'overflow /app']);
   expect(fresh.nodes[0].epoch).toBeGreaterThan(lost.nodes[0].epoch);
 });
 

@@ -166,10 +166,10 @@ test('watches get the difference when the replica is replaced by a snapshot', as
     'deleted /dir/gone',
   ];
   // A znode that was deleted and made again shows as one that was changed, or as both steps.
-  const seen = persistent.slice(0, -1).filter((event) => !event.endsWith('/dir/reborn'));
+  const seen = persistent.slice(0, -2).filter((event) => !event.endsWith('/dir/reborn'));
   expect(seen.sort()).toEqual(changes.filter((event) => !event.endsWith('/dir/reborn')).sort());
   expect(persistent.filter((event) => event.endsWith('/dir/reborn')).length).toBeGreaterThan(0);
-  expect(persistent.at(-1)).toBe('created /dir/end');
+  expect(persistent.slice(-2)).toEqual(['overflow /dir', 'created /dir/end']);
   const shotsSeen = shots.filter((event) => !event.endsWith('/dir/reborn'));
   expect(shotsSeen.sort()).toEqual(
     ['childrenChanged /dir/changed', 'created /dir/new', 'dataChanged /dir/changed', 'deleted /dir/gone'].sort(),
