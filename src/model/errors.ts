@@ -47,7 +47,6 @@ export type TlsFault =
   | 'TLS_PLAIN_PORT'
   | 'TLS_CERTIFICATE_REQUIRED'
   | 'TLS_CERTIFICATE_REFUSED'
-  | 'TLS_WRONG_SECRET'
   | 'TLS_FAILED';
 
 /**

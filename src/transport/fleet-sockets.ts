@@ -1,5 +1,5 @@
 import type { TlsFault } from '../model/errors.ts';
-import { type SecretSockets, type SharedSecrets, withSecrets } from '../seams/secret-sockets.ts';
+import { OTHER_SECRET, type SecretSockets, type SharedSecrets, withSecrets } from '../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
 import { DeferredSocket } from './deferred-socket.ts';
 
@@ -57,7 +57,7 @@ export class FleetSockets {
           data: (chunk) => handler.data(chunk),
           ended: () => handler.ended(),
           closed: (reason, code) => {
-            if (held.isWaiting && this.#fallsBack(code)) {
+            if (held.isWaiting && this.#fallsBack(reason, code)) {
               const socket: ByteSocket = dial(
                 plain,
                 this.#untracking(() => socket, handler),
@@ -80,13 +80,13 @@ export class FleetSockets {
   }
 
   /** An old copy that also has certificates responds with those, which is another fault than TLS_PLAIN_PORT. */
-  #fallsBack(code: TlsFault | undefined): boolean {
-    return this.#plaintext !== 'refused' && code !== undefined && code !== 'TLS_WRONG_SECRET';
+  #fallsBack(reason: string, code: TlsFault | undefined): boolean {
+    return this.#plaintext !== 'refused' && code !== undefined && !reason.includes(OTHER_SECRET);
   }
 
   #explain(reason: string, code: TlsFault | undefined): string {
     if (code === 'TLS_PLAIN_PORT') return `it does not encrypt: it is stopping, is not a copy, or is ${OLD_COPY}`;
-    if (code !== 'TLS_WRONG_SECRET') return reason;
+    if (!reason.includes(OTHER_SECRET)) return reason;
     const rotation = ' (a new secret can come first only once every copy accepts it)';
     return `authentication failed, so check the options name and secret${this.#login.secrets.length > 1 ? rotation : ''}`;
   }

@@ -46,7 +46,7 @@ test('the shell takes the secret from a file, or else from the environment', asy
   expect(await shell([second, 'ls', '/'])).toMatchObject({ code: 0 });
   expect(await shell([first, 'ls', '/'])).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('TLS_WRONG_SECRET'),
+    stderr: expect.stringContaining('has a different secret'),
   });
 });
 

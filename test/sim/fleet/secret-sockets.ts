@@ -1,7 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { TlsFault } from '../../../src/model/errors.ts';
 import type { Clock } from '../../../src/seams/clock.ts';
-import { type EncryptingSockets, type SharedSecrets, WITH_SECRETS } from '../../../src/seams/secret-sockets.ts';
+import {
+  type EncryptingSockets,
+  OTHER_SECRET,
+  type SharedSecrets,
+  WITH_SECRETS,
+} from '../../../src/seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../../src/seams/sockets.ts';
 
 /*
@@ -86,7 +91,7 @@ function dial(
       input = Buffer.concat([input, chunk]);
       if (input[0] !== TLS_HANDSHAKE) return fail('TLS_PLAIN_PORT');
       if (input.length < HELLO_BYTES) return;
-      if (fingerprintIn(input) !== fingerprint) return fail('TLS_WRONG_SECRET');
+      if (fingerprintIn(input) !== fingerprint) return fail('TLS_UNKNOWN_AUTHORITY');
       const calls = held;
       held = null;
       for (const call of calls) call();
@@ -96,7 +101,7 @@ function dial(
     ended: () => (held === null ? handler.ended() : fail('TLS_PLAIN_PORT')),
     closed(reason) {
       if (held !== null && isConnected && reason !== '') fault ??= 'TLS_PLAIN_PORT';
-      handler.closed(fault ?? reason, fault);
+      handler.closed(fault === 'TLS_UNKNOWN_AUTHORITY' ? OTHER_SECRET : (fault ?? reason), fault);
     },
   });
   return secured(socket, 0, (call) => (held === null ? call() : void held.push(call)));
