@@ -4,6 +4,7 @@ import type { LocalNode } from '../node/ensemble-node.ts';
 import type { Logger, ObjectLogger } from '../seams/logger.ts';
 import { loggerOf } from '../session/logging.ts';
 import type { Warn } from '../session/option-rules.ts';
+import { acrossCopies } from '../util/across-copies.ts';
 import { monotonicNow, setTimeout } from '../util/host-timers.ts';
 
 /*
@@ -30,9 +31,6 @@ export interface ClaimOptions {
   readonly logger?: Logger | ObjectLogger;
 }
 
-const CLAIMS = Symbol.for('zab-ensemble.claimed-directories');
-const host = globalThis as { [CLAIMS]?: Set<Claim> };
-
 /**
  * Runs `start` unless another node of this process is starting or running in the directory. With a `releaseTimeout` the
  * application has asked for the wait, so that only causes a warning.
@@ -43,8 +41,7 @@ export async function startInDirectory(
   start: () => Promise<LocalNode>,
 ): Promise<LocalNode> {
   const { dataDir, releaseTimeout, signal } = options;
-  host[CLAIMS] ??= new Set();
-  const claims = host[CLAIMS];
+  const claims = acrossCopies('claimed-directories', () => new Set<Claim>());
   const earlier = [...claims].filter((claim) => realPath(claim.dataDir) === realPath(dataDir));
   const isTaken = (): boolean => !signal?.aborted && earlier.some((claim) => claims.has(claim) && !claim.isStopping());
   let node: LocalNode | undefined;

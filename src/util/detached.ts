@@ -1,3 +1,5 @@
+import { acrossCopies } from './across-copies.ts';
+
 /*
  * Timers, sockets and promises inherit the async context (the stores of every `AsyncLocalStorage`) of the code that
  * creates them. A node or a session works for all its callers, so that work must neither run in the context of whichever
@@ -17,12 +19,9 @@ interface ContextStorage {
   run<T>(store: unknown, fn: () => T): T;
 }
 
-const KEPT = Symbol.for('zab-ensemble.kept-storages');
-
 const host = globalThis as unknown as {
   /** Only Node.js has it. */
   readonly process?: { getBuiltinModule?(name: string): { readonly AsyncResource?: NewResource } | undefined };
-  [KEPT]?: Set<ContextStorage>;
 };
 
 /** Undefined in a browser and before Node.js 20.16. */
@@ -50,15 +49,12 @@ function emptyResource(New: NewResource): AsyncResource {
 const empty = Resource && emptyResource(Resource);
 
 /** The storages whose stores survive {@link detached}: the simulator's. All copies of this package share the set. */
-export function keptStorages(): Set<ContextStorage> {
-  host[KEPT] ??= new Set();
-  return host[KEPT];
-}
+export const keptStorages: Set<ContextStorage> = acrossCopies('kept-storages', () => new Set());
 
 /** Calls `fn` synchronously, outside the caller's async context. */
 export function detached<T>(fn: () => T): T {
   if (Resource === undefined || empty === undefined) return fn();
-  const task = host[KEPT]?.size ? keeping(host[KEPT], fn) : fn;
+  const task = keptStorages.size === 0 ? fn : keeping(keptStorages, fn);
   // Each call has its own resource, because `enterWith` changes the one that it runs in.
   const own = empty.runInAsyncScope(() => new Resource(TYPE, MANUAL));
   try {

@@ -53,7 +53,7 @@ export class Tracker {
     this.#isTracking = true;
     this.#creations.enable();
     simulatedHost.current = this.#current;
-    keptStorages().add(this.#storage);
+    keptStorages.add(this.#storage);
     // A test runner captures the output with timers and I/O of its own, and sorts a source map with Math.random.
     const outside = (call: () => unknown): unknown => this.run(undefined, call);
     for (const name of CONSOLE_METHODS) this.#patches.intercept(console, name, outside);
@@ -87,7 +87,7 @@ export class Tracker {
     this.#storage.disable();
     this.#jobs.clear();
     simulatedHost.current = undefined;
-    keptStorages().delete(this.#storage);
+    keptStorages.delete(this.#storage);
   });
 
   /** Whether the global `setTimeout` creates no timer of Node.js. */
