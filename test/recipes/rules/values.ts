@@ -185,13 +185,21 @@ export const fairCounter: Rule = (options) =>
       (await source.ready()).createPath('/fair/mark-turns/stalled_500_', null, { mode: 'ephemeralSequential' });
     return async (client) => {
       const { source, sleep, chance, label, turn } = client;
-      const round = (): Promise<unknown> =>
-        Promise.all(Array.from({ length: CALLS }, () => new Counter(source, '/fair').add().then(turn, mayHappen)));
+      const add = (): Promise<void> => new Counter(source, '/fair').add().then(turn);
+      /** Pauses after a failure, because the calls of a stopped node fail at once. */
+      const round = (): Promise<boolean> =>
+        Promise.all(Array.from({ length: CALLS }, add)).then(
+          () => true,
+          async (error) => {
+            mayHappen(error);
+            await sleep(100);
+            return false;
+          },
+        );
       while (!isBusy) await round().then(() => sleep(chance.between(50, 600)));
       if (label === 'first') await stall(client).catch(mayHappen);
       for (rounds.set(label, 0); ; ) {
-        await round();
-        if (rounds.size === PLACES.length) rounds.set(label, rounds.get(label)! + 1);
+        if ((await round()) && rounds.size === PLACES.length) rounds.set(label, rounds.get(label)! + 1);
       }
     };
   }, options);
