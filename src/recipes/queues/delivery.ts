@@ -6,6 +6,7 @@ import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import type { Hold } from '../locks/hold.ts';
+import { checkedDelay } from '../retries.ts';
 import { delayShutdown } from '../shutdown.ts';
 import { checkedWait, isOver } from '../waits.ts';
 import type { Claim } from './claim.ts';
@@ -29,12 +30,6 @@ export interface Delivery<T> extends Hold {
   release(options?: { readonly delay?: number }): Promise<void>;
   /** Moves the element to the dead letters. `Queue.retry` and `Queue.restore` put it back. */
   setAside(): Promise<void>;
-}
-
-/** Rounds `delay` up to an integer. Throws BAD_ARGUMENTS if it is invalid. */
-export function checkedDelay(delay: number): number {
-  if (typeof delay === 'number' && delay >= 0 && delay <= 1e12) return Math.ceil(delay);
-  throw badArgument(`the delay must be a non-negative number of ms, not ${show(delay)}`);
 }
 
 /** Settles as `cleanup` does. Without a quorum it resolves after the session's timeout, or soon after `stop`. */

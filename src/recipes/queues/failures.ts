@@ -2,6 +2,7 @@ import type { MultiOperation } from '../../api/operations.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove } from '../own-znode.ts';
 import { parseRecord } from '../records.ts';
+import { messageOf } from '../retries.ts';
 import { retryOnConnectionLoss } from '../waits.ts';
 import type { QueueContext } from './context.ts';
 import { failuresOf, isMissing, type QueueParents } from './layout.ts';
@@ -18,25 +19,9 @@ export interface Failure {
 
 /** Longer messages are truncated. */
 const MAX_MESSAGE = 1000;
-const MAX_CAUSES = 3;
 
 export function failure(attempts: number, error: unknown): Failure {
   return { attempts, error: messageOf(error).slice(0, MAX_MESSAGE) };
-}
-
-/** Includes the causes, because the message of a failed `fetch` alone says nothing. */
-function messageOf(error: unknown, depth = 0): string {
-  try {
-    if (typeof error !== 'object' || error === null) return String(error);
-    const { name, message, cause, errors } = error as Partial<AggregateError>;
-    if (typeof message !== 'string') return JSON.stringify(error);
-    const inner: unknown = cause ?? errors?.[0];
-    const own = message || String(name);
-    const more = inner === undefined || depth === MAX_CAUSES ? '' : messageOf(inner, depth + 1);
-    return own.includes(more) ? own : `${own}: ${more}`;
-  } catch {
-    return 'an error that cannot be converted to text';
-  }
 }
 
 export const failureRecord = (parents: QueueParents, name: string, { attempts, error }: Failure): MultiOperation => ({

@@ -1,5 +1,6 @@
 import { ZabError } from '../../model/errors.ts';
 import { childPath, split } from '../own-znode.ts';
+import { MAX_ATTEMPTS } from '../retries.ts';
 
 /*
  * The znodes of a queue. `entries` and `taken` match kazoo's LockingQueue: an element is a sequential znode in
@@ -50,9 +51,6 @@ export interface ElementName {
   /** Its delay, in ms. */
   readonly delay: number;
 }
-
-/** The greatest attempt count that a name holds. */
-export const MAX_ATTEMPTS = 100;
 
 const digits = (value: number, length: number): string => String(value).padStart(length, '0');
 

@@ -11,6 +11,7 @@ import { confirmed } from '../lease.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { checkSession } from '../options.ts';
 import { split } from '../own-znode.ts';
+import { checkedDelay } from '../retries.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { type Codec, checkedCodec, decoded, encoded } from '../values/codecs.ts';
 import { checkedWait, clockOf, retryOnConnectionLoss, until, type WaitSubject, withWaitOptions } from '../waits.ts';
@@ -27,7 +28,7 @@ import {
   retryDeadLetter,
   retryDeadLetters,
 } from './dead-letters.ts';
-import { checkedDelay, type Delivery, ElementDelivery } from './delivery.ts';
+import { type Delivery, ElementDelivery } from './delivery.ts';
 import { failure } from './failures.ts';
 import { parentsOf, type QueueParents } from './layout.ts';
 import { Producer } from './producer.ts';

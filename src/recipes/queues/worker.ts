@@ -1,12 +1,11 @@
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { confirmed } from '../lease.ts';
-import { refuseLookalikes } from '../options.ts';
+import { checkedDelay, checkedRetries } from '../retries.ts';
 import { anySignal, checkedWait, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
-import { awaitClaimCleanup, awaitOutcome, checkedDelay, type Delivery, ElementDelivery } from './delivery.ts';
+import { awaitClaimCleanup, awaitOutcome, type Delivery, ElementDelivery } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
-import { MAX_ATTEMPTS } from './layout.ts';
 
 /** Options of {@link Queue.work}. */
 export interface WorkOptions {
@@ -39,8 +38,6 @@ export interface WorkerHost<T> {
   deadLettered(id: string, failure: Failure): void;
 }
 
-const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), 300_000);
-
 const NO_RESULT =
   'the last attempt ended without a result: its process crashed, its session ended, or it released the element';
 
@@ -59,22 +56,13 @@ export class Worker<T> {
 
   constructor(host: WorkerHost<T>, handler: Handler<T>, options: WorkOptions | undefined) {
     const { path } = host;
-    const { signal, concurrency = 1, attempts = 5, backoff = exponential } = checkedWait(options, path);
+    const { signal, concurrency = 1 } = checkedWait(options, path);
     if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
-    refuseLookalikes(
-      options ?? {},
-      { retries: 'attempts', maxRetries: 'attempts', retryLimit: 'attempts', maxAttempts: 'attempts' },
-      path,
-    );
+    const { attempts, backoff } = checkedRetries(options ?? {}, 5, path);
     if (options && 'timeout' in options) throw badArgument('a worker has no timeout: stop it with a signal', path);
     if (!Number.isSafeInteger(concurrency) || concurrency < 1) {
       throw badArgument(`the concurrency must be a positive integer, not ${show(concurrency)}`, path);
     }
-    if (!Number.isInteger(attempts) || attempts < 1 || attempts > MAX_ATTEMPTS) {
-      throw badArgument(`the attempts must be an integer from 1 to ${MAX_ATTEMPTS}, not ${show(attempts)}`, path);
-    }
-    if (typeof backoff !== 'function')
-      throw badArgument(`the backoff must be a function such as () => 1000, not ${show(backoff)}`, path);
     this.#host = host;
     this.#handler = handler;
     this.#signal = signal;

@@ -1,7 +1,8 @@
+export type { Occurrence } from './attempt.ts';
 export { Partitioner, type PartitionerOptions } from './partitioner.ts';
+export type { ScheduledRun } from './runs.ts';
 export {
   type CronScheduleOptions,
-  type Occurrence,
   Schedule,
   type ScheduleEvents,
   type ScheduleOptions,

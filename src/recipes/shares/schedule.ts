@@ -1,18 +1,23 @@
-import type { KeptSession } from '../../api/kept-session.ts';
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, checkedPath } from '../../session/arguments.ts';
+import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { inSession } from '../in-session.ts';
+import { sessionOf } from '../kept-session.ts';
 import { Election, type Term } from '../locks/election.ts';
 import { checkedOptions, refuseLookalikes } from '../options.ts';
 import { childPath } from '../own-znode.ts';
-import { recordCodec } from '../records.ts';
-import { delayShutdown, isShuttingDown } from '../shutdown.ts';
-import { SharedValue } from '../values/shared-value.ts';
-import { unlessUnknown } from '../values/unknown-outcome.ts';
-import { anySignal, checkedWait, clockOf, sleep } from '../waits.ts';
+import { checkedRetries } from '../retries.ts';
+import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
+import { anySignal, checkedWait, clockOf, withWaitOptions } from '../waits.ts';
+import type { Occurrence } from './attempt.ts';
 import { ClockPoll } from './clock-poll.ts';
-import { type Timetable, timetableOf } from './timetable.ts';
+import { nextDue, Pacer } from './pacer.ts';
+import { electionPath, type LogReading, RunLog } from './run-log.ts';
+import { Runner, type RunnerHost } from './runner.ts';
+import { MAX_KEPT, MAX_LABEL, recordsOf, runOf, type ScheduledRun } from './runs.ts';
+import { timetableOf } from './timetable.ts';
 
 /** Options of a {@link Schedule} with a fixed interval. */
 export interface ScheduleOptions {
@@ -20,7 +25,29 @@ export interface ScheduleOptions {
   readonly every: number;
   /** Shifts the start times, which are multiples of `every` since the Unix epoch, in ms. @default 0 */
   readonly offset?: number;
-  /** Identifies this process in the schedule's election. @default '' */
+  /**
+   * How often the job can start for one due time, from 1 to 100. With 1 it runs at most once. With more it runs at
+   * least once: a failed or interrupted attempt is repeated.
+   *
+   * @default 1
+   */
+  readonly attempts?: number;
+  /**
+   * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1.
+   *
+   * @default 1 s, doubled for each attempt up to 5 minutes
+   */
+  readonly backoff?: (attempt: number, error: unknown) => number | Promise<number>;
+  /**
+   * The time limit of an attempt, in ms. It then fails with OPERATION_TIMEOUT, its signal is aborted, and the schedule
+   * no longer waits for it.
+   *
+   * @default no limit
+   */
+  readonly timeout?: number;
+  /** The history retains this many successful runs, and as many other records. From 1 to 100. @default 20 */
+  readonly keep?: number;
+  /** Identifies this process in the schedule's election and history. @default '' */
   readonly label?: string;
   /** @default the session's clock */
   readonly clock?: Clock;
@@ -34,16 +61,17 @@ export interface CronScheduleOptions extends Omit<ScheduleOptions, 'every' | 'of
   readonly timeZone?: string;
 }
 
-/** One run of a scheduled job. */
-export interface Occurrence extends Term {
-  /** When it was due. */
-  readonly due: Date;
-}
-
 /** Events of a {@link Schedule}. */
 export interface ScheduleEvents {
-  /** The job failed. It is not retried before its next scheduled time. */
-  failed: [error: unknown, due: Date];
+  /** An attempt in this process threw or timed out. Attempts are numbered from 1. */
+  failed: [error: unknown, due: Date, attempt: number];
+  /**
+   * This process has recorded that an attempt was interrupted, here or in another process. The status is `retrying` if
+   * another attempt follows.
+   */
+  interrupted: [run: ScheduledRun];
+  /** This process has recorded that the job was not started for the times from `due` to `lastDue`. */
+  missed: [run: ScheduledRun];
   /**
    * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
    * the console.
@@ -51,119 +79,105 @@ export interface ScheduleEvents {
   listenerError: [error: unknown, listener: string];
 }
 
-/** The next value of `last`, and whether the job runs for it. */
-interface Step {
-  readonly time: number;
-  readonly isDue: boolean;
-}
-
-/** The longest sleep, in ms, because the wall clock can jump meanwhile. */
-const MAX_SLEEP = 60_000;
-/** The maximum age of the last clock poll when a job starts, and while it waits, in ms. */
-const POLL_TO_START = 60_000;
-const POLL_TO_WAIT = 600_000;
-/** The schedule waits for a `last` up to this far in the future, in ms. A later one came from a wrong clock. */
-const MAX_AHEAD = 30_000;
-
 /**
- * A distributed scheduler: runs a job periodically, each time in one process of a group. Each occurrence starts at most
- * once. An occurrence that is late, because no process was running or the previous run took too long, starts
- * immediately. Of several missed occurrences only the last one runs.
+ * A distributed scheduler: runs a job periodically, each time in one process of a group, and records the outcome of
+ * every due time. By default an occurrence starts at most once. An occurrence that is late, because no process was
+ * running or the previous run took too long, starts immediately. Of several late occurrences only the last one runs.
  */
 export class Schedule extends GuardedEmitter<ScheduleEvents> {
   readonly #source: Session | KeptSession;
   readonly #election: Election;
-  /** The last time for which the job was started, in ms since the Unix epoch. */
-  readonly #last: SharedValue<number>;
-  /** The value of `#last` before the schedule was reset to an earlier time. */
-  readonly #beforeReset: SharedValue<number>;
-  readonly #path: string;
-  readonly #times: Timetable;
   readonly #poll: ClockPoll;
-  readonly #clock: Clock;
+  readonly #terms: Omit<RunnerHost, 'job' | 'stop'>;
 
   constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
     super(logListenerErrors(silent));
-    const { label, clock = clockOf(source) } = checkedOptions(options, path);
-    const time = (name: string): SharedValue<number> =>
-      new SharedValue(source, childPath(path, name), { codec: recordCodec(), initial: 0, clock });
-    if (options && 'cron' in options) refuseLookalikes(options, { timezone: 'timeZone', tz: 'timeZone' }, path);
-    this.#times = timetableOf(options ?? {});
-    this.#path = checkedPath(path);
+    const checked = checkedOptions(options, path);
+    const { label, keep = 20, timeout = Number.POSITIVE_INFINITY, clock = clockOf(source) } = checked;
+    if ('cron' in checked) refuseLookalikes(checked, { timezone: 'timeZone', tz: 'timeZone' }, path);
+    refuseLookalikes(checked, { timeoutMs: 'timeout' }, path);
+    if (!(typeof timeout === 'number' && timeout > 0))
+      throw badArgument(`the timeout must be a positive number of ms, not ${show(timeout)}`, path);
+    if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEPT)
+      throw badArgument(`keep must be an integer from 1 to ${MAX_KEPT}, not ${show(keep)}`, path);
+    const times = timetableOf(checked);
     this.#source = source;
-    this.#election = new Election(source, childPath(path, 'leader'), { label, clock });
-    this.#last = time('last');
-    this.#beforeReset = time('before-reset');
+    this.#election = new Election(source, electionPath(checkedPath(path)), { label, clock });
     this.#poll = new ClockPoll(source, childPath(path, 'clocks'), clock);
-    this.#clock = clock;
+    this.#terms = {
+      ...checkedRetries(checked, 1, path),
+      path,
+      clock,
+      timeout,
+      keep,
+      times,
+      label: String(label ?? '').slice(0, MAX_LABEL),
+      pacer: new Pacer(source, path, times, this.#poll, clock),
+      failed: (error, due, attempt) => this.emit('failed', error, due, attempt),
+      report: (event, record) => void this.emit(event, runOf(record)),
+    };
   }
 
   /**
    * Participates until `signal` is aborted or the node shuts down, and then resolves when the running job has finished.
-   * If the event `failed` has no listener, an error of the job stops `run`, which rejects with it.
+   * If the event `failed` has no listener, the failure of a run's last attempt stops `run`, which rejects with its
+   * error.
    */
-  async run(job: (occurrence: Occurrence) => unknown, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
+  async run(
+    job: (occurrence: Occurrence, attempt: number) => unknown,
+    options: { readonly signal?: AbortSignal } = {},
+  ): Promise<void> {
+    const { path } = this.#terms;
     if (typeof job !== 'function') throw badArgument('the job must be a function');
-    const { signal } = checkedWait(options, this.#path);
+    const checked: Record<string, unknown> & WaitOptions = checkedWait(options, path);
+    const misplaced = ['attempts', 'backoff', 'timeout'].find((name) => checked[name] !== undefined);
+    if (misplaced !== undefined) throw badArgument(`${misplaced} is an option of new Schedule(), not of run()`, path);
+    const { signal } = checked;
     const over = new AbortController();
     const end = anySignal([signal, over.signal]);
+    const stop = anySignal([signal, shutdownSignal(this.#source)]);
+    const host: RunnerHost = { ...this.#terms, job, stop: stop.signal };
     const finished = delayShutdown(this.#source);
     const voting = this.#poll.participate(end.signal);
     try {
-      await this.#election.lead((term) => this.#lead(job, term), { signal });
+      await this.#election.lead((term) => this.#lead(host, term), { signal });
     } catch (error) {
       if (!signal?.aborted && !isShuttingDown(this.#source)) throw error;
     } finally {
       over.abort();
       end.unsubscribe();
+      stop.unsubscribe();
       voting.then(finished, finished);
       await voting;
     }
   }
 
-  async #lead(job: (occurrence: Occurrence) => unknown, term: Term): Promise<void> {
-    const { signal } = term;
-    await this.#poll.now(0, signal);
-    for (let last = 0; !signal.aborted; ) {
-      const { value, version } = await this.#last.get({ signal });
-      // If the znode was deleted, the value known to this term still holds.
-      last = value || last;
-      const step = await this.#nextStep(last, signal);
-      // Record the start before running the job. A deposed process that believes it still leads fails here.
-      if (step === undefined || !(await this.#last.trySet(step.time, version, { signal }).catch(unlessUnknown)))
-        continue;
-      last = step.time;
-      if (step.isDue) await this.#do(job, { ...term, due: new Date(last) });
-    }
+  /** The recorded runs, newest first, including one that is in progress. The process need not call `run`. */
+  async history(options?: WaitOptions): Promise<ScheduledRun[]> {
+    return recordsOf((await this.#view(options)).history).map(runOf);
   }
 
-  /** Resolves when `last` must be replaced, or to undefined after a wait. */
-  async #nextStep(last: number, signal: AbortSignal): Promise<Step | undefined> {
-    const next = this.#times.next(last);
-    const isWaiting = (now: number): boolean => last !== 0 && last - MAX_AHEAD <= now && now < next;
-    let now = await this.#poll.now(POLL_TO_WAIT, signal);
-    if (!isWaiting(now)) now = await this.#poll.now(now < last ? 0 : POLL_TO_START, signal);
-    if (isWaiting(now)) return void (await sleep(this.#clock, Math.min(next - now, MAX_SLEEP), signal));
-    // A new schedule begins with its next time.
-    if (last === 0) return { time: now, isDue: false };
-    if (now < last) {
-      await this.#beforeReset.set(last, { signal }).catch(unlessUnknown);
-      return { time: now, isDue: false };
-    }
-    const due = Math.max(next, this.#times.latest(now));
-    if (due > next) {
-      // If the reset itself came from a wrong clock, the occurrences up to the previous `last` have already started.
-      const { value: before } = await this.#beforeReset.get({ signal });
-      if (due <= before && before - MAX_AHEAD <= now) return { time: before, isDue: false };
-    }
-    return { time: due, isDue: true };
+  /** The newest record of {@link history}. Undefined if there is none. */
+  async lastRun(options?: WaitOptions): Promise<ScheduledRun | undefined> {
+    return (await this.history(options)).at(0);
   }
 
-  async #do(job: (occurrence: Occurrence) => unknown, occurrence: Occurrence): Promise<void> {
-    try {
-      await job(occurrence);
-    } catch (error) {
-      if (occurrence.signal.aborted || !this.emit('failed', error, occurrence.due)) throw error;
-    }
+  /** The due time that starts next. It is in the past if it is overdue, and undefined if there is none. */
+  async nextRun(options?: WaitOptions): Promise<Date | undefined> {
+    const { last } = await this.#view(options);
+    const due = nextDue(this.#terms.times, last, this.#terms.clock.wall());
+    return Number.isFinite(due) ? new Date(due) : undefined;
+  }
+
+  async #lead(host: RunnerHost, term: Term): Promise<void> {
+    await this.#poll.now(0, term.signal);
+    await new Runner(host, await sessionOf(this.#source, term.signal), term).run();
+  }
+
+  #view(options: WaitOptions | undefined): Promise<LogReading> {
+    const { path, clock } = this.#terms;
+    return withWaitOptions({ clock, source: this.#source, path }, options, ({ signal }) =>
+      inSession(this.#source, signal, (session) => new RunLog(session, path, clock).view(signal), true),
+    );
   }
 }

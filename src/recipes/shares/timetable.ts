@@ -1,8 +1,11 @@
 import { Cron } from 'croner';
 import { badArgument, show } from '../../session/arguments.ts';
+import { parseRecord } from '../records.ts';
 
 /** The times at which a job is due, in ms since the Unix epoch. */
 export interface Timetable {
+  /** The options that define it, as JSON. */
+  readonly definition: string;
   /** The first one after `time`; Infinity if there is none. */
   next(time: number): number;
   /** The last one up to and including `time`; -Infinity if there is none. */
@@ -26,18 +29,29 @@ export function timetableOf({ every, offset, cron, timeZone }: Times): Timetable
   return calendar(cron, timeZone);
 }
 
+/** The timetable with this `definition`, or `fallback` if it is invalid. */
+export function storedTimetable(definition: string, fallback: Timetable): Timetable {
+  if (definition === fallback.definition) return fallback;
+  try {
+    return timetableOf(parseRecord(definition) as Times);
+  } catch {
+    return fallback;
+  }
+}
+
 function interval(every: number | undefined, offset = 0): Timetable {
   if (!(every !== undefined && Number.isInteger(every) && every > 0)) {
     throw badArgument(`every must be a positive integer number of ms, not ${show(every)}`);
   }
   if (!Number.isInteger(offset)) throw badArgument(`offset must be a number of ms, not ${show(offset)}`);
   const latest = (time: number): number => Math.floor((time - offset) / every) * every + offset;
-  return { latest, next: (time) => latest(time) + every };
+  return { definition: JSON.stringify({ every, offset }), latest, next: (time) => latest(time) + every };
 }
 
 function calendar(expression: string, timeZone = 'UTC'): Timetable {
   const cron = parsed(expression, checkedZone(timeZone));
   return {
+    definition: JSON.stringify({ cron: expression, timeZone }),
     next: (time) => cron.nextRun(new Date(time))?.getTime() ?? Number.POSITIVE_INFINITY,
     latest: (time) =>
       cron.previousRuns(1, new Date((Math.floor(time / 1000) + 1) * 1000))[0]?.getTime() ?? Number.NEGATIVE_INFINITY,

@@ -3,7 +3,7 @@ import type { RecipeMutant } from '../mutant.ts';
 
 const division = 'src/recipes/shares/division.ts';
 const works = 'src/recipes/shares/item-works.ts';
-const schedule = 'src/recipes/shares/schedule.ts';
+const pacer = 'src/recipes/shares/pacer.ts';
 
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
@@ -37,7 +37,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'schedule: a time that was done is due again',
     why: 'a job starts at most once for each time',
     rule: 'schedule',
-    file: schedule,
+    file: pacer,
     find: 'const next = this.#times.next(last);',
     replace: 'const next = this.#times.next(last - 1);',
     seeds: 10,
@@ -46,7 +46,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'schedule: waits until its clock is past the last time',
     why: 'one process with a wrong clock must not stop the job for all',
     rule: 'schedule',
-    file: schedule,
+    file: pacer,
     find: 'last - MAX_AHEAD <= now && now < next',
     replace: 'now < next',
     seeds: 90,

@@ -1,0 +1,51 @@
+import { badArgument, show } from '../session/arguments.ts';
+import { refuseLookalikes } from './options.ts';
+
+/* What queue workers and schedules share: how often a failed job is retried, and how its error is stored. */
+
+export interface Retries {
+  readonly attempts: number;
+  readonly backoff: (attempt: number, error: unknown) => number | Promise<number>;
+}
+
+export const MAX_ATTEMPTS = 100;
+const MAX_CAUSES = 3;
+
+const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), 300_000);
+
+/** Throws BAD_ARGUMENTS. */
+export function checkedRetries(options: Partial<Retries>, defaultAttempts: number, path: string): Retries {
+  const { attempts = defaultAttempts, backoff = exponential } = options;
+  refuseLookalikes(
+    options,
+    { retries: 'attempts', maxRetries: 'attempts', retryLimit: 'attempts', maxAttempts: 'attempts' },
+    path,
+  );
+  if (!Number.isInteger(attempts) || attempts < 1 || attempts > MAX_ATTEMPTS) {
+    throw badArgument(`the attempts must be an integer from 1 to ${MAX_ATTEMPTS}, not ${show(attempts)}`, path);
+  }
+  if (typeof backoff !== 'function')
+    throw badArgument(`the backoff must be a function such as () => 1000, not ${show(backoff)}`, path);
+  return { attempts, backoff };
+}
+
+/** Rounds `delay` up to an integer. Throws BAD_ARGUMENTS if it is invalid. */
+export function checkedDelay(delay: number, name = 'the delay'): number {
+  if (typeof delay === 'number' && delay >= 0 && delay <= 1e12) return Math.ceil(delay);
+  throw badArgument(`${name} must be a non-negative number of ms, not ${show(delay)}`);
+}
+
+/** Includes the causes, because the message of a failed `fetch` alone says nothing. */
+export function messageOf(error: unknown, depth = 0): string {
+  try {
+    if (typeof error !== 'object' || error === null) return String(error);
+    const { name, message, cause, errors } = error as Partial<AggregateError>;
+    if (typeof message !== 'string') return JSON.stringify(error) ?? String(error);
+    const inner: unknown = cause ?? errors?.[0];
+    const own = message || String(name);
+    const more = inner === undefined || depth === MAX_CAUSES ? '' : messageOf(inner, depth + 1);
+    return own.includes(more) ? own : `${own}: ${more}`;
+  } catch {
+    return 'an error that cannot be converted to text';
+  }
+}

@@ -1,0 +1,62 @@
+import { ZabError } from '../../model/errors.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Term } from '../locks/election.ts';
+import { anySignal, until } from '../waits.ts';
+
+/** One run of a scheduled job. */
+export interface Occurrence extends Term {
+  /** When it was due. */
+  readonly due: Date;
+}
+
+export type Job = (occurrence: Occurrence, attempt: number) => unknown;
+
+export interface AttemptTerms {
+  readonly job: Job;
+  readonly path: string;
+  readonly clock: Clock;
+  /** In ms; Infinity for no limit. */
+  readonly timeout: number;
+}
+
+/** How a call of the job ended. */
+export type Ending =
+  | { readonly status: 'done' }
+  | { readonly status: 'failed' | 'interrupted'; readonly error: unknown };
+
+/** Calls the job, and waits until it ends or times out. Never rejects. */
+export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, attempt: number): Promise<Ending> {
+  const { job, path, clock, timeout } = terms;
+  const limit = new AbortController();
+  const expire = (): void => {
+    const message = `OPERATION_TIMEOUT ${path}: the job did not finish within ${timeout} ms, and may still be running`;
+    limit.abort(new ZabError('OPERATION_TIMEOUT', message, 'unknown', path));
+  };
+  const timer = timeout === Number.POSITIVE_INFINITY ? null : clock.setTimer(timeout, expire);
+  const either = timer === null ? undefined : anySignal([term.signal, limit.signal]);
+  const signal = either?.signal ?? term.signal;
+  // A job that returns after an abort has either finished or given up. It cannot have given up without a signal.
+  let hasSignal = false;
+  const occurrence: Occurrence = {
+    due,
+    token: term.token,
+    get signal(): AbortSignal {
+      hasSignal = true;
+      return signal;
+    },
+    get lost(): AbortSignal {
+      hasSignal = true;
+      return term.lost;
+    },
+  };
+  try {
+    await until(limit.signal, Promise.resolve(job(occurrence, attempt)));
+    if (!signal.aborted || !hasSignal) return { status: 'done' };
+  } catch (error) {
+    if (!signal.aborted) return { status: 'failed', error };
+  } finally {
+    if (timer !== null) clock.clearTimer(timer);
+    either?.unsubscribe();
+  }
+  return { status: signal.reason === limit.signal.reason ? 'failed' : 'interrupted', error: signal.reason };
+}
