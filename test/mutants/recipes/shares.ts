@@ -3,6 +3,7 @@ import type { RecipeMutant } from '../mutant.ts';
 
 const division = 'src/recipes/shares/division.ts';
 const works = 'src/recipes/shares/item-works.ts';
+const runner = 'src/recipes/shares/runner.ts';
 const pacer = 'src/recipes/shares/pacer.ts';
 
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
@@ -59,6 +60,42 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     find: 'if (votes.length < 2) return 0;',
     replace: 'if (votes.length < 9) return 0;',
     seeds: 20,
+  },
+  {
+    name: 'schedule: skipped due times are not recorded',
+    why: 'every due time ends in an outcome',
+    rule: 'outcomesAtMostOnce',
+    file: runner,
+    find: '...withOutcome(found.history, missed), through: time',
+    replace: '...found.history, through: time',
+    seeds: 5,
+  },
+  {
+    name: 'schedule: a job that gives up is done',
+    why: 'a job may return when its signal is aborted, with its work unfinished',
+    rule: 'outcomesAtMostOnce',
+    file: 'src/recipes/shares/attempt.ts',
+    find: "if (!signal.aborted || !hasSignal) return { status: 'done' };",
+    replace: "return { status: 'done' };",
+    seeds: 10,
+  },
+  {
+    name: 'schedule: the attempt of a dead process is not repeated',
+    why: 'a run with attempts left is made at least once',
+    rule: 'outcomesAtLeastOnce',
+    file: 'src/recipes/shares/runs.ts',
+    find: "recorded a result',\n  delay: 0,",
+    replace: "recorded a result',",
+    seeds: 10,
+  },
+  {
+    name: 'schedule: a start that is taken back stays passed',
+    why: 'the due time would have no outcome',
+    rule: 'outcomesAtMostOnce',
+    file: runner,
+    find: 'return { history: { ...restored, through: due - 1 }, last: due - 1 };',
+    replace: 'return { history: restored };',
+    seeds: 60,
   },
   {
     name: 'partitioner: the plan of single items outlives its planner',

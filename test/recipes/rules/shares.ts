@@ -3,6 +3,7 @@ import { type Occurrence, Partitioner, Schedule, type Term } from 'zab-ensemble/
 import type { Simulation } from 'zab-ensemble/testing';
 import { shareSlots } from '../../../src/recipes/shares/slot-gate.ts';
 import { contest, Departed, type Eventually, KINDS, type Rule } from '../contest.ts';
+import { ScheduleHistory } from '../schedule-history.ts';
 import { ClearSignals } from '../signals.ts';
 
 const ITEMS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
@@ -181,3 +182,56 @@ export const wrongClock: Rule = (options) =>
       inARow = Math.abs(due - right.clock.wall()) < 2000 ? inARow + 1 : 0;
     };
   });
+
+const EVERY = 200;
+const TIMEOUT = 500;
+
+/**
+ * Every due time ends in exactly one recorded outcome, and the outcome is true. Jobs succeed, fail, hang, or give up
+ * when their signal is aborted, and processes leave and return.
+ */
+const recorded =
+  (attempts: number): Rule =>
+  (options) =>
+    contest(
+      (sim, eventually) => {
+        const right = sim.machine(2).clock;
+        const machines = [...sim.servers.map((id) => sim.machine(id)), ...sim.clients.map(({ machine }) => machine)];
+        for (const machine of machines) machine.jumpWall(right.wall() - machine.clock.wall());
+        const history = new ScheduleHistory(sim, { path: '/job', every: EVERY, attempts });
+        const turns = new Set<() => void>();
+        let calm: number | undefined;
+        eventually('EveryTimeEnds', () => history.closedThrough >= (calm ??= right.wall()));
+        return async ({ source, clock, sleep, chance, label, machine, turn }) => {
+          turns.add(turn);
+          const { life } = machine;
+          const job = async ({ due, signal, lost }: Occurrence, attempt: number): Promise<void> => {
+            const isDisturbed = (): boolean => signal.aborted || lost.aborted || machine.life !== life;
+            const end = history.started(due.getTime(), attempt, label, isDisturbed);
+            for (const each of turns) each();
+            const kind = chance.pick(['good', 'good', 'good', 'good', 'long', 'failing', 'failing', 'hanging']);
+            if (kind === 'hanging') return new Promise(() => {});
+            await sleep(chance.between(0, kind === 'long' ? 450 : 100));
+            if (signal.aborted) return end('gave up');
+            end(kind === 'failing' ? 'threw' : 'finished');
+            if (kind === 'failing') throw new Error('failed');
+          };
+          const backoff = (): number => chance.pick([0, 100]);
+          const terms = { every: EVERY, attempts, backoff, timeout: TIMEOUT, label, clock };
+          for (;;) {
+            const leaving = new AbortController();
+            if (sim.now < 6000) void sleep(chance.between(100, 3000)).then(() => leaving.abort());
+            const schedule = new Schedule(source, '/job', terms).on('failed', () => {});
+            schedule.on('missed', (run) => history.reportedMissed(run.due.getTime(), run.lastDue.getTime()));
+            if (!(await schedule.run(job, { signal: leaving.signal }).then(() => true, isAlive))) return;
+            await sleep(chance.between(10, 1000));
+          }
+        };
+      },
+      { faults: { kinds: KINDS.filter((kind) => kind !== 'clockJump') }, ...options },
+    );
+
+export const outcomesAtMostOnce: Rule = recorded(1);
+
+/** The same, and a run that was started ends only when it is done or has used all its attempts. */
+export const outcomesAtLeastOnce: Rule = recorded(3);
