@@ -1,16 +1,14 @@
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { build } from 'tsup';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../src/index.ts';
 import { IDENTITY_FILE } from '../../src/storage/layout.ts';
 import { RollingFleet } from '../fleet/rolling-fleet.ts';
 import { treeOf } from '../releases/release.ts';
+import { buildRelease } from './release-build.ts';
 
 /* One server after the other moves between a release and this version, while clients write. */
 
@@ -24,27 +22,9 @@ const folder = mkdtempSync(join(tmpdir(), 'zab-upgrade-'));
 const current: Version = createEnsembleNode;
 const releases = new Map<string, Version>();
 
-async function buildRelease(commit: string): Promise<Version> {
-  const dir = join(folder, commit);
-  mkdirSync(dir);
-  execFileSync('git', ['archive', '--output', join(dir, 'release.tar'), commit, 'src'], { cwd: ROOT });
-  execFileSync('tar', ['xf', 'release.tar'], { cwd: dir });
-  await build({
-    config: false,
-    entry: [join(dir, 'src/index.ts')],
-    outDir: join(dir, 'dist'),
-    format: 'cjs',
-    target: 'node20',
-    shims: true,
-    noExternal: [/^p-/],
-    silent: true,
-  });
-  return createRequire(import.meta.url)(join(dir, 'dist/index.cjs')).createEnsembleNode;
-}
-
 beforeAll(async () => {
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  for (const [release, commit] of Object.entries(COMMITS)) releases.set(release, await buildRelease(commit));
+  for (const [release, commit] of Object.entries(COMMITS))
+    releases.set(release, (await buildRelease(folder, commit)).createEnsembleNode);
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

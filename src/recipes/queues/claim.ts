@@ -11,7 +11,18 @@ import { znodeWhen } from '../watched-state.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
 import { createQueueParent, endGenerations, generationPath, notDone } from './generation.ts';
-import { deadLetterName, delayedPrefix, type ElementName, entryPrefix, explained, isMissing } from './layout.ts';
+import { isLinkConflict, withLink } from './id-upkeep.ts';
+import { type Link, link, unlink } from './ids.ts';
+import {
+  deadLetterName,
+  delayedPrefix,
+  type ElementName,
+  entryPrefix,
+  explained,
+  failuresOf,
+  isMissing,
+} from './layout.ts';
+import { arrival } from './moves.ts';
 
 /** What was read right after an element was claimed. */
 interface Claimed {
@@ -21,6 +32,7 @@ interface Claimed {
   readonly token: Long;
   /** The czxid of `entries`. */
   readonly generation: Long;
+  readonly link: Link | undefined;
 }
 
 /**
@@ -48,6 +60,9 @@ export class Claim {
   readonly attempts: number;
   readonly path: string;
   readonly takenPath: string;
+  /** The id that the element was put with. */
+  readonly callerId: string | undefined;
+  readonly #link: Link | undefined;
   readonly #czxid: Long;
   readonly #generation: string;
   readonly #loss = new AbortController();
@@ -55,7 +70,7 @@ export class Claim {
   /** The deletion of the znode in `taken`, once it has begun. */
   #deletion: Promise<void> | undefined;
 
-  constructor(context: QueueContext, { entry, element, token, generation }: Claimed) {
+  constructor(context: QueueContext, { entry, element, token, generation, link }: Claimed) {
     this.context = context;
     this.entry = entry;
     this.token = token;
@@ -63,6 +78,8 @@ export class Claim {
     this.attempts = entry.attempts + element.stat.version;
     this.path = childPath(context.parents.entries, entry.name);
     this.takenPath = childPath(context.parents.taken, entry.name);
+    this.callerId = link?.id;
+    this.#link = link;
     this.#czxid = element.stat.czxid;
     this.#generation = generationPath(context.parents, generation);
     this.#watch(this.takenPath, token);
@@ -96,15 +113,11 @@ export class Claim {
   }
 
   /** Removes the element from the queue, together with these operations. */
-  async remove(operations: readonly MultiOperation[], signal?: AbortSignal): Promise<void> {
-    const own: MultiOperation[] = [
-      { type: 'delete', path: this.path },
-      { type: 'delete', path: this.takenPath },
-    ];
-    await this.#write(own, operations, signal, () => {
-      this.#deletion = Promise.resolve();
-      this.#lose(this.takenPath, 'deleted');
-    });
+  remove(operations: readonly MultiOperation[], signal?: AbortSignal): Promise<void> {
+    // A sweep frees an id that must be kept.
+    return this.#withLink(signal, (id) =>
+      this.#remove(id?.keep === 0 ? unlink(this.context.parents, id, this.path) : [], operations, signal),
+    );
   }
 
   /** Makes the element available again after `delay` ms, after the others of its priority. */
@@ -122,9 +135,11 @@ export class Claim {
   async deadLetter(failure: Failure): Promise<string> {
     const { parents } = this.context;
     const name = deadLetterName(this.entry.priority, this.token.toString());
-    await this.#move([
-      { type: 'create', path: childPath(parents.deadLetters, name), data: this.data },
+    const path = childPath(parents.deadLetters, name);
+    await this.#move((id) => [
+      { type: 'create', path, data: this.data },
       failureRecord(parents, name, failure),
+      ...(id === undefined ? [] : link(parents, id, path, this.path)),
     ]);
     sweepFailures(this.context).catch(() => {});
     return name;
@@ -132,25 +147,49 @@ export class Claim {
 
   async #moveTo(directory: string, prefix: string, signal?: AbortSignal): Promise<void> {
     const path = childPath(directory, prefix);
-    await this.#move([{ type: 'create', path, data: this.data, mode: 'persistentSequential' }], signal).catch(
-      (error: unknown) => {
-        throw explained(error, path);
-      },
-    );
+    try {
+      await this.#move((id) => arrival(this.context, { from: this.path, data: this.data, id }, path, signal), signal);
+    } catch (error) {
+      throw explained(error, path);
+    }
   }
 
-  async #move(creates: readonly MultiOperation[], signal?: AbortSignal): Promise<void> {
+  async #move(
+    creates: (id: Link | undefined) => MultiOperation[] | Promise<MultiOperation[]>,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const { parents } = this.context;
     // Producers with a limit count the children of two parents in separate reads. This write makes them recount.
-    const recount: MultiOperation = { type: 'setData', path: this.context.parents.entries, data: null };
+    const recount: MultiOperation = { type: 'setData', path: parents.entries, data: null };
     for (;;) {
       try {
-        return await this.remove([...creates, recount], signal);
+        return await this.#withLink(signal, async (id) => this.#remove([], [...(await creates(id)), recount], signal));
       } catch (error) {
-        const orphan = creates.find(({ path }) => isMissing(error, path));
-        if (orphan === undefined) throw error;
-        await createQueueParent(this.context, split(orphan.path)[0], signal);
+        const [directory] = split((error instanceof ZabError && error.path) || '');
+        const isTarget = [parents.delayed, parents.deadLetters, failuresOf(parents)].includes(directory);
+        if (!isMissing(error) || !isTarget) throw error;
+        await createQueueParent(this.context, directory, signal);
       }
     }
+  }
+
+  #withLink(signal: AbortSignal | undefined, write: (id: Link | undefined) => Promise<void>): Promise<void> {
+    return withLink(this.context, { path: this.path, czxid: this.#czxid, link: this.#link }, signal, write);
+  }
+
+  async #remove(
+    ofLink: readonly MultiOperation[],
+    others: readonly MultiOperation[],
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const own: MultiOperation[] = [
+      { type: 'delete', path: this.path },
+      { type: 'delete', path: this.takenPath },
+    ];
+    await this.#write([...own, ...ofLink], others, signal, () => {
+      this.#deletion = Promise.resolve();
+      this.#lose(this.takenPath, 'deleted');
+    });
   }
 
   /** One transaction, in the generation of the element. `own` has the operations on the element and the claim. */
@@ -173,7 +212,7 @@ export class Claim {
           const part = error.results.findIndex((result) => result !== null);
           // The caller knows only its own operations.
           if (part >= guarded.length) throw refused(error.results.slice(guarded.length));
-          if (error.code !== 'NO_NODE') throw error;
+          if (error.code !== 'NO_NODE' || isLinkConflict(this.context, error)) throw error;
           if (part === 0) await this.#createGeneration(signal).catch(notDone);
           else this.#lose(guarded[part].path, 'deleted');
         }

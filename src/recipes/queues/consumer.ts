@@ -1,5 +1,6 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
 import { abortable } from '../waits.ts';
 import { Backlog } from './backlog.ts';
 import type { Claim } from './claim.ts';
@@ -24,9 +25,12 @@ interface TakeRequest {
   readonly reject: (error: unknown) => void;
 }
 
+/** The consumers that are searching, by their label and queue. */
+const searching = new WeakMap<Session, Map<string, Consumer>>();
+
 /**
- * Claims elements for the calls of one Queue. Concurrent calls share one search, so they do not contend for the same
- * elements. A search runs no application code.
+ * Claims elements for the calls of one Queue. Concurrent calls of a session share one search, even across Queue
+ * objects, so they do not contend for the same elements. A search runs no application code.
  */
 export class Consumer {
   readonly #label: DataInput;
@@ -77,7 +81,19 @@ export class Consumer {
   }
 
   /** Claims at most `count` elements without waiting for one. */
-  tryTake(context: QueueContext, count: number, signal: AbortSignal): Promise<Found> {
+  async tryTake(context: QueueContext, count: number, signal: AbortSignal): Promise<Found> {
+    const all = getOrAdd(searching, context.session, () => new Map<string, Consumer>());
+    const key = JSON.stringify([context.parents.entries, String(this.#label)]);
+    const searcher = getOrAdd(all, key, () => this);
+    try {
+      return await searcher.#request(context, count, signal);
+    } finally {
+      this.#backlog = searcher.#backlog;
+      if (searcher.#requests.size === 0 && all.get(key) === searcher) all.delete(key);
+    }
+  }
+
+  #request(context: QueueContext, count: number, signal: AbortSignal): Promise<Found> {
     return abortable<Found>(signal, (resolve, reject) => {
       const request: TakeRequest = { context, count, resolve, reject };
       this.#requests.add(request);

@@ -4,6 +4,8 @@ import { childPath } from '../own-znode.ts';
 import { retryOnConnectionLoss } from '../waits.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { forgetFailure, readFailure, sweepFailures } from './failures.ts';
+import { withLink } from './id-upkeep.ts';
+import { type Link, linkAt, namesOf, ownLink, statOf, unlink } from './ids.ts';
 import { type ElementName, entryOf, isMissing } from './layout.ts';
 import { enqueue } from './moves.ts';
 
@@ -11,6 +13,8 @@ import { enqueue } from './moves.ts';
 export interface DeadLetter<T> {
   /** The id to pass to `retry` and `discard`. */
   readonly id: string;
+  /** The `id` that the element was put with. */
+  readonly callerId?: string;
   /** Undefined if the codec cannot decode the element. */
   readonly value: T | undefined;
   readonly data: Uint8Array;
@@ -45,13 +49,15 @@ export async function readDeadLetter(
   signal: AbortSignal,
 ): Promise<Omit<DeadLetter<never>, 'value'> | undefined> {
   const { session, parents } = context;
+  const path = childPath(parents.deadLetters, id);
   try {
-    const [failure, { data, stat }] = await Promise.all([
+    const [failure, { data, stat }, link] = await Promise.all([
       readFailure(context, id, signal),
-      retryOnConnectionLoss(session, signal, () => session.getData(childPath(parents.deadLetters, id), { signal })),
+      retryOnConnectionLoss(session, signal, () => session.getData(path, { signal })),
+      linkAt(context, path, signal),
     ]);
     return {
-      id,
+      ...namesOf(id, ownLink(link, stat.czxid)?.id),
       data: data ?? new Uint8Array(),
       attempts: failure?.attempts ?? 0,
       error: failure?.error,
@@ -98,7 +104,11 @@ export async function discardDeadLetter(
 ): Promise<boolean> {
   const path = childPath(context.parents.deadLetters, name);
   try {
-    await transactions(context).multi([{ type: 'delete', path }], signal);
+    const [stat, found] = await Promise.all([statOf(context, path, signal), linkAt(context, path, signal)]);
+    const discard = (link: Link | undefined): Promise<unknown> =>
+      transactions(context).multi([{ type: 'delete', path }, ...unlink(context.parents, link, path)], signal);
+    if (stat === null) await discard(undefined);
+    else await withLink(context, { path, czxid: stat.czxid, link: ownLink(found, stat.czxid) }, signal, discard);
   } catch (error) {
     if (isMissing(error, path)) return false;
     throw error;

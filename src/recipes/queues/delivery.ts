@@ -19,6 +19,8 @@ export interface Delivery<T> extends Hold {
   readonly value: T;
   /** The name of the element. It changes when the element is dead-lettered or released with a delay. */
   readonly id: string;
+  /** The `id` that the element was put with. */
+  readonly callerId?: string;
   /**
    * Acknowledges and removes the element. `operations` run in the same transaction, so they are applied exactly once
    * per element, however often it is delivered. If one of them fails, this rejects with its error and the consumer
@@ -100,6 +102,10 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   get id(): string {
     return this.#claim.entry.name;
+  }
+
+  get callerId(): string | undefined {
+    return this.#claim.callerId;
   }
 
   get signal(): AbortSignal {

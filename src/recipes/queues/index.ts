@@ -1,4 +1,11 @@
 export type { DeadLetter } from './dead-letters.ts';
 export type { Delivery } from './delivery.ts';
-export { type PutOptions, Queue, type QueueCounts, type QueueEvents, type QueueOptions } from './queue.ts';
+export {
+  type PutOptions,
+  type PutWithIdOptions,
+  Queue,
+  type QueueCounts,
+  type QueueEvents,
+  type QueueOptions,
+} from './queue.ts';
 export type { WorkOptions } from './worker.ts';

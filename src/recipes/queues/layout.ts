@@ -38,6 +38,10 @@ export const parentsOf = (path: string): QueueParents => ({
 /** The parent of the dead letters' failure records, which have the same names as the dead letters. */
 export const failuresOf = ({ marks }: QueueParents): string => childPath(marks, 'failures');
 
+/** The parents of the two znodes that link an element and its caller's id. */
+export const idsOf = ({ marks }: QueueParents): string => childPath(marks, 'ids');
+export const tagsOf = ({ marks }: QueueParents): string => childPath(marks, 'tags');
+
 /** An element as its name describes it. */
 export interface ElementName {
   readonly name: string;
@@ -98,12 +102,14 @@ export const isOutOfNames = (error: unknown, prefix: string): boolean =>
 
 /** Explains {@link isOutOfNames}, and returns any other error unchanged. */
 export function explained(error: unknown, prefix: string): unknown {
-  if (!isOutOfNames(error, prefix)) return error;
-  const [directory] = split(prefix);
+  return isOutOfNames(error, prefix) ? outOfNames(split(prefix)[0], error) : error;
+}
+
+export function outOfNames(directory: string, cause?: unknown): ZabError {
   const what =
     `NODE_EXISTS ${directory}: its sequence counter is exhausted at 2147483647, so nothing was stored. ` +
     'To reset the counter, let consumers drain this znode and then delete it';
-  return new ZabError('NODE_EXISTS', what, 'not-done', directory, { cause: error });
+  return new ZabError('NODE_EXISTS', what, 'not-done', directory, { cause });
 }
 
 /** Whether a request failed because a znode is missing: any znode, or the one at `path`. */

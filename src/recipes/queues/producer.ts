@@ -3,20 +3,19 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
+import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { childPath } from '../own-znode.ts';
-import { connected, retryOnConnectionLoss } from '../waits.ts';
+import { connected, retryOnConnectionLoss, until } from '../waits.ts';
+import { type Batch, bytesOf, creates, reserveFor } from './batches.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { createQueueParent } from './generation.ts';
-import { delayedPrefix, entryPrefix, explained } from './layout.ts';
+import { isLinkConflict, repairLinks, sweepIdsIfDue } from './id-upkeep.ts';
+import { findId, isFree } from './ids.ts';
+import { explained } from './layout.ts';
 import { retryInQueue } from './retry-in-queue.ts';
 
-/** The elements of one call. */
-export interface Batch {
-  readonly elements: readonly (Uint8Array | string)[];
-  readonly priority: number;
-  /** In ms; 0 for elements that are available immediately. */
-  readonly delay: number;
-}
+/** `ignored`: the id is in use. `full`: the elements do not fit, and the call is non-blocking. */
+export type PutResult = 'stored' | 'ignored' | 'full';
 
 export interface PutTerms {
   readonly limit: number;
@@ -26,16 +25,18 @@ export interface PutTerms {
 
 /** Calls share a transaction up to about this many bytes. */
 const SHARED_BYTES = 64 * 1024;
-/** The estimated size of a create, excluding its parent's path and its data, in bytes. */
-const CREATE_BYTES = 100;
 
 /** A call that has not settled. */
 interface Put extends Batch {
   readonly bytes: number;
-  readonly resolve: (isStored: boolean) => void;
+  readonly resolve: (result: PutResult) => void;
   readonly reject: (error: unknown) => void;
   /** A shared transaction failed, so this call is retried alone to find the culprit. */
   isAlone: boolean;
+  /** The lookup of its id, while that is in progress. It never rejects. */
+  lookup?: Promise<void>;
+  /** What the last lookup found left of an earlier element with its id. */
+  cleanup: readonly MultiOperation[];
 }
 
 /** The queue's free capacity at a version of `entries`. An unbounded queue has no version. */
@@ -68,8 +69,7 @@ export class Producer {
     this.#terms = terms;
   }
 
-  /** Resolves to false if the elements do not fit and the call is non-blocking. */
-  static put(context: QueueContext, terms: PutTerms, batch: Batch, signal: AbortSignal): Promise<boolean> {
+  static async put(context: QueueContext, terms: PutTerms, batch: Batch, signal: AbortSignal): Promise<PutResult> {
     const all = getOrAdd(producers, context.session, () => new Map<string, Producer>());
     const key = keyOf(context, terms);
     const running = all.get(key);
@@ -79,7 +79,10 @@ export class Producer {
       all.set(key, producer);
       producer.#run(() => all.delete(key));
     }
-    return stored;
+    const result = await stored;
+    // The element that filled the queue can be one with the same id.
+    if (result !== 'full' || batch.id === undefined) return result;
+    return isFree(await findId(context, batch.id.id, signal)) ? 'full' : 'ignored';
   }
 
   /** Whether the session's calls are waiting for capacity. */
@@ -88,10 +91,9 @@ export class Producer {
     return producer === undefined ? false : producer.#isFull;
   }
 
-  #add(batch: Batch, signal: AbortSignal): Promise<boolean> {
-    const overhead = CREATE_BYTES + this.#context.parents.entries.length;
-    const bytes = batch.elements.reduce((sum, { length }) => sum + length + overhead, 0);
-    return new Promise<boolean>((resolve, reject) => {
+  #add(batch: Batch, signal: AbortSignal): Promise<PutResult> {
+    const bytes = bytesOf(this.#context, batch);
+    return new Promise<PutResult>((resolve, reject) => {
       const listener = { aborted: (): void => this.#abort(put, signal) };
       const settle =
         <A>(notify: (value: A) => void) =>
@@ -101,11 +103,42 @@ export class Producer {
           this.#sent.delete(put);
           notify(value);
         };
-      const put: Put = { ...batch, bytes, resolve: settle(resolve), reject: settle(reject), isAlone: false };
+      const put: Put = {
+        ...batch,
+        bytes,
+        resolve: settle(resolve),
+        reject: settle(reject),
+        isAlone: false,
+        cleanup: [],
+      };
       this.#puts.add(put);
       if (signal.aborted) listener.aborted();
       else listenToAbort(signal, listener);
+      this.#lookUp(put);
     });
+  }
+
+  /** Settles a call whose id is in use, even while others wait for capacity. */
+  #lookUp(put: Put): void {
+    const { id } = put;
+    if (id === undefined || put.lookup !== undefined || !this.#puts.has(put)) return;
+    const lookUp = async (): Promise<void> => {
+      try {
+        const found = await findId(this.#context, id.id);
+        if (isFree(found)) put.cleanup = found.cleanup;
+        else put.resolve('ignored');
+      } catch (error) {
+        put.reject(error);
+      } finally {
+        put.lookup = undefined;
+      }
+    };
+    put.lookup = lookUp();
+  }
+
+  async #awaitLookups(signal: AbortSignal): Promise<void> {
+    const lookups = [...this.#puts].flatMap(({ lookup }) => lookup ?? []);
+    if (lookups.length > 0) await until(signal, Promise.all([...lookups, sweepIdsIfDue(this.#context, signal)]));
   }
 
   #abort(put: Put, { reason }: AbortSignal): void {
@@ -113,7 +146,7 @@ export class Producer {
     // Its transaction rejects with the true outcome.
     if (isSent && this.#sent.size === 1) return this.#step.abort(reason);
     // The next call might need less capacity.
-    if (!isSent && put === this.#first) this.#step.abort(reason);
+    if (this.#sent.size === 0 && put === this.#first) this.#step.abort(reason);
     const what = isSent ? 'the elements were sent and may still be stored' : 'the elements were not stored';
     put.reject(
       new ZabError('ABORTED', `ABORTED: ${what}`, isSent ? 'unknown' : 'not-done', this.#context.parents.entries, {
@@ -133,7 +166,7 @@ export class Producer {
       if (this.#step.signal.aborted) this.#step = new AbortController();
       const { signal } = this.#step;
       try {
-        await this.#store(await this.#capacity(signal), signal);
+        await this.#advance(signal);
       } catch (error) {
         if (!signal.aborted) for (const put of this.#puts) put.reject(error);
       }
@@ -141,23 +174,46 @@ export class Producer {
     ended();
   }
 
-  /** For blocking calls, resolves only when the first one fits. */
-  async #capacity(signal: AbortSignal): Promise<Capacity> {
-    const attempt = async (): Promise<Capacity | undefined> => {
-      const capacity = await this.#count(signal);
-      this.#isFull = this.#terms.waits && capacity.free < (this.#first?.elements.length ?? 0);
-      return this.#isFull ? undefined : capacity;
-    };
-    const { producers: waitQueue, entries, delayed } = this.#context.parents;
-    return (
-      (await attempt()) ?? retryInQueue(this.#context, { waitQueue, watched: [entries, delayed], attempt }, signal)
-    );
+  /** Sends one transaction. For blocking calls, waits until the first one fits. */
+  async #advance(signal: AbortSignal): Promise<void> {
+    const { session, parents } = this.#context;
+    const { limit } = this.#terms;
+    await this.#awaitLookups(signal);
+    if (limit === Number.POSITIVE_INFINITY) {
+      await connected(session, signal);
+      return void (await this.#store({ free: limit }, signal));
+    }
+    // The producer keeps its place in the wait queue until it has stored, or the next one would race it for the room.
+    const attempt = (): Promise<true | undefined> => this.#storeIfRoom(signal);
+    const watched = [parents.entries, parents.delayed];
+    if (!(await attempt()))
+      await retryInQueue(this.#context, { waitQueue: parents.producers, watched, attempt }, signal);
+  }
+
+  /** Resolves to undefined if the first call has to wait. */
+  async #storeIfRoom(signal: AbortSignal): Promise<true | undefined> {
+    const { session, parents } = this.#context;
+    await compareAndSet(session, {
+      queue: queueUnder(parents.marks),
+      signal,
+      read: () => this.#count(signal),
+      write: (capacity) => {
+        this.#isFull = this.#terms.waits && capacity.free < (this.#first?.elements.length ?? 0);
+        return this.#isFull ? Promise.resolve() : this.#store(capacity, signal);
+      },
+    });
+    const first = this.#first;
+    if (!this.#isFull || first === undefined) return true;
+    if (first.id === undefined) return undefined;
+    // Its id might have been put while it waited.
+    this.#lookUp(first);
+    await this.#awaitLookups(signal);
+    return this.#first === first ? undefined : true;
   }
 
   async #count(signal: AbortSignal): Promise<Capacity> {
     const { session, parents } = this.#context;
     const { limit } = this.#terms;
-    if (limit === Number.POSITIVE_INFINITY) return connected(session, signal).then(() => ({ free: limit }));
     for (;;) {
       // An element that moves between the two parents meanwhile is counted twice, or changes the version.
       const [before, later, now] = await retryOnConnectionLoss(session, signal, () =>
@@ -174,16 +230,21 @@ export class Producer {
   /** The first calls that fit into the free capacity and into one transaction. */
   #select({ free }: Capacity): Put[] {
     const puts: Put[] = [];
+    const ids = new Set<string | undefined>();
     let count = 0;
     let bytes = 0;
     for (const put of this.#puts) {
+      if (put.lookup !== undefined) break;
+      // A repeated id is looked up again after this transaction.
+      if (put.id !== undefined && ids.has(put.id.id)) continue;
+      ids.add(put.id?.id);
       count += put.elements.length;
       bytes += put.bytes;
       if (puts.length > 0 && (count > free || bytes > SHARED_BYTES || put.isAlone || puts[0].isAlone)) break;
       if (count <= free) puts.push(put);
       else if (this.#terms.waits) break;
       else {
-        put.resolve(false);
+        put.resolve('full');
         count = bytes = 0;
       }
     }
@@ -191,43 +252,50 @@ export class Producer {
   }
 
   /** Sends one transaction. Its calls stay queued if it must be retried. */
-  async #store(capacity: Capacity, signal: AbortSignal): Promise<void> {
+  async #store(capacity: Capacity, signal: AbortSignal): Promise<typeof CONFLICT | undefined> {
     const { entries } = this.#context.parents;
     const puts = signal.aborted ? [] : this.#select(capacity);
-    if (puts.length === 0) return;
-    const operations = puts.flatMap((put) => creates(this.#context, put));
-    // Each producer with a limit bumps the version, so no other one can have used the capacity.
-    if (capacity.version !== undefined)
-      operations.unshift({ type: 'setData', path: entries, data: null, version: capacity.version });
-    const sent = new Set(puts);
+    if (puts.length === 0) return undefined;
+    const sent = new Set<Put>();
     this.#sent = sent;
     try {
+      const reservation = await reserveFor(this.#context, puts, capacity.version, signal);
+      for (const put of puts) if (this.#puts.has(put) && !signal.aborted) sent.add(put);
+      if (sent.size === 0) return undefined;
+      const operations = [...sent].flatMap((put) => creates(this.#context, put, reservation));
+      // Each producer with a limit bumps the version, so no other one can have used the capacity.
+      if (reservation.version !== undefined)
+        operations.unshift({ type: 'setData', path: entries, data: null, version: reservation.version });
       await transactions(this.#context).multi(operations, signal);
-      for (const put of sent) put.resolve(true);
+      for (const put of sent) put.resolve('stored');
+      this.#lookUpAgain(puts);
     } catch (error) {
       const waiting = [...sent];
       sent.clear();
-      if (!(error instanceof ZabError) || error.outcome === 'unknown') for (const put of waiting) put.reject(error);
+      if (!(error instanceof ZabError)) for (const put of puts) put.reject(error);
+      else if (error.outcome === 'unknown') for (const put of waiting) put.reject(error);
       else if (signal.aborted) for (const put of waiting) this.#abort(put, signal);
+      else if (error.code === 'BAD_VERSION' && error.path === entries) return CONFLICT;
       else await this.#refused(error, puts, signal);
     }
+    return undefined;
+  }
+
+  /** For the waiting calls that have the id of one of these. */
+  #lookUpAgain(puts: readonly Put[]): void {
+    const ids = new Set(puts.flatMap(({ id }) => id?.id ?? []));
+    if (ids.size > 0) for (const put of this.#puts) if (put.id && ids.has(put.id.id)) this.#lookUp(put);
   }
 
   /** Repairs the cause of a failure, or rejects the call that is at fault. */
   async #refused(error: ZabError, puts: readonly Put[], signal: AbortSignal): Promise<void> {
     const { entries, delayed } = this.#context.parents;
     const directory = error.path?.startsWith(delayed) ? delayed : entries;
-    if (error.code === 'BAD_VERSION' && error.path === entries) return;
-    if (error.code === 'NO_NODE') await createQueueParent(this.#context, directory, signal);
+    if (isLinkConflict(this.#context, error)) {
+      await repairLinks(this.#context, error, signal);
+      this.#lookUpAgain(puts);
+    } else if (error.code === 'NO_NODE') await createQueueParent(this.#context, directory, signal);
     else if (puts.length > 1) for (const put of puts) put.isAlone = true;
     else puts[0].reject(explained(error, childPath(directory, puts[0].delay === 0 ? 'entry-' : 'due-')));
   }
-}
-
-function creates({ clock, parents }: QueueContext, { elements, priority, delay }: Batch): MultiOperation[] {
-  const path =
-    delay === 0
-      ? childPath(parents.entries, entryPrefix(priority))
-      : childPath(parents.delayed, delayedPrefix(clock.wall(), delay, priority));
-  return elements.map((data) => ({ type: 'create', path, data, mode: 'persistentSequential' }));
 }

@@ -9,7 +9,7 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import { inSession } from '../in-session.ts';
 import { confirmed } from '../lease.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { checkSession } from '../options.ts';
+import { checkSession, refuseLookalikes } from '../options.ts';
 import { split } from '../own-znode.ts';
 import { checkedDelay } from '../retries.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
@@ -30,8 +30,10 @@ import {
 } from './dead-letters.ts';
 import { type Delivery, ElementDelivery } from './delivery.ts';
 import { failure } from './failures.ts';
+import { namesOf } from './ids.ts';
 import { parentsOf, type QueueParents } from './layout.ts';
-import { Producer } from './producer.ts';
+import { Producer, type PutResult } from './producer.ts';
+import { removeElement } from './removal.ts';
 import { Worker, type WorkerHost, type WorkOptions } from './worker.ts';
 
 /** Options of {@link Queue}. */
@@ -59,14 +61,27 @@ export interface PutOptions {
   readonly delay?: number;
 }
 
+/** Options of {@link Queue.put} for an element with an id. */
+export interface PutWithIdOptions extends PutOptions {
+  /**
+   * Any string. The put is ignored while the queue has an element with this id, whether it is waiting, delayed, claimed
+   * or a dead letter.
+   */
+  readonly id: string;
+  /** Also ignores puts of the id for this many ms after this one, even if the element is completed. @default 0 */
+  readonly keepId?: number;
+}
+
 /** Events of a {@link Queue}. */
 export interface QueueEvents {
   /** An element was dead-lettered because the codec cannot decode it. */
   unreadable: [error: ZabError];
   /** A worker's attempt failed: its handler threw, or the element could not be removed afterwards. */
-  failed: [error: unknown, element: { readonly id: string; readonly attempt: number }];
+  failed: [error: unknown, element: { readonly id: string; readonly callerId?: string; readonly attempt: number }];
   /** A worker dead-lettered an element after its last attempt. */
-  deadLetter: [letter: { readonly id: string; readonly attempts: number; readonly error: string }];
+  deadLetter: [
+    letter: { readonly id: string; readonly callerId?: string; readonly attempts: number; readonly error: string },
+  ];
   /**
    * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
    * the console.
@@ -124,20 +139,37 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     this.#consumer = new Consumer(copyOfData(label));
   }
 
+  /** Appends an element unless its id is in use, and resolves to whether it did. Waits while the queue is full. */
+  put(element: T, options: PutWithIdOptions & WaitOptions): Promise<boolean>;
   /** Appends an element. Waits while the queue is full. */
-  put(element: T, options?: PutOptions & WaitOptions): Promise<void> {
-    return this.putAll([element], options);
+  put(element: T, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<void>;
+  async put(element: T, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<unknown> {
+    const id = options?.id;
+    const result = await this.#put([element], options, true);
+    return id === undefined ? undefined : result === 'stored';
   }
 
   /** Appends all elements in one transaction, in order. Waits until all of them fit. */
   async putAll(elements: readonly T[], options?: PutOptions & WaitOptions): Promise<void> {
+    const { id, ids }: { readonly id?: unknown; readonly ids?: unknown } = Object(options);
+    if (id !== undefined || ids !== undefined)
+      throw badArgument('putAll takes no ids: call put for each element', this.#path);
     await this.#put(elements, options, true);
   }
 
-  /** Appends an element unless the queue is full. Resolves to whether it was stored. */
-  tryPut(element: T, options?: PutOptions & WaitOptions): Promise<boolean> {
+  /** Appends an element unless the queue is full. Resolves to true if it was stored, or if its id is in use. */
+  async tryPut(element: T, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<boolean> {
     // Without a limit nothing waits, and all puts keep their order.
-    return this.#put([element], options, this.#limit === Number.POSITIVE_INFINITY);
+    return (await this.#put([element], options, this.#limit === Number.POSITIVE_INFINITY)) !== 'full';
+  }
+
+  /**
+   * Removes the element that was put with this `id`, and frees the id. Resolves to false if there is no such element,
+   * or if a consumer has claimed it.
+   */
+  async remove(id: string, options?: WaitOptions): Promise<boolean> {
+    if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
+    return this.#work(options, (context, signal) => removeElement(context, id, signal));
   }
 
   /** Waits for an element, and takes it. */
@@ -195,8 +227,9 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
           this.#consumer.take(context, Math.min(count, MAX_TAKE), signal),
         ),
       decode: (claim) => this.#decode(claim),
-      failed: (error, id, attempt) => this.emit('failed', error, { id, attempt }),
-      deadLettered: (id, why) => this.emit('deadLetter', { id, ...why }),
+      failed: (error, { entry, callerId }, attempt) =>
+        this.emit('failed', error, { ...namesOf(entry.name, callerId), attempt }),
+      deadLettered: ({ callerId }, id, why) => this.emit('deadLetter', { ...namesOf(id, callerId), ...why }),
     };
     const finished = delayShutdown(this.#source);
     try {
@@ -250,10 +283,14 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
 
   async #put(
     elements: readonly T[],
-    options: (PutOptions & WaitOptions) | undefined,
+    options: (Partial<PutWithIdOptions> & WaitOptions) | undefined,
     waits: boolean,
-  ): Promise<boolean> {
-    const { priority = 100, delay = 0 } = checkedWait(options, this.#path);
+  ): Promise<PutResult> {
+    const { priority = 100, delay = 0, id, keepId } = checkedWait(options, this.#path);
+    refuseLookalikes(options ?? {}, { jobId: 'id', callerId: 'id' }, this.#path);
+    if (id !== undefined && typeof id !== 'string')
+      throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
+    if (id === undefined && keepId !== undefined) throw badArgument('keepId requires an id', this.#path);
     if (!Array.isArray(elements)) throw badArgument(`putAll takes an array of elements, not ${show(elements)}`);
     if (!Number.isInteger(priority) || priority < 0 || priority > 999) {
       throw badArgument(`the priority must be an integer from 0 to 999, not ${show(priority)}`);
@@ -264,8 +301,9 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
       elements: elements.map((element) => encoded(this.#codec, element, this.#path)),
       priority,
       delay: checkedDelay(delay),
+      id: id === undefined ? undefined : { id, keep: checkedDelay(keepId ?? 0, 'keepId') },
     };
-    if (elements.length === 0) return true;
+    if (elements.length === 0) return 'stored';
     const terms = { limit: this.#limit, waits };
     let where: QueueContext | undefined;
     const cause = (): unknown =>

@@ -6,6 +6,7 @@ import { znodeWhen } from '../watched-state.ts';
 import { Claim, deleteClaim } from './claim.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { createQueueParent } from './generation.ts';
+import { linkAt, ownLink } from './ids.ts';
 import { type ElementName, isMissing } from './layout.ts';
 
 /** Claims an element for the session. Resolves to undefined if another client has it, or if it is gone. */
@@ -26,13 +27,15 @@ export async function claimElement(
     ]);
     isOurs = true;
     // Read after the claim, because names repeat. The Claim continues with the watches of these reads.
-    const [directory, element, claim] = await Promise.all([
+    const [directory, element, claim, found] = await Promise.all([
       retryOnConnectionLoss(session, undefined, () => session.exists(parents.entries)),
       znodeWhen(session, path, () => true),
       znodeWhen(session, claimPath, () => true),
+      linkAt(context, path),
     ]);
     if (directory !== null && element !== null && claim?.stat.ephemeralOwner.equals(session.id)) {
-      return new Claim(context, { entry, element, token: claim.stat.czxid, generation: directory.czxid });
+      const link = ownLink(found, element.stat.czxid);
+      return new Claim(context, { entry, element, token: claim.stat.czxid, generation: directory.czxid, link });
     }
     await deleteClaim(session, claimPath);
     return undefined;

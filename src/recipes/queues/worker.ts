@@ -34,8 +34,8 @@ export interface WorkerHost<T> {
   claim(count: number, signal: AbortSignal): Promise<Claim[]>;
   /** Undefined for an element that the codec cannot decode, which is then dead-lettered. */
   decode(claim: Claim): { readonly value: T } | undefined;
-  failed(error: unknown, id: string, attempt: number): void;
-  deadLettered(id: string, failure: Failure): void;
+  failed(error: unknown, claim: Claim, attempt: number): void;
+  deadLettered(claim: Claim, id: string, failure: Failure): void;
 }
 
 const NO_RESULT =
@@ -147,7 +147,7 @@ export class Worker<T> {
       await handler(delivery, attempt);
       await delivery.finish();
     } catch (error) {
-      this.#host.failed(error, delivery.id, attempt);
+      this.#host.failed(error, claim, attempt);
       if (delivery.isOver || delivery.lost.aborted) return;
       if (attempt >= this.#attempts) return delivery.handOn(() => this.#deadLetter(claim, failure(attempt, error)));
       const delay = checkedDelay(await backoff(attempt, error));
@@ -160,11 +160,11 @@ export class Worker<T> {
     if (claim.lost.aborted) return;
     this.#parked.add(claim);
     claim.lost.addEventListener('abort', () => this.#parked.delete(claim), { once: true });
-    this.#host.failed(error, claim.entry.name, claim.attempts + 1);
+    this.#host.failed(error, claim, claim.attempts + 1);
   }
 
   async #deadLetter(claim: Claim, why: Failure): Promise<void> {
-    this.#host.deadLettered(await claim.deadLetter(why), why);
+    this.#host.deadLettered(claim, await claim.deadLetter(why), why);
   }
 }
 

@@ -114,3 +114,20 @@ test('each element is finished once, also that of a consumer that was killed', a
   expect(finished.sort()).toEqual(values.sort());
   expect(finished).toContain(dying.elements[0]);
 });
+
+test('elements with ids keep their order, and kazoo frees an id when it finishes the element', async () => {
+  const queue = new Queue(session, '/ids', { codec: text });
+  await new KazooClient('/ids', 'put', '100=a').finish();
+  const puts = ['b', 'c', 'b', 'removed'].map((id) => queue.put(id, { id }));
+  expect(await Promise.all(puts)).toEqual([true, true, false, true]);
+  await new KazooClient('/ids', 'put', '100=d').finish();
+  expect(await queue.remove('removed')).toBe(true);
+  const worker = new KazooClient('/ids', 'work');
+  await expect.poll(() => worker.elements, { timeout: 30_000 }).toEqual(['a', 'b', 'c', 'd']);
+  await worker.finish();
+  expect(await queue.put('again', { id: 'b' })).toBe(true);
+  const holder = new KazooClient('/ids', 'hold');
+  await expect.poll(() => holder.elements, { timeout: 30_000 }).toEqual(['again']);
+  expect([await queue.put('x', { id: 'b' }), await queue.remove('b')]).toEqual([false, false]);
+  await holder.finish();
+});

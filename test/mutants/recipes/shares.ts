@@ -86,7 +86,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: 'src/recipes/shares/runs.ts',
     find: "recorded a result',\n  delay: 0,",
     replace: "recorded a result',",
-    seeds: 10,
+    seeds: 50,
   },
   {
     name: 'schedule: a start that is taken back stays passed',
@@ -95,7 +95,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: runner,
     find: 'return { history: { ...restored, through: due - 1 }, last: due - 1 };',
     replace: 'return { history: restored };',
-    seeds: 60,
+    seeds: 90,
   },
   {
     name: 'partitioner: the plan of single items outlives its planner',

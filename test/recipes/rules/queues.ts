@@ -1,6 +1,8 @@
 import { ZabError } from 'zab-ensemble';
 import { type Delivery, Queue, text } from 'zab-ensemble/recipes';
+import { expected as expectedOfActivity } from '../activities.ts';
 import { type Client, contest, type Rule } from '../contest.ts';
+import { IdHistory } from '../id-history.ts';
 import type { Operator } from '../operator.ts';
 import { QueueHistory } from '../queue-history.ts';
 import { ClearSignals } from '../signals.ts';
@@ -216,3 +218,64 @@ export const worker: Rule = (options) =>
       await Promise.all([repeat(produce, () => sleep(chance.between(200, 800))), repeat(shift, () => sleep(10))]);
     };
   }, options);
+
+/** Few ids, so that calls collide, and some that no znode name can hold. */
+const IDS = ['a', 'a/b', '', '..', '\u0000', '\ud800', '%0;'];
+
+/**
+ * The queue never has two elements with one id, whichever state they are in. A put is ignored only if an element had
+ * its id during the call, and `remove` removes only what no consumer holds. Every reply is true.
+ */
+const withIds =
+  (limit: number): Rule =>
+  (options) =>
+    contest((sim) => {
+      const history = new IdHistory(sim, PATH, limit);
+      let count = 0;
+      return async ({ source, clock, sleep, chance, label, turn }) => {
+        const queue = new Queue(source, PATH, { codec: text, clock, label, limit });
+        const produce = async (): Promise<void> => {
+          const id = chance.pick(IDS);
+          const value = JSON.stringify([id, count++]);
+          const delay = chance.chance(0.3) ? chance.between(1, 300) : 0;
+          const timeout = chance.chance(0.1) ? chance.between(1, 50) : 2000;
+          await history.put(value, () => queue.put(value, { id, delay, priority: chance.pick([50, 100]), timeout }));
+        };
+        const remove = async (): Promise<void> => {
+          const id = chance.pick(IDS);
+          await history.remove(id, () => queue.remove(id));
+        };
+        const revive = async (): Promise<void> => {
+          for await (const { id, value, callerId } of queue.deadLetters()) {
+            // The letter can be gone before its id is read.
+            if (callerId !== undefined) history.delivered(value!, callerId);
+            await queue.retry(id);
+          }
+        };
+        const consume = async (): Promise<void> => {
+          await using delivery = await queue.take();
+          if (!delivery.lost.aborted) history.delivered(delivery.value, delivery.callerId);
+          await sleep(chance.between(0, 100));
+          const end = chance.pick(['done', 'done', 'done', 'delay', 'release', 'setAside']);
+          if (end === 'done') await delivery.done([{ type: 'create', path: history.effectOf(delivery.value) }]);
+          else if (end === 'setAside') await delivery.setAside();
+          else await delivery.release({ delay: end === 'delay' ? chance.between(1, 300) : 0 });
+          turn();
+        };
+        const now = (step: () => Promise<void>, most: number): Promise<never> =>
+          repeat(step, () => sleep(chance.between(0, most)));
+        const settled = (): Promise<void> => consume().catch(expectedOfActivity);
+        await Promise.all([
+          now(produce, 600),
+          now(produce, 600),
+          now(remove, 900),
+          now(revive, 2000),
+          now(settled, 100),
+        ]);
+      };
+    }, options);
+
+export const ids: Rule = withIds(Number.POSITIVE_INFINITY);
+
+/** The same in a queue that is often full. */
+export const idsWithLimit: Rule = withIds(3);

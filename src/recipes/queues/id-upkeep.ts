@@ -1,0 +1,123 @@
+import type Long from 'long';
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../model/errors.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
+import { namesIn } from '../locks/contenders.ts';
+import { childPath, split } from '../own-znode.ts';
+import { retryOnConnectionLoss, until, withWaitOptions } from '../waits.ts';
+import type { QueueContext } from './context.ts';
+import { createQueueParent, notDone } from './generation.ts';
+import { inspectId, isFree, type Link, linkAt, ownLink, read, statOf, taggedElement } from './ids.ts';
+import { idsOf, isMissing, tagsOf } from './layout.ts';
+
+/*
+ * Deletes the links whose elements are gone. The data of the tags' parent is the number of tags at which the next sweep
+ * is due: twice what the last one left. So the cost per put is constant, and the storage is bounded.
+ */
+
+/** The number of tags that never need a sweep. */
+const SLACK = 64;
+/** How many tags are examined at a time. */
+const PAGE = 128;
+/** How long a put waits for a sweep, in ms. Without any wait a short-lived producer would never make progress. */
+const PATIENCE = 250;
+
+/** The parents of the tags that a session is sweeping. */
+const sweeping = new WeakMap<Session, Set<string>>();
+
+/** Starts a sweep if one is due. Never rejects: a later put tries again. */
+export async function sweepIdsIfDue(context: QueueContext, signal: AbortSignal): Promise<void> {
+  const { session, parents, clock } = context;
+  const directory = tagsOf(parents);
+  const running = getOrAdd(sweeping, session, () => new Set<string>());
+  if (running.has(directory)) return;
+  const sweep = async (): Promise<void> => {
+    const znode = await read(context, directory);
+    if (znode === undefined || znode.stat.numChildren <= (Number(znode.text()) || SLACK)) return;
+    // Only one of the producers that got here succeeds.
+    const { numChildren, version } = znode.stat;
+    const { mtime } = await session.setData(directory, String(numChildren + SLACK), { version });
+    const left = await sweepIds(context, Number(mtime));
+    await session.setData(directory, String(2 * left + SLACK));
+  };
+  running.add(directory);
+  const done = sweep().finally(() => running.delete(directory));
+  await withWaitOptions({ clock }, { signal, timeout: PATIENCE }, (wait) => until(wait.signal, done)).catch(() => {});
+}
+
+/** Resolves to the number of tags that remain. */
+async function sweepIds(context: QueueContext, now: number, signal?: AbortSignal): Promise<number> {
+  const tags = await namesIn(context.session, tagsOf(context.parents), signal);
+  let left = 0;
+  for (let from = 0; from < tags.length; from += PAGE) {
+    const page = tags.slice(from, from + PAGE);
+    const cleanups = await Promise.all(page.map((tag) => cleanupOf(context, tag, now, signal)));
+    left += cleanups.filter(({ length }) => length === 0).length;
+    await Promise.all(cleanups.map((cleanup) => cleanup.length > 0 && apply(context, cleanup, signal)));
+  }
+  return left;
+}
+
+/** Empty for a tag that must stay. */
+async function cleanupOf(
+  context: QueueContext,
+  tag: string,
+  now: number,
+  signal?: AbortSignal,
+): Promise<readonly MultiOperation[]> {
+  const element = taggedElement(context.parents, tag);
+  if (element === undefined || (await statOf(context, element, signal)) !== null) return [];
+  const own = await linkAt(context, element, signal);
+  if (own === undefined) return [{ type: 'delete', path: childPath(tagsOf(context.parents), tag) }];
+  const found = await inspectId(context, own.id, signal, now);
+  return isFree(found) ? found.cleanup : [];
+}
+
+/** Does nothing if another client has changed the link. */
+async function apply(
+  { session }: QueueContext,
+  cleanup: readonly MultiOperation[],
+  signal?: AbortSignal,
+): Promise<void> {
+  await retryOnConnectionLoss(session, signal, () => session.multi(cleanup, { signal })).catch((error: unknown) => {
+    if (!isMissing(error) && !(error instanceof ZabError && error.code === 'BAD_VERSION')) notDone(error);
+  });
+}
+
+/** Whether a transaction was refused because a link was not as its sender had read it. */
+export function isLinkConflict({ parents }: QueueContext, error: unknown): boolean {
+  if (!(error instanceof ZabError) || error.outcome !== 'not-done') return false;
+  const isOfLink = [idsOf(parents), tagsOf(parents)].includes(split(error.path ?? '')[0]);
+  return isOfLink && ['NO_NODE', 'NODE_EXISTS', 'BAD_VERSION'].includes(error.code);
+}
+
+/** Removes the lasting causes of a link conflict. The sender must then read its links again. */
+export async function repairLinks(
+  context: QueueContext,
+  { code, path }: ZabError,
+  signal?: AbortSignal,
+): Promise<void> {
+  const [ids, tags] = [idsOf(context.parents), tagsOf(context.parents)];
+  if (code === 'NO_NODE') for (const directory of [ids, tags]) await createQueueParent(context, directory, signal);
+  // An operator has deleted a parent of elements, so their names repeat.
+  else if (code === 'NODE_EXISTS' && path?.startsWith(tags)) await sweepIds(context, Number.POSITIVE_INFINITY, signal);
+}
+
+/** Runs a transaction on an element and its link, and repeats it with the current link after a conflict. */
+export async function withLink<T>(
+  context: QueueContext,
+  element: { readonly path: string; readonly czxid: Long; readonly link: Link | undefined },
+  signal: AbortSignal | undefined,
+  write: (link: Link | undefined) => Promise<T>,
+): Promise<T> {
+  for (let { link } = element; ; ) {
+    try {
+      return await write(link);
+    } catch (error) {
+      if (link === undefined || !isLinkConflict(context, error)) throw error;
+      await repairLinks(context, error as ZabError, signal);
+      link = ownLink(await linkAt(context, element.path, signal), element.czxid);
+    }
+  }
+}

@@ -1,0 +1,149 @@
+import type Long from 'long';
+import type { MultiOperation } from '../../api/operations.ts';
+import type { ZnodeData } from '../../tree/znode-data.ts';
+import { unlessMissing } from '../locks/contenders.ts';
+import { childPath } from '../own-znode.ts';
+import { parseRecord } from '../records.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
+import type { QueueContext } from './context.ts';
+import { notDone } from './generation.ts';
+import { entryOf, idsOf, type QueueParents, tagsOf } from './layout.ts';
+
+/*
+ * The ids that callers give to elements. An element keeps its name and data, so that every client can consume it. Two
+ * further znodes link it to its id: the *index* is named after the id, and the *tag* after the element. One transaction
+ * writes all three, so a link holds only while the element's czxid is the mzxid of the index. Clients that do not know
+ * ids leave stale links behind.
+ *
+ * A tag's name is never reused, so deleting it makes a transaction conditional on the link that was read.
+ */
+
+export interface CallerId {
+  readonly id: string;
+  /** How long after the put the id stays in use, even if its element is completed, in ms. */
+  readonly keep: number;
+}
+
+/** An id with the element that it was last linked to. */
+export interface Link extends CallerId {
+  /** Undefined if the index is corrupt. */
+  readonly element: string | undefined;
+  readonly index: ZnodeData['stat'];
+}
+
+/** An id that no element has, with the operations that delete what is left of its link. */
+export interface FreeId {
+  readonly cleanup: readonly MultiOperation[];
+}
+
+/** How events and dead letters identify an element. */
+export const namesOf = (
+  id: string,
+  callerId: string | undefined,
+): { readonly id: string; readonly callerId?: string } => (callerId === undefined ? { id } : { id, callerId });
+
+/** Znode names exclude many characters, so all but a few UTF-16 code units are escaped. */
+const indexPath = (parents: QueueParents, id: string): string =>
+  childPath(idsOf(parents), `id-${id.replace(/[^\w.:@-]/g, (unit) => `%${unit.charCodeAt(0).toString(16)};`)}`);
+
+const tagName = (element: string): string => element.split('/').slice(-2).join('.');
+
+export const tagPath = (parents: QueueParents, element: string): string => childPath(tagsOf(parents), tagName(element));
+
+/** The path of the element that a tag is named after. Undefined for any other name. */
+export function taggedElement({ entries, delayed, deadLetters }: QueueParents, tag: string): string | undefined {
+  const name = tag.slice(tag.indexOf('.') + 1);
+  const paths = entryOf(name) ? [entries, delayed, deadLetters].map((directory) => childPath(directory, name)) : [];
+  return paths.find((path) => tagName(path) === tag);
+}
+
+/** The operations that link an id to a new element, or to one that moves there `from` another path. */
+export function link(parents: QueueParents, { id, keep }: CallerId, element: string, from?: string): MultiOperation[] {
+  const index = { path: indexPath(parents, id), data: JSON.stringify({ tag: tagName(element), keep }) };
+  const tag: MultiOperation = { type: 'create', path: tagPath(parents, element), data: JSON.stringify({ id }) };
+  if (from === undefined) return [{ type: 'create', ...index }, tag];
+  return [{ type: 'delete', path: tagPath(parents, from) }, { type: 'setData', ...index }, tag];
+}
+
+/** The operations that free the id of an element, if it has one. */
+export function unlink(parents: QueueParents, own: CallerId | undefined, element: string): MultiOperation[] {
+  if (own === undefined) return [];
+  return [tagPath(parents, element), indexPath(parents, own.id)].map((path) => ({ type: 'delete', path }));
+}
+
+/** The link of the element at `element`. Pass it through {@link ownLink}, because it can be stale. */
+export async function linkAt(context: QueueContext, element: string, signal?: AbortSignal): Promise<Link | undefined> {
+  const { id } = fieldsOf(await read(context, tagPath(context.parents, element), signal));
+  const found = typeof id === 'string' ? await linkOf(context, id, signal) : undefined;
+  return found?.element === element ? found : undefined;
+}
+
+/** `found`, if it belongs to the element with this czxid. */
+export const ownLink = (found: Link | undefined, czxid: Long | undefined): Link | undefined =>
+  czxid !== undefined && found?.index.mzxid.equals(czxid) ? found : undefined;
+
+/**
+ * The link of the element that has this id. Otherwise `kept` if the id is still in use, or what is left of it. `now` is
+ * the time of the ensemble's leader, if the caller knows it.
+ */
+export async function inspectId(
+  context: QueueContext,
+  id: string,
+  signal?: AbortSignal,
+  now?: number,
+): Promise<(Link & { readonly element: string }) | FreeId | 'kept'> {
+  const { parents } = context;
+  const path = indexPath(parents, id);
+  for (;;) {
+    const found = await linkOf(context, id, signal);
+    if (found === undefined) return { cleanup: [] };
+    const { element, keep, index } = found;
+    const paths = element === undefined ? [] : [element, tagPath(parents, element)];
+    const [stat, tag] = await Promise.all(paths.map((one) => statOf(context, one, signal)));
+    if (element !== undefined && ownLink(found, stat?.czxid)) return { ...found, element };
+    // The element might have moved since the index was read.
+    if (!(await statOf(context, path, signal))?.mzxid.equals(index.mzxid)) continue;
+    if (keep > 0 && (now ?? (await leaderTime(context, signal))) < Number(index.ctime) + keep) return 'kept';
+    const isTagged = element !== undefined && ownLink(found, tag?.czxid);
+    return { cleanup: isTagged ? unlink(parents, found, element) : [{ type: 'delete', path, version: index.version }] };
+  }
+}
+
+/** Like {@link inspectId}, but never outdated: a stale read would ignore the put of an id that is free again. */
+export async function findId(context: QueueContext, id: string, signal?: AbortSignal): ReturnType<typeof inspectId> {
+  const { session, parents } = context;
+  await retryOnConnectionLoss(session, signal, () => session.sync(parents.marks, { signal }));
+  return inspectId(context, id, signal);
+}
+
+export const isFree = (found: Link | FreeId | 'kept'): found is FreeId => found !== 'kept' && 'cleanup' in found;
+
+async function linkOf(context: QueueContext, id: string, signal?: AbortSignal): Promise<Link | undefined> {
+  const index = await read(context, indexPath(context.parents, id), signal);
+  if (index === undefined) return undefined;
+  const { tag, keep } = fieldsOf(index);
+  const element = typeof tag === 'string' ? taggedElement(context.parents, tag) : undefined;
+  return { id, keep: typeof keep === 'number' ? keep : 0, element, index: index.stat };
+}
+
+/** The clock that set the ctime of an index, so that the clocks of producers do not matter. */
+async function leaderTime({ session, parents }: QueueContext, signal?: AbortSignal): Promise<number> {
+  const touch = retryOnConnectionLoss(session, signal, () => session.setData(idsOf(parents), null, { signal }));
+  const stat = await unlessMissing(touch).catch(notDone);
+  return stat === undefined ? Number.POSITIVE_INFINITY : Number(stat.mtime);
+}
+
+export const read = ({ session }: QueueContext, path: string, signal?: AbortSignal): Promise<ZnodeData | undefined> =>
+  unlessMissing(retryOnConnectionLoss(session, signal, () => session.getData(path, { signal })));
+
+export const statOf = ({ session }: QueueContext, path: string, signal?: AbortSignal): Promise<Link['index'] | null> =>
+  retryOnConnectionLoss(session, signal, () => session.exists(path, { signal }));
+
+/** Empty for a znode that is missing or corrupt. */
+function fieldsOf(znode: ZnodeData | undefined): Readonly<Record<string, unknown>> {
+  try {
+    return Object(znode && parseRecord(znode.text()));
+  } catch {
+    return {};
+  }
+}
