@@ -1,6 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { assert, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
-import type { Queue } from 'zab-ensemble/recipes';
+import { json, type Queue } from 'zab-ensemble/recipes';
 import { replaced } from './old-server.ts';
 import { countCalls, numbered, PATH, QueueBed } from './queue-bed.ts';
 
@@ -201,4 +201,16 @@ it.each<[string, (queue: Queue<string>) => Promise<unknown>]>([
     message: expect.stringContaining(message),
   });
   expect(bed.sim.node(1).tree.exists(PATH)).toBeUndefined();
+});
+
+it('a value that the check of the codec rejects is not written, and does not use its id', async () => {
+  const check = (value: unknown): string => (value === 'good' ? value : assert.fail('it is bad'));
+  const queue = queueOf(await open(), { codec: json(check) });
+  for (const put of [
+    () => queue.put('bad', { id: 'a' }),
+    () => queue.tryPut('bad'),
+    () => queue.putAll(['good', 'bad']),
+  ])
+    await expect(run<unknown>(put())).rejects.toMatchObject({ code: 'BAD_ARGUMENTS', outcome: 'not-done' });
+  expect([bed.sim.node(1).tree.exists(PATH), await run(queue.put('good', { id: 'a' }))]).toEqual([undefined, true]);
 });

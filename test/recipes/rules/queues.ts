@@ -80,11 +80,12 @@ const contestFor =
           return text.decode(data);
         };
         const queue = new Queue(source, PATH, { codec: { ...text, decode }, clock, label, limit });
+        const producer = new Queue(source, PATH, { codec: text, clock, limit });
         const timeout = (): { timeout?: number } => (chance.chance(0.1) ? { timeout: chance.between(1, 50) } : {});
         const produce = async (): Promise<void> => {
           const values = Array.from({ length: chance.between(1, 2) }, () => `${label} ${count++}`);
           const delay = chance.chance(0.2) ? chance.between(1, 300) : 0;
-          await queue.putAll(values, { priority: chance.pick([50, 100]), delay, ...timeout() });
+          await producer.putAll(values, { priority: chance.pick([50, 100]), delay, ...timeout() });
           for (const value of values) history.acknowledged(value);
           if (!isConsumer(label)) turn();
         };
