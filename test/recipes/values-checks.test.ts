@@ -154,6 +154,13 @@ describe('a schema', () => {
     expect(stored('/tags')).toBe('{"list":"none,a,b"}');
   });
 
+  it('has its input put into a queue, and its output delivered', async () => {
+    const queue = new Queue(session, '/tag-queue', { codec: json(tags) });
+    expectTypeOf(queue).toEqualTypeOf<Queue<string[], { list?: string }>>();
+    await sim.run(queue.put({ list: 'a,b' }));
+    expect(await sim.run(queue.run(({ value }) => value))).toEqual(['a', 'b']);
+  });
+
   it('gives the initial value as an output, and refuses one that is invalid', async () => {
     const length = json(schemaOf<number, string>((value) => ({ value: value.length })));
     const value = new SharedValue(session, '/length', { codec: length, initial: 'abc' });

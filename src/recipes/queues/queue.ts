@@ -13,7 +13,7 @@ import { checkSession, refuseLookalikes } from '../options.ts';
 import { split } from '../own-znode.ts';
 import { checkedDelay } from '../retries.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
-import { type Codec, checkedCodec, decoded, encoded } from '../values/codecs.ts';
+import { type Codec, checkedCodec, decoded, encoded, type SchemaCodec } from '../values/codecs.ts';
 import { checkedWait, clockOf, retryOnConnectionLoss, until, type WaitSubject, withWaitOptions } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
@@ -37,9 +37,9 @@ import { removeElement } from './removal.ts';
 import { Worker, type WorkerHost, type WorkOptions } from './worker.ts';
 
 /** Options of {@link Queue}. */
-export interface QueueOptions<T> {
+export interface QueueOptions<T, Input = T> {
   /** How elements are stored: `json()`, `text`, `bytes`, or your own. */
-  readonly codec: Codec<T>;
+  readonly codec: Codec<T, Input>;
   /**
    * The maximum number of elements, including claimed and delayed ones. A full queue applies backpressure to producers.
    * All producers must use the same limit.
@@ -110,12 +110,14 @@ const SEQUENTIAL = /\d{10}$/;
 /**
  * A distributed priority queue with at-least-once delivery. Elements of equal priority are FIFO. A consumer holds an
  * element exclusively; if its session ends before it is done, the element is redelivered.
+ *
+ * `T` is the type that is delivered, and `Input` the type that is put: see {@link Codec}.
  */
-export class Queue<T> extends GuardedEmitter<QueueEvents> {
+export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   readonly #source: Session | KeptSession;
   readonly #path: string;
   readonly #parents: QueueParents;
-  readonly #codec: Codec<T>;
+  readonly #codec: Codec<T, Input>;
   readonly #limit: number;
   readonly #clock: Clock;
   readonly #consumer: Consumer;
@@ -123,7 +125,15 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   /** The check in progress. Calls share it, so that they keep their order. */
   #checking: { readonly session: Session; readonly done: Promise<void> } | undefined;
 
-  constructor(source: Session | KeptSession, path: string, options: QueueOptions<T>) {
+  /** With a schema, which determines both types. */
+  constructor(
+    source: Session | KeptSession,
+    path: string,
+    options: Omit<QueueOptions<unknown>, 'codec'> & { readonly codec: SchemaCodec<T, Input> },
+  );
+  /** With any other codec, which has one type. */
+  constructor(source: Session | KeptSession, path: string, options: QueueOptions<T>);
+  constructor(source: Session | KeptSession, path: string, options: QueueOptions<T, Input>) {
     super(logListenerErrors(silent));
     const { codec, limit = Number.POSITIVE_INFINITY, label = '', clock = clockOf(source) } = options ?? {};
     checkSession(source);
@@ -140,17 +150,17 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   }
 
   /** Appends an element unless its id is in use, and resolves to whether it did. Waits while the queue is full. */
-  put(element: T, options: PutWithIdOptions & WaitOptions): Promise<boolean>;
+  put(element: Input, options: PutWithIdOptions & WaitOptions): Promise<boolean>;
   /** Appends an element. Waits while the queue is full. */
-  put(element: T, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<void>;
-  async put(element: T, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<unknown> {
+  put(element: Input, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<void>;
+  async put(element: Input, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<unknown> {
     const id = options?.id;
     const result = await this.#put([element], options, true);
     return id === undefined ? undefined : result === 'stored';
   }
 
   /** Appends all elements in one transaction, in order. Waits until all of them fit. */
-  async putAll(elements: readonly T[], options?: PutOptions & WaitOptions): Promise<void> {
+  async putAll(elements: readonly Input[], options?: PutOptions & WaitOptions): Promise<void> {
     const { id, ids }: { readonly id?: unknown; readonly ids?: unknown } = Object(options);
     if (id !== undefined || ids !== undefined)
       throw badArgument('putAll takes no ids: call put for each element', this.#path);
@@ -158,7 +168,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   }
 
   /** Appends an element unless the queue is full. Resolves to true if it was stored, or if its id is in use. */
-  async tryPut(element: T, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<boolean> {
+  async tryPut(element: Input, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<boolean> {
     // Without a limit nothing waits, and all puts keep their order.
     return (await this.#put([element], options, this.#limit === Number.POSITIVE_INFINITY)) !== 'full';
   }
@@ -282,7 +292,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   }
 
   async #put(
-    elements: readonly T[],
+    elements: readonly Input[],
     options: (Partial<PutWithIdOptions> & WaitOptions) | undefined,
     waits: boolean,
   ): Promise<PutResult> {
