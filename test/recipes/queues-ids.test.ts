@@ -78,8 +78,8 @@ describe('a repeated put', () => {
   });
 
   it('with tryPut is not refused because the first one has filled the queue', async () => {
-    const queue = queueOf(await open(), { limit: 1 });
-    expect(await run(Promise.all([1, 2].map(() => queue.tryPut('x', { id: 'a' }))))).toEqual([true, true]);
+    const queues = [await open(), await open()].map((session) => queueOf(session, { limit: 1 }));
+    expect(await run(Promise.all(queues.map((queue) => queue.tryPut('x', { id: 'a' }))))).toEqual([true, true]);
   });
 });
 
