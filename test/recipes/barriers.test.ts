@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { Session } from 'zab-ensemble';
+import { type Session, ZabError } from 'zab-ensemble';
 import {
   Barrier,
   type BarrierOptions,
@@ -9,6 +9,7 @@ import {
   type Participation,
 } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { replaced } from './old-server.ts';
 
 let sim: Simulation;
 let options: BarrierOptions;
@@ -207,6 +208,19 @@ describe('a latch', () => {
     await sim.run(waiting);
     await sim.run(a.wait());
     expect(await sim.run(a.countDown())).toBe(0);
+  });
+
+  it('reports an unknown outcome if a countdown is aborted after a lost reply', async () => {
+    const [session, abort] = [await open(), new AbortController()];
+    const multi: Session['multi'] = async (operations) => {
+      await session.multi(operations);
+      abort.abort();
+      throw new ZabError('CONNECTION_LOSS', 'the reply was lost', 'unknown');
+    };
+    await sim.run(new CountdownLatch(session, '/latches/lost', 3, options).countDown());
+    const latch = new CountdownLatch(replaced(session, { multi }), '/latches/lost', 3, options);
+    await expect(sim.run(latch.countDown({ signal: abort.signal }))).rejects.toMatchObject({ outcome: 'unknown' });
+    expect(await sim.run(latch.left())).toBe(1);
   });
 
   it('counts many at the same time', async () => {

@@ -20,6 +20,11 @@ export interface CountOptions extends WaitOptions {
   readonly name?: string;
 }
 
+/** The attempts of one countdown. */
+interface Attempts {
+  mayHaveCounted: boolean;
+}
+
 interface LatchState {
   readonly left: number;
   readonly version: number;
@@ -49,15 +54,21 @@ export class CountdownLatch {
     const { name } = checkedWait(options, this.#path);
     if (name !== undefined) this.#markOf(name);
     let mark: string | undefined;
-    return this.#calls.run(options, (session, signal) => {
+    const attempts: Attempts = { mayHaveCounted: false };
+    const counting = this.#calls.run(options, (session, signal) => {
       mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
       const own = mark;
       return compareAndSet(session, {
         queue: queueUnder(this.#path),
         signal,
         read: () => this.#readOrCreate(session, signal),
-        write: (state) => this.#decrement(session, state, own, signal),
+        write: (state) => this.#decrement(session, state, own, attempts, signal),
       });
+    });
+    return counting.catch((error: unknown) => {
+      if (!attempts.mayHaveCounted || !(error instanceof ZabError) || error.outcome === 'unknown') throw error;
+      const message = `${error.message}; an earlier attempt may have counted`;
+      throw new ZabError(error.code, message, 'unknown', this.#path, { cause: error });
     });
   }
 
@@ -98,6 +109,7 @@ export class CountdownLatch {
     session: Session,
     state: LatchState,
     mark: string,
+    attempts: Attempts,
     signal: AbortSignal,
   ): Promise<number | typeof CONFLICT> {
     const left = state.left - 1;
@@ -112,6 +124,7 @@ export class CountdownLatch {
       return left;
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
+      attempts.mayHaveCounted ||= error.outcome === 'unknown';
       // Already counted, possibly by an earlier attempt whose reply was lost.
       if (error.code === 'NODE_EXISTS') return (await this.#read(session, signal))?.left ?? 0;
       if (!['BAD_VERSION', 'NO_NODE', 'CONNECTION_LOSS'].includes(error.code)) throw error;
