@@ -1,4 +1,5 @@
 import { badArgument, isSignal, show } from '../session/arguments.ts';
+import { emitHostWarning } from '../util/host-warning.ts';
 
 /**
  * Throws BAD_ARGUMENTS if `options` is a value that would be silently ignored, such as a number or a signal. Missing
@@ -15,6 +16,26 @@ export function refuseLookalikes(options: object, names: Readonly<Record<string,
   for (const name in names) {
     if (name in options && !(names[name] in options))
       throw badArgument(`the option is called ${names[name]}, not ${name}`, path);
+  }
+}
+
+const warned = new Set<string>();
+
+/**
+ * Warns once about each of these options that is set. Programs of earlier releases can pass them, so they are no error.
+ * `advice` says what to do instead.
+ */
+export function warnOfIgnored(
+  call: string,
+  options: object | undefined,
+  names: readonly string[],
+  advice: string,
+): void {
+  for (const name of names) {
+    if ((options as Readonly<Record<string, unknown>> | undefined)?.[name] === undefined) continue;
+    const message = `${call} ignores the option ${name}: ${advice}`;
+    if (!warned.has(message)) emitHostWarning(message);
+    warned.add(message);
   }
 }
 

@@ -1,5 +1,4 @@
 import { badArgument, show } from '../session/arguments.ts';
-import { refuseLookalikes } from './options.ts';
 
 /* What queue workers and schedules share: how often a failed job is retried, and how its error is stored. */
 
@@ -9,6 +8,8 @@ export interface Retries {
 }
 
 export const MAX_ATTEMPTS = 100;
+/** What other libraries call `attempts`. */
+export const ATTEMPTS_LOOKALIKES: readonly string[] = ['retries', 'maxRetries', 'retryLimit', 'maxAttempts'];
 const MAX_CAUSES = 3;
 
 const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), 300_000);
@@ -16,11 +17,6 @@ const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt -
 /** Throws BAD_ARGUMENTS. */
 export function checkedRetries(options: Partial<Retries>, defaultAttempts: number, path: string): Retries {
   const { attempts = defaultAttempts, backoff = exponential } = options;
-  refuseLookalikes(
-    options,
-    { retries: 'attempts', maxRetries: 'attempts', retryLimit: 'attempts', maxAttempts: 'attempts' },
-    path,
-  );
   if (!Number.isInteger(attempts) || attempts < 1 || attempts > MAX_ATTEMPTS) {
     throw badArgument(`the attempts must be an integer from 1 to ${MAX_ATTEMPTS}, not ${show(attempts)}`, path);
   }

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { type Occurrence, Schedule, type ScheduledRun, type ScheduleOptions } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
@@ -268,7 +268,7 @@ it.each(['{', 'null', '{"through":1e99}', '{"through":0,"times":"?","closed":[nu
   },
 );
 
-it.each([{ attempts: 0 }, { retries: 2 }, { backoff: 5 }, { timeout: 0 }, { timeoutMs: 5 }, { keep: 101 }])(
+it.each([{ attempts: 0 }, { backoff: 5 }, { timeout: 0 }, { keep: 101 }])(
   'the options %j are refused',
   async (options) => {
     const session = await sim.openSession(1);
@@ -276,7 +276,13 @@ it.each([{ attempts: 0 }, { retries: 2 }, { backoff: 5 }, { timeout: 0 }, { time
   },
 );
 
-it.each([{ attempts: 2 }, { timeout: 5 }])('run refuses %j, which it would ignore', async (options) => {
-  const schedule = new Schedule(await sim.openSession(1), '/job', { every: 1 });
-  await expect(schedule.run(() => {}, options as never)).rejects.toThrow(/option of new Schedule/);
+it('options that have no effect cause a warning, and the job runs', async () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const schedule = new Schedule(await sim.openSession(1), '/job', { every: 1000, ...({ retries: 2 } as object) });
+  const done = new AbortController();
+  await sim.run(schedule.run(() => done.abort(), { signal: done.signal, ...({ timeout: 5 } as object) }));
+  expect(warn.mock.calls.map(([message]) => message)).toEqual([
+    'Schedule ignores the option retries: it is called attempts',
+    'Schedule.run ignores the option timeout: pass it to the constructor',
+  ]);
 });

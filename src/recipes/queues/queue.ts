@@ -9,7 +9,7 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import { inSession } from '../in-session.ts';
 import { confirmed } from '../lease.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { checkSession, refuseLookalikes } from '../options.ts';
+import { checkSession, warnOfIgnored } from '../options.ts';
 import { split } from '../own-znode.ts';
 import { checkedDelay } from '../retries.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
@@ -161,10 +161,9 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /** Appends all elements in one transaction, in order. Waits until all of them fit. */
   async putAll(elements: readonly Input[], options?: PutOptions & WaitOptions): Promise<void> {
-    const { id, ids }: { readonly id?: unknown; readonly ids?: unknown } = Object(options);
-    if (id !== undefined || ids !== undefined)
-      throw badArgument('putAll takes no ids: call put for each element', this.#path);
-    await this.#put(elements, options, true);
+    const { priority, delay, signal, timeout } = checkedWait(options, this.#path);
+    warnOfIgnored('putAll', options, ['id', 'ids', 'keepId'], 'call put for each element');
+    await this.#put(elements, { priority, delay, signal, timeout }, true);
   }
 
   /** Appends an element unless the queue is full. Resolves to true if it was stored, or if its id is in use. */
@@ -297,7 +296,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     waits: boolean,
   ): Promise<PutResult> {
     const { priority = 100, delay = 0, id, keepId } = checkedWait(options, this.#path);
-    refuseLookalikes(options ?? {}, { jobId: 'id', callerId: 'id' }, this.#path);
+    warnOfIgnored('put', options, ['jobId', 'callerId'], 'it is called id');
     if (id !== undefined && typeof id !== 'string')
       throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
     if (id === undefined && keepId !== undefined) throw badArgument('keepId requires an id', this.#path);

@@ -1,7 +1,8 @@
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { confirmed } from '../lease.ts';
-import { checkedDelay, checkedRetries } from '../retries.ts';
+import { refuseLookalikes } from '../options.ts';
+import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries } from '../retries.ts';
 import { anySignal, checkedWait, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { awaitClaimCleanup, awaitOutcome, type Delivery, ElementDelivery } from './delivery.ts';
@@ -58,6 +59,7 @@ export class Worker<T> {
     const { path } = host;
     const { signal, concurrency = 1 } = checkedWait(options, path);
     if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
+    refuseLookalikes(options ?? {}, Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'attempts'])), path);
     const { attempts, backoff } = checkedRetries(options ?? {}, 5, path);
     if (options && 'timeout' in options) throw badArgument('a worker has no timeout: stop it with a signal', path);
     if (!Number.isSafeInteger(concurrency) || concurrency < 1) {

@@ -6,9 +6,9 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import { inSession } from '../in-session.ts';
 import { sessionOf } from '../kept-session.ts';
 import { Election, type Term } from '../locks/election.ts';
-import { checkedOptions, refuseLookalikes } from '../options.ts';
+import { checkedOptions, refuseLookalikes, warnOfIgnored } from '../options.ts';
 import { childPath } from '../own-znode.ts';
-import { checkedRetries } from '../retries.ts';
+import { ATTEMPTS_LOOKALIKES, checkedRetries } from '../retries.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
 import { anySignal, checkedWait, clockOf, withWaitOptions } from '../waits.ts';
 import type { Occurrence } from './attempt.ts';
@@ -95,7 +95,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     const checked = checkedOptions(options, path);
     const { label, keep = 20, timeout = Number.POSITIVE_INFINITY, clock = clockOf(source) } = checked;
     if ('cron' in checked) refuseLookalikes(checked, { timezone: 'timeZone', tz: 'timeZone' }, path);
-    refuseLookalikes(checked, { timeoutMs: 'timeout' }, path);
+    warnOfIgnored('Schedule', checked, ['timeoutMs'], 'it is called timeout');
+    warnOfIgnored('Schedule', checked, ATTEMPTS_LOOKALIKES, 'it is called attempts');
     if (!(typeof timeout === 'number' && timeout > 0))
       throw badArgument(`the timeout must be a positive number of ms, not ${show(timeout)}`, path);
     if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEPT)
@@ -129,10 +130,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   ): Promise<void> {
     const { path } = this.#terms;
     if (typeof job !== 'function') throw badArgument('the job must be a function');
-    const checked: Record<string, unknown> & WaitOptions = checkedWait(options, path);
-    const misplaced = ['attempts', 'backoff', 'timeout'].find((name) => checked[name] !== undefined);
-    if (misplaced !== undefined) throw badArgument(`${misplaced} is an option of new Schedule(), not of run()`, path);
-    const { signal } = checked;
+    const { signal } = checkedWait(options, path);
+    warnOfIgnored('Schedule.run', options, ['attempts', 'backoff', 'timeout'], 'pass it to the constructor');
     const over = new AbortController();
     const end = anySignal([signal, over.signal]);
     const stop = anySignal([signal, shutdownSignal(this.#source)]);
