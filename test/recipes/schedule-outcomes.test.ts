@@ -229,8 +229,19 @@ describe('due times without a process', () => {
   it('are those of the timetable that applied then', async () => {
     const due = await idleFor(2.5);
     await start(() => {}, { every: 1000 });
+    await called(3);
+    expect(events).toEqual([['missed', due + EVERY, due + EVERY]]);
+    expect(calls[1][0]).toBe(due + 2 * EVERY);
+    expect(calls[2][0]).toBeGreaterThanOrEqual(due + 2.5 * EVERY);
+  });
+
+  it('do not include the past of a new timetable', async () => {
+    const due = await idleFor(0.5);
+    const { schedule } = await start(() => {}, { offset: 10_000 });
+    await sim.advance(1000);
+    expect(await sim.run(schedule.nextRun())).toEqual(new Date(due + EVERY + 10_000));
     await called(2);
-    expect(events).toEqual([['missed', due + EVERY, due + 2 * EVERY]]);
+    expect([calls[1][0], events]).toEqual([due + EVERY + 10_000, []]);
   });
 
   it('are not missed if an earlier release has passed them', async () => {

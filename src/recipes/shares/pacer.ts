@@ -32,14 +32,12 @@ const isWaiting = (last: number, next: number, now: number): boolean =>
 
 /** Decides when a schedule's job runs, by the time that its processes agree on. */
 export class Pacer {
-  readonly #times: Timetable;
   readonly #poll: ClockPoll;
   readonly #clock: Clock;
   /** The value of `last` before the schedule was reset to an earlier time. */
   readonly #beforeReset: SharedValue<number>;
 
-  constructor(source: Session | KeptSession, path: string, times: Timetable, poll: ClockPoll, clock: Clock) {
-    this.#times = times;
+  constructor(source: Session | KeptSession, path: string, poll: ClockPoll, clock: Clock) {
     this.#poll = poll;
     this.#clock = clock;
     this.#beforeReset = new SharedValue(source, childPath(path, 'before-reset'), {
@@ -50,8 +48,8 @@ export class Pacer {
   }
 
   /** Resolves when `last` must be replaced, or to undefined after a wait. Without `mayWait` it is replaced at once. */
-  async nextStep(last: number, mayWait: boolean, signal: AbortSignal): Promise<Step | undefined> {
-    const next = this.#times.next(last);
+  async nextStep(times: Timetable, last: number, mayWait: boolean, signal: AbortSignal): Promise<Step | undefined> {
+    const next = times.next(last);
     let now = await this.#poll.now(POLL_TO_WAIT, signal);
     if (!isWaiting(last, next, now)) now = await this.#poll.now(now < last ? 0 : POLL_TO_START, signal);
     if (isWaiting(last, next, now)) {
@@ -65,7 +63,7 @@ export class Pacer {
       await this.#beforeReset.set(last, { signal }).catch(unlessUnknown);
       return jumpTo(now);
     }
-    const due = Math.max(next, this.#times.latest(now));
+    const due = Math.max(next, times.latest(now));
     if (due === next) return { time: due, isDue: true, accounted: last, now };
     // If the reset itself came from a wrong clock, the occurrences up to the previous `last` have already started.
     const { value: before } = await this.#beforeReset.get({ signal });

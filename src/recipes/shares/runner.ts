@@ -96,13 +96,15 @@ export class Runner {
   async #advance(found: LogReading): Promise<void> {
     const { times, pacer, attempts } = this.#host;
     const isRecorded = found.history.times === times.definition;
-    const step = await pacer.nextStep(found.last, isRecorded, this.#term.signal);
+    // If the timetable has changed, only the times of the previous one were due until now.
+    const inForce = storedTimetable(found.history.times, times);
+    const step = await pacer.nextStep(inForce, found.last, isRecorded, this.#term.signal);
     if (step === undefined) return;
     const { time, isDue, accounted, now } = step;
-    // If the timetable has changed, only the times of the previous one were due until now.
-    const missed = spanOf('missed', storedTimetable(found.history.times, times), accounted, isDue ? time - 1 : time);
-    const history = { ...withOutcome(found.history, missed), through: time, times: times.definition };
-    const change: Change = { history, last: time, event: missed && ['missed', missed] };
+    const missed = spanOf('missed', inForce, accounted, isDue ? time - 1 : time);
+    const last = inForce === times ? time : Math.max(time, now);
+    const history = { ...withOutcome(found.history, missed), through: last, times: times.definition };
+    const change: Change = { history, last, event: missed && ['missed', missed] };
     if (isDue) await this.#attempt(found, change, this.#opened(time, 1, attempts, now));
     else await this.#await(this.#commit(found, change));
   }

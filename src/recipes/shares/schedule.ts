@@ -17,7 +17,7 @@ import { nextDue, Pacer } from './pacer.ts';
 import { electionPath, type LogReading, RunLog } from './run-log.ts';
 import { Runner, type RunnerHost } from './runner.ts';
 import { MAX_KEPT, MAX_LABEL, recordsOf, runOf, type ScheduledRun } from './runs.ts';
-import { timetableOf } from './timetable.ts';
+import { storedTimetable, timetableOf } from './timetable.ts';
 
 /** Options of a {@link Schedule} with a fixed interval. */
 export interface ScheduleOptions {
@@ -113,7 +113,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
       keep,
       times,
       label: String(label ?? '').slice(0, MAX_LABEL),
-      pacer: new Pacer(source, path, times, this.#poll, clock),
+      pacer: new Pacer(source, path, this.#poll, clock),
       failed: (error, due, attempt) => this.emit('failed', error, due, attempt),
       report: (event, record) => void this.emit(event, runOf(record)),
     };
@@ -163,8 +163,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
 
   /** The due time that starts next. It is in the past if it is overdue, and undefined if there is none. */
   async nextRun(options?: WaitOptions): Promise<Date | undefined> {
-    const { last } = await this.#view(options);
-    const due = nextDue(this.#terms.times, last, this.#terms.clock.wall());
+    const { last, history } = await this.#view(options);
+    const due = nextDue(storedTimetable(history.times, this.#terms.times), last, this.#terms.clock.wall());
     return Number.isFinite(due) ? new Date(due) : undefined;
   }
 

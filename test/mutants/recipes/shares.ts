@@ -39,8 +39,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a job starts at most once for each time',
     rule: 'schedule',
     file: pacer,
-    find: 'const next = this.#times.next(last);',
-    replace: 'const next = this.#times.next(last - 1);',
+    find: 'const next = times.next(last);',
+    replace: 'const next = times.next(last - 1);',
     seeds: 10,
   },
   {
@@ -66,8 +66,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'every due time ends in an outcome',
     rule: 'outcomesAtMostOnce',
     file: runner,
-    find: '...withOutcome(found.history, missed), through: time',
-    replace: '...found.history, through: time',
+    find: '...withOutcome(found.history, missed), through: last',
+    replace: '...found.history, through: last',
     seeds: 5,
   },
   {
