@@ -15,6 +15,14 @@ const valuesIn = async (queue: Queue<string>): Promise<string[]> =>
 const consumeWithoutIds = (session: Session): Promise<unknown> =>
   run(session.multi(namesIn('entries').map((name) => ({ type: 'delete', path: `${PATH}/entries/${name}` }))));
 
+it('puts and removals of an id take effect in call order', async () => {
+  const queue = queueOf(await open());
+  const put = (value: string) => queue.put(value, { id: 'a' });
+  const results = Promise.all([put('1'), put('2'), queue.remove('a'), put('3'), queue.remove('a'), put('4'), put('5')]);
+  expect(await run(results)).toEqual([true, false, true, true, true, true, false]);
+  expect(await valuesIn(queue)).toEqual(['4']);
+});
+
 describe('a repeated put', () => {
   it('is ignored in every state of the element, until it is completed', async () => {
     const [queue, other] = [queueOf(await open()), queueOf(await open())];

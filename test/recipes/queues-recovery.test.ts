@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { Lock } from 'zab-ensemble/recipes';
+import { type Session, ZabError } from 'zab-ensemble';
+import { keepSession, Lock, Queue, text } from 'zab-ensemble/recipes';
+import { replaced } from './old-server.ts';
 import { PATH, QueueBed } from './queue-bed.ts';
 
 const bed = new QueueBed(3);
@@ -148,4 +150,28 @@ describe.each(['in process', 'over the wire'])('without a quorum, %s', (where) =
     await sim.until(() => namesIn('taken').length === 0);
     expect(namesIn('entries')).toEqual(expect.arrayContaining([late.id, aside.id, released.id]));
   });
+});
+
+it.each<[string, (queue: Queue<string>) => Promise<unknown>]>([
+  ['take', async (queue) => (await queue.take()).value],
+  ['work', (queue) => new Promise((resolve, reject) => queue.work(({ value }) => resolve(value)).catch(reject))],
+])('%s continues in the next session if the last one ends while it moves a due element', async (_call, consume) => {
+  await run(queueOf(await open()).put('late', { delay: 10 }));
+  await bed.sim.advance(100);
+  let sessions = 0;
+  const kept = keepSession(
+    async () => {
+      const session = await open();
+      const multi: Session['multi'] = async (operations) => {
+        const isMove = operations.some(({ type, path }) => type === 'delete' && path.includes('/due-'));
+        const results = await session.multi(operations);
+        if (!isMove) return results;
+        await session.close();
+        throw new ZabError('CONNECTION_LOSS', 'the reply was lost', 'unknown');
+      };
+      return sessions++ === 0 ? replaced(session, { multi }) : session;
+    },
+    { clock: bed.sim.machine(1).clock },
+  );
+  expect([await run(consume(new Queue(kept, PATH, { codec: text }))), sessions]).toEqual(['late', 2]);
 });

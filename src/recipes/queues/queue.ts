@@ -30,6 +30,7 @@ import {
 } from './dead-letters.ts';
 import { type Delivery, ElementDelivery } from './delivery.ts';
 import { failure } from './failures.ts';
+import { inCallOrder } from './id-order.ts';
 import { namesOf } from './ids.ts';
 import { parentsOf, type QueueParents } from './layout.ts';
 import { Producer, type PutResult } from './producer.ts';
@@ -137,6 +138,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     super(logListenerErrors(silent));
     const { codec, limit = Number.POSITIVE_INFINITY, label = '', clock = clockOf(source) } = options ?? {};
     checkSession(source);
+    warnOfIgnored('Queue', options, ['keepId'], 'pass it to put');
     if (limit !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(limit) && limit > 0)) {
       throw badArgument(`the limit must be a positive integer, not ${show(limit)}`, path);
     }
@@ -178,7 +180,9 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
    */
   async remove(id: string, options?: WaitOptions): Promise<boolean> {
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
-    return this.#work(options, (context, signal) => removeElement(context, id, signal));
+    return this.#work(options, (context, signal) =>
+      inCallOrder(context, { id, isRemoval: true }, signal, () => removeElement(context, id, signal)),
+    );
   }
 
   /** Waits for an element, and takes it. */
@@ -203,7 +207,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
         if (delivery !== undefined) return delivery;
       }
     };
-    return this.#work(options, take, { interrupt: shutdownSignal(this.#source) });
+    return this.#work(options, take, { interrupt: shutdownSignal(this.#source), isIdempotent: true });
   }
 
   /**
@@ -232,8 +236,10 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       path: this.#path,
       shutdown: shutdownSignal(this.#source),
       claim: (count, stop) =>
-        this.#work({ signal: stop }, (context, signal) =>
-          this.#consumer.take(context, Math.min(count, MAX_TAKE), signal),
+        this.#work(
+          { signal: stop },
+          (context, signal) => this.#consumer.take(context, Math.min(count, MAX_TAKE), signal),
+          { isIdempotent: true },
         ),
       decode: (claim) => this.#decode(claim),
       failed: (error, { entry, callerId }, attempt) =>
@@ -317,7 +323,11 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     let where: QueueContext | undefined;
     const cause = (): unknown =>
       where && Producer.isFull(where, terms) ? `the queue is full at its limit of ${this.#limit}` : undefined;
-    return this.#work(options, (context, signal) => Producer.put((where = context), terms, batch, signal), { cause });
+    const put = (context: QueueContext, signal: AbortSignal): Promise<PutResult> => {
+      const store = (): Promise<PutResult> => Producer.put((where = context), terms, batch, signal);
+      return id === undefined ? store() : inCallOrder(context, { id, isRemoval: false }, signal, store);
+    };
+    return this.#work(options, put, { cause });
   }
 
   /** After `stop`, ending the deliveries waits only briefly. */
@@ -329,7 +339,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       }
     };
     const cause = (): unknown => (this.#consumer.isWaiting ? 'no element is available' : undefined);
-    return this.#work(options, take, { cause, interrupt: shutdownSignal(this.#source) });
+    return this.#work(options, take, { cause, interrupt: shutdownSignal(this.#source), isIdempotent: true });
   }
 
   /** Runs in the call that wants the elements, so that the codec has that call's asynchronous context. */
@@ -371,19 +381,25 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     }
   }
 
+  /** A take `isIdempotent`: its claims end with the session, and it moves a due element only if that is still there. */
   #work<R>(
     options: WaitOptions | undefined,
     work: (context: QueueContext, signal: AbortSignal) => Promise<R>,
-    subject?: Pick<WaitSubject, 'cause' | 'interrupt'>,
+    { isIdempotent, ...subject }: Pick<WaitSubject, 'cause' | 'interrupt'> & { readonly isIdempotent?: boolean } = {},
   ): Promise<R> {
     return withWaitOptions(
       { clock: this.#clock, source: this.#source, path: this.#path, ...subject },
       options,
       ({ signal }) =>
-        inSession(this.#source, signal, async (session) => {
-          if (!this.#isChecked) await until(signal, this.#check(session));
-          return work({ session, parents: this.#parents, clock: this.#clock }, signal);
-        }),
+        inSession(
+          this.#source,
+          signal,
+          async (session) => {
+            if (!this.#isChecked) await until(signal, this.#check(session));
+            return work({ session, parents: this.#parents, clock: this.#clock }, signal);
+          },
+          isIdempotent,
+        ),
     );
   }
 
