@@ -62,7 +62,9 @@ beforeAll(async () => {
 // Whatever the relay has done, the copies serve and agree, and it has seen nothing.
 afterEach(async () => {
   Object.assign(relay, { resets: [], onLink() {} });
-  await serving();
+  for (const { planned } of relay.links) for (const direction of DIRECTIONS) planned[direction] = undefined;
+  // A leader that has been cut off still serves for a moment, and a write at it would have an unknown outcome.
+  await vi.waitFor(() => Promise.all(nodes.map((node) => node.sync())), { timeout: 60_000 });
   for (const node of nodes) await write(node);
   for (const node of nodes) {
     await node.sync();
