@@ -64,6 +64,14 @@ export function detached<T>(fn: () => T): T {
   }
 }
 
+/** Makes `fn` run in the current async context, wherever it is called from. */
+export function bound<Args extends unknown[], T>(fn: (...args: Args) => T): (...args: Args) => T {
+  if (Resource === undefined) return fn;
+  const resource = new Resource(TYPE, MANUAL);
+  resource.emitDestroy();
+  return (...args) => resource.runInAsyncScope(() => fn(...args));
+}
+
 function keeping<T>(storages: Iterable<ContextStorage>, fn: () => T): () => T {
   let task = fn;
   for (const storage of storages) {

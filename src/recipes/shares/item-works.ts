@@ -1,3 +1,4 @@
+import { bound } from '../../util/detached.ts';
 import type { Term } from '../locks/election.ts';
 import { abortable } from '../waits.ts';
 
@@ -23,7 +24,8 @@ export class ItemWorks {
   /** `lead` competes with the other processes for an item. `failed` receives the errors of the work. */
   constructor(work: Work, lead: Lead, failed: (error: unknown) => void) {
     this.#work = work;
-    this.#lead = lead;
+    // Items are assigned by listeners, which have no context.
+    this.#lead = bound(lead);
     this.#failed = failed;
   }
 
