@@ -121,6 +121,8 @@ export class SessionTracker {
   setOwner(id: Long, owner: object): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
+    // That server has closed the earlier handle, so a shorter timeout applies at once, as in ZooKeeper.
+    if (session.owner === owner && session.timeout < session.granted) session.promised = 0;
     session.owner = owner;
     session.granted = session.timeout;
   }

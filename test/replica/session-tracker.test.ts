@@ -75,6 +75,19 @@ describe('SessionTracker, for requests', () => {
   });
 
   it.each([
+    ['the same server', true, 90],
+    ['another server', false, 160],
+  ])('when a session is resumed with a shorter timeout at %s', (_where, isSame, end) => {
+    const [tracker, owner] = [new SessionTracker(10), {}];
+    tracker.touch(session(1), 100, 0);
+    tracker.setOwner(session(1), owner);
+    tracker.promise(session(1), owner, 50);
+    tracker.touch(session(1), 20, 60);
+    tracker.setOwner(session(1), isSame ? owner : {});
+    expect([expired(tracker, end - 11), expired(tracker, end)]).toEqual([[], [session(1)]]);
+  });
+
+  it.each([
     ['its owner', true, 230],
     ['a former owner', false, 310],
   ])('promises a session with a shortened timeout to %s', (_who, isOwner, end) => {
