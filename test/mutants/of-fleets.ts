@@ -8,7 +8,7 @@ export const fleetMutants: readonly Mutant[] = [
     name: 'autopilot: a learner that answers pings is healthy',
     why: 'a voter whose disk hangs acknowledges nothing',
     file: 'src/replica/fleet-links.ts',
-    find: 'this.#isAlive(state) && behindSince >= horizon',
+    find: 'this.#isAlive(state) && behindSince >= horizon && report?.isStalled !== true',
     replace: 'this.#isAlive(state)',
     seeds: 100,
     plan,
