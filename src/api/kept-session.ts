@@ -39,23 +39,18 @@ export interface KeptSession<Procedures = any> extends EventEmitter<KeptSessionE
 }
 
 /**
- * The kept session of a node: see {@link EnsembleNode.session}. Its calls are those of a {@link Session}, and run in
- * order in the current session. While none is open they wait, until their `signal` aborts or the node stops. For other
- * calls, use the session that `ready()` resolves to.
+ * The kept session of a node: see {@link EnsembleNode.session}. It is both a {@link KeptSession} and a {@link Session}.
+ * Its calls run in order in the current session. While none is open they wait, until their `signal` aborts, their
+ * `timeout` passes or the node stops. When a session is replaced:
+ *
+ * - Its ephemeral znodes are gone, and its one-shot watches are called with `overflow`.
+ * - Persistent watches report `overflow` and continue.
+ * - The credentials of `addAuth` are added to the new session before any other call.
+ * - `id`, `password` and `timeout` become those of the new session. Before the first one they are zero.
+ * - `state` is `suspended` in between, and never `expired`. The events `lost` and `session` report the replacement.
+ *
+ * `close` and `detach` apply to the current session and open no other. The state is then `closed`, as it is once the
+ * node has stopped.
  */
 export interface NodeSession<Procedures = any>
-  extends KeptSession<Procedures>,
-    Pick<
-      Session<Procedures>,
-      | 'create'
-      | 'createPath'
-      | 'delete'
-      | 'deleteTree'
-      | 'setData'
-      | 'multi'
-      | 'call'
-      | 'exists'
-      | 'getData'
-      | 'getChildren'
-      | 'sync'
-    > {}
+  extends Pick<KeptSession<Procedures> & Session<Procedures>, keyof KeptSession | keyof Session> {}

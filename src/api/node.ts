@@ -130,7 +130,7 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    * zxid reached. A quorum confirms the leader first, so a read after it is linearizable. Rejects with CONNECTION_LOSS
    * if there is no quorum.
    */
-  sync(options?: { signal?: AbortSignal }): Promise<Long>;
+  sync(options?: CallOptions): Promise<Long>;
   /**
    * Reconfigures the ensemble and resolves with the new membership. It works like {@link Session.reconfigure} with
    * super user rights, and it retries after a failover or a concurrent reconfiguration. A request whose response was

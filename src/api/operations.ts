@@ -46,6 +46,13 @@ export interface CallOptions {
    * error's `outcome` is then `'unknown'`.
    */
   readonly signal?: AbortSignal;
+  /**
+   * Makes the call reject with OPERATION_TIMEOUT after this many ms, including any wait for a leader or a session. As
+   * with `signal`, the error's `outcome` is `'unknown'` if a write was already sent.
+   *
+   * @default no timeout
+   */
+  readonly timeout?: number;
 }
 
 /** Options of a conditional write. */

@@ -143,6 +143,14 @@ export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, 
    */
   delete(path: string, options?: VersionOptions): Promise<void>;
   /**
+   * Replaces the data of a znode, or creates it and its missing parents as {@link createPath} does. The change is
+   * atomic, and concurrent calls all succeed. `mode` (which cannot be sequential), `ttl` and `acl` apply only if the
+   * znode is created. Requires WRITE permission on the znode, or CREATE permission on the parent if it is missing.
+   *
+   * Later calls of the session wait until it has settled. Consecutive sets that wait can share one transaction.
+   */
+  set(path: string, data: DataInput, options?: CreateOptions & CallOptions): Promise<{ created: boolean }>;
+  /**
    * Replaces the data of a znode, and resolves with its new Stat. Requires WRITE permission.
    *
    * Rejects with NO_NODE if the znode does not exist, and with BAD_VERSION if `version` does not match.
@@ -235,9 +243,9 @@ export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, 
    * Rejects with AUTH_FAILED if the scheme is unknown, if the credential is rejected, or if the session would have more
    * than 100 identities or 10,000 characters of ids.
    */
-  addAuth(scheme: string, credential: string | Uint8Array): Promise<void>;
+  addAuth(scheme: string, credential: string | Uint8Array, options?: CallOptions): Promise<void>;
   /** Resolves with the identities of the session. For a digest identity, only the user name is returned. */
-  whoAmI(): Promise<Id[]>;
+  whoAmI(options?: CallOptions): Promise<Id[]>;
 
   /** Adds a persistent watch, which calls `listener` for every change. Returns a function that removes the watch. */
   watch(path: string, listener: (event: WatchEvent) => void, options?: WatchOptions): () => void;
@@ -250,14 +258,14 @@ export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, 
    * Removes this session's watches of the given kind (by default `'any'`) on `path`. Rejects with NO_WATCHER if there
    * are none.
    */
-  removeWatches(path: string, kind?: WatchKind): Promise<void>;
+  removeWatches(path: string, kind?: WatchKind, options?: CallOptions): Promise<void>;
 
   /**
    * Closes the session and deletes its ephemeral znodes in the same transaction.
    *
    * If there is no connection, or it is lost before the response, a network session resolves anyway and is left to
    * expire on the servers. An in-process session rejects with CONNECTION_LOSS, and the node closes it as soon as it has
-   * a quorum again. A signal cancels only the wait, with ABORTED.
+   * a quorum again. A signal or a timeout cancels only the wait.
    */
   close(options?: CallOptions): Promise<void>;
   /**
@@ -265,7 +273,7 @@ export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, 
    * the session, in this process or another, until its timeout (minus one tick) has passed.
    *
    * Resolves when all earlier calls have settled. The state is then `closed`, and later calls reject with
-   * SESSION_MOVED. A signal cancels only the wait, with ABORTED.
+   * SESSION_MOVED. A signal or a timeout cancels only the wait.
    */
   detach(options?: CallOptions): Promise<void>;
 }

@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { Acl, Stat } from '../model/records.ts';
 import type { LongInput } from '../model/zxid.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
+import type { CallOptions } from './operations.ts';
 
 /**
  * Synchronous reads of the local replica. The data is committed and can lag behind the leader's, but it never goes back
@@ -29,7 +30,7 @@ export interface TreeReader {
   walk(path: string): Iterable<[path: string, node: ZnodeData]>;
   /**
    * Resolves when the replica has applied the transaction `zxid` or a later one. Rejects with ABORTED if the signal
-   * aborts, and with NODE_STOPPED if the node stops.
+   * aborts, with OPERATION_TIMEOUT after `timeout`, and with NODE_STOPPED if the node stops.
    */
-  reached(zxid: LongInput, options?: { signal?: AbortSignal }): Promise<void>;
+  reached(zxid: LongInput, options?: CallOptions): Promise<void>;
 }

@@ -13,7 +13,6 @@ import {
   checkedPrefix,
   checkOptions,
   pathError,
-  signalOf,
 } from '../session/arguments.ts';
 import { BaseSession, DETACHED, type EndReason, TAKEN_OVER } from '../session/base-session.ts';
 import { Call, CallKind, type CallKindCode, nextCxid, overloaded } from '../session/calls.ts';
@@ -302,14 +301,14 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
 
   // ---- identities ----
 
-  addAuth(scheme: string, credential: string | Uint8Array): Promise<void> {
+  protected authenticate(scheme: string, credential: string | Uint8Array): Promise<void> {
     const refusal = this.refusal('', undefined, false);
     if (refusal !== null) return Promise.reject(refusal);
     return this.#identities.add(this.#connection!, scheme, credential);
   }
 
-  whoAmI(): Promise<Id[]> {
-    return this.#read('whoAmI', '', undefined, () => ({ op: Op.whoAmI }), replies.identities);
+  whoAmI(options?: CallOptions): Promise<Id[]> {
+    return this.#read('whoAmI', '', options, () => ({ op: Op.whoAmI }), replies.identities);
   }
 
   // ---- watches ----
@@ -356,9 +355,10 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     options: CallOptions | undefined,
     watch: RequestedWatch | null,
   ): Promise<T> {
+    if (this.sets.claimsCall()) return this.#submitAfterSets(kind, path, request, reply, options, watch);
     return new Promise<T>((resolve, reject) => {
       const record = request();
-      const signal = signalOf(options);
+      const signal = this.signalOf(options);
       // A session is still suspended while it authenticates on a new connection, which can already carry its close.
       const refusal = kind === CallKind.close ? null : (this.refusal(path, signal, false) ?? this.#overload(path));
       if (refusal !== null) return reject(refusal);
@@ -382,8 +382,39 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     });
   }
 
-  protected runLocally<T>(_name: CallName, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
-    const signal = signalOf(options);
+  #submitAfterSets<T>(
+    kind: CallKindCode,
+    path: string,
+    request: () => ClientRequest,
+    reply: ReadReply,
+    options: CallOptions | undefined,
+    watch: RequestedWatch | null,
+  ): Promise<T> {
+    try {
+      // The record copies the arguments. Whether a read must set its watch on the server is known only when it is sent.
+      const record = request();
+      const later = watch === null ? (): ClientRequest => record : request;
+      const signal = this.signalOf(options);
+      return this.sets.add(path, signal, 0, () => this.#submit(kind, path, later, reply, { signal }, watch));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  protected admitWaiting({ path }: Call, waiting: number): ZabError | null {
+    return this.#calls.length + waiting >= this.#options.maxOutstanding ? overloaded(path) : null;
+  }
+
+  protected runLocally<T>(name: CallName, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
+    let signal: AbortSignal | undefined;
+    try {
+      checkOptions(name, options, path);
+      signal = this.signalOf(options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+    if (this.sets.claimsCall())
+      return this.sets.add(path, signal, 0, () => this.runLocally(name, path, { signal }, run));
     return new Promise<T>((resolve, reject) => {
       const refusal = this.refusal(path, signal, false) ?? this.#overload(path);
       if (refusal !== null) return reject(refusal);

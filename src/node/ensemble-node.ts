@@ -19,6 +19,7 @@ import { Authentication } from '../session/authentication.ts';
 import { CallSettler } from '../session/call-settler.ts';
 import { abortError, Call, CallKind, lostError, nextCxid, notServing, stoppedError } from '../session/calls.ts';
 import { copyOfServers } from '../session/copies.ts';
+import { inSteps, withDeadline } from '../session/deadline.ts';
 import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
 import { LocalTree } from '../session/local-tree.ts';
 import { copyOfChange, copyOfOptions } from '../session/members.ts';
@@ -163,7 +164,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       openSession: (ids, call) => this.#openSessionAs(ids, call),
       restore,
     };
-    this.#tree = new LocalTree(this.#engine);
+    this.#tree = new LocalTree(this.#engine, options.clock);
     this.tree = this.#tree;
     this.#released = new Promise((resolve) => {
       this.#resolveReleased = resolve;
@@ -193,7 +194,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       this.#session = new KeptNodeSession(this.#sessions);
       if (stopped !== null) void this.#session.end(stoppedError('not-done', stopped.cause));
     }
-    return this.#session;
+    // The class has every member. Only the overloads of `ready` and of the emitter's methods need the assertion.
+    return this.#session as unknown as NodeSession;
   }
 
   get role(): Role {
@@ -277,10 +279,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   ready(options?: CallOptions): Promise<void> {
-    return this.#ready.wait(options, () => {
-      if (this.#ended !== null) return stoppedError('not-done', this.#ended.cause);
-      return this.#serving ? null : notServing();
-    });
+    return inSteps(options, this.#options.clock, undefined, (steps) =>
+      this.#ready.wait(steps, () => {
+        if (this.#ended !== null) return stoppedError('not-done', this.#ended.cause);
+        return this.#serving ? null : notServing();
+      }),
+    );
   }
 
   stop(): Promise<void> {
@@ -388,8 +392,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   // ---- calls ----
 
-  sync(options?: { signal?: AbortSignal }): Promise<Long> {
-    const signal = options?.signal;
+  sync(options?: CallOptions): Promise<Long> {
+    return inSteps(options, this.#options.clock, undefined, (steps) => this.#sync(steps?.signal));
+  }
+
+  #sync(signal: AbortSignal | undefined): Promise<Long> {
     if (this.#ended !== null) return Promise.reject(stoppedError('not-done', this.#ended.cause));
     if (signal?.aborted) return Promise.reject(abortError(signal, undefined, 'not-done'));
     const { outstanding } = this.#sessions;
@@ -449,7 +456,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       return reconfigureWithRetry(
         { ready: (call) => this.ready(call), openSuperSession: openSuperSession },
         copyOfChange(change),
-        copyOfOptions(options),
+        copyOfOptions(withDeadline(options, this.#options.clock)),
       );
     } catch (error) {
       return Promise.reject(error);
@@ -465,7 +472,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   async leave(options?: CallOptions): Promise<void> {
     this.#isLeaving = true;
     try {
-      await leaveEnsemble(this, options);
+      await leaveEnsemble(this, withDeadline(options, this.#options.clock));
     } catch (error) {
       this.#isLeaving = false;
       this.#port.isLeaving = false;

@@ -30,10 +30,10 @@ export async function reconfigureWithRetry(
 ): Promise<Members> {
   let unanswered = null as LostRequest | null;
   for (;;) {
-    await host.ready(options);
     let sentFor: Long | null = null;
     let session: Session | null = null;
     try {
+      await host.ready(options);
       session = await host.openSuperSession(options);
       // This also waits for a reconfiguration in progress.
       await session.sync('/', options);
@@ -45,7 +45,9 @@ export async function reconfigureWithRetry(
       sentFor = before.version;
       return await session.reconfigure(change, { ...options, version: options?.version ?? before.version });
     } catch (error) {
-      if (error === unanswered?.error || !(error instanceof ZabError && isRetryable(error, options))) throw error;
+      if (error === unanswered?.error) throw error;
+      if (!(error instanceof ZabError && isRetryable(error, options)))
+        throw unanswered === null ? error : interrupted(error, 'an earlier request might have been applied');
       if (error.outcome === 'unknown' && sentFor !== null) unanswered = { version: sentFor, error };
     } finally {
       // This process would keep a session alive that it cannot close. Once detached, it expires.
@@ -53,6 +55,14 @@ export async function reconfigureWithRetry(
       own?.close().catch(() => own.detach().catch(() => {}));
     }
   }
+}
+
+/** The error for a call that was given up after it might have had an effect. Other errors stay as they are. */
+function interrupted(error: unknown, effect: string): unknown {
+  if (!(error instanceof ZabError) || (error.code !== 'ABORTED' && error.code !== 'OPERATION_TIMEOUT')) return error;
+  return new ZabError(error.code, `${error.code}: the wait ended, but ${effect}`, 'unknown', error.path, {
+    cause: error,
+  });
 }
 
 function isRetryable({ code }: ZabError, options: ReconfigureOptions | undefined): boolean {
@@ -82,7 +92,9 @@ export async function leaveEnsemble(node: EnsembleNode, options?: CallOptions): 
   }
   // A leader that was removed follows its successor. If it stopped earlier, the message that names the successor could
   // be lost.
-  await syncAcrossElections(node, options);
+  await syncAcrossElections(node, options).catch((error: unknown) => {
+    throw interrupted(error, `server ${node.id} was removed and is still running`);
+  });
   await node.stop();
 }
 

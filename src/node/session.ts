@@ -17,7 +17,6 @@ import {
   checkedPrefix,
   checkedString,
   checkOptions,
-  signalOf,
 } from '../session/arguments.ts';
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
@@ -179,14 +178,14 @@ export class LocalSession extends BaseSession {
     request: () => LeaderRequest | SyncRequest,
   ): Promise<T> {
     try {
-      return this.#submit(kind, path, request(), signalOf(options));
+      return this.#submit(kind, path, request(), this.signalOf(options));
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
   protected writeMulti(ops: readonly MultiOp[], options: CallOptions | undefined): Promise<MultiResult[]> {
-    return this.#submit(CallKind.multi, ops[0].path, { op: Op.multi, ops }, signalOf(options));
+    return this.#submit(CallKind.multi, ops[0].path, { op: Op.multi, ops }, this.signalOf(options));
   }
 
   /** Sends a request and queues its call. */
@@ -196,6 +195,10 @@ export class LocalSession extends BaseSession {
     record: LeaderRequest | SyncRequest,
     signal: AbortSignal | undefined,
   ): Promise<T> {
+    if (this.sets.claimsCall()) {
+      const size = record.op === Op.sync ? 0 : sizeBound(record);
+      return this.sets.add(path, signal, size, () => this.#submit(kind, path, record, signal));
+    }
     const refusal = this.refusal(path, signal, this.#failover !== null);
     if (refusal !== null) return Promise.reject(refusal);
     const host = this.#host;
@@ -238,6 +241,16 @@ export class LocalSession extends BaseSession {
     this.#host.audit?.sent(request, true);
     this.#lastCxid = cxid;
     return cxid;
+  }
+
+  protected admitWaiting(call: Call): ZabError | null {
+    const excess = this.#host.outstanding.refusal(call.bytes, false, call.path);
+    if (excess === null) this.#host.outstanding.add(call);
+    return excess;
+  }
+
+  protected override releaseWaiting(call: Call): void {
+    this.#host.outstanding.remove(call);
   }
 
   protected override refusal(path: string, signal: AbortSignal | undefined, canWait: boolean): ZabError | null {
@@ -358,9 +371,11 @@ export class LocalSession extends BaseSession {
 
   /** Runs a read immediately, or after the calls in flight. The path is validated only if the lookup misses. */
   protected runLocally<T>(name: CallName, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
-    const signal = signalOf(options);
+    let signal: AbortSignal | undefined;
     try {
       if (options !== undefined) checkOptions(name, options, path);
+      signal = this.signalOf(options);
+      if (this.sets.claimsCall()) return this.#readAfterSets(name, path, signal, run);
       const refusal = this.refusal(path, signal, this.#failover !== null);
       if (refusal !== null) return Promise.reject(refusal);
       if (this.#calls.length === 0 && !this.#failover?.isBlocked) return this.settler.now(run());
@@ -369,6 +384,10 @@ export class LocalSession extends BaseSession {
     }
     const excess = this.#host.outstanding.refusal(0, this.#pendingCalls === 0, path);
     return excess === null ? this.#queueRead(path, run, signal) : Promise.reject(excess);
+  }
+
+  #readAfterSets<T>(name: CallName, path: string, signal: AbortSignal | undefined, run: () => T): Promise<T> {
+    return this.sets.add(path, signal, 0, () => this.runLocally(name, path, { signal }, run));
   }
 
   #queueRead<T>(path: string, run: () => T, signal: AbortSignal | undefined): Promise<T> {
@@ -384,7 +403,7 @@ export class LocalSession extends BaseSession {
 
   // ---- identities ----
 
-  addAuth(scheme: string, credential: string | Uint8Array): Promise<void> {
+  protected authenticate(scheme: string, credential: string | Uint8Array): Promise<void> {
     if (this.isFinal) return Promise.reject(this.endError('not-done', ''));
     if (!(typeof credential === 'string' || credential instanceof Uint8Array)) {
       return Promise.reject(
@@ -408,8 +427,8 @@ export class LocalSession extends BaseSession {
     this.#auth = ids;
   }
 
-  whoAmI(): Promise<Id[]> {
-    return this.runLocally('whoAmI', '', undefined, () => namesOf(this.#auth).map((id) => ({ ...id })));
+  whoAmI(options?: CallOptions): Promise<Id[]> {
+    return this.runLocally('whoAmI', '', options, () => namesOf(this.#auth).map((id) => ({ ...id })));
   }
 
   // ---- replica events, forwarded by Sessions ----

@@ -18,6 +18,7 @@ const USAGES = {
   create: "create(path, data, { mode: 'ephemeral' })",
   delete: 'delete(path, { version: 3 })',
   deleteTree: 'deleteTree(path, { signal })',
+  set: 'set(path, data, { timeout: 1000 })',
   setData: 'setData(path, data, { version: 3 })',
   setAcl: 'setAcl(path, acl, { version: 3 })',
   multi: 'multi(operations, { signal })',
@@ -31,7 +32,8 @@ const USAGES = {
   multiRead: 'multiRead(operations, { signal })',
   sync: 'sync(path, { signal })',
   ready: 'ready({ signal })',
-  whoAmI: 'whoAmI()',
+  addAuth: 'addAuth(scheme, credential, { signal })',
+  whoAmI: 'whoAmI({ signal })',
   getConfig: 'getConfig({ signal })',
   reconfigure: 'reconfigure({ add: [server], remove: [3] }, { signal })',
   removeWatches: "removeWatches(path, 'any')",
@@ -125,9 +127,6 @@ function checkWatch(call: CallName, options: ReadOptions, path: string | undefin
     throw badArgument(`the watch must be a function, not ${show(options.watch)}: ${USAGES[call]}`, path);
   }
 }
-
-/** The signal of validated options. */
-export const signalOf = (options: CallOptions | undefined): AbortSignal | undefined => options?.signal || undefined;
 
 export const isSignal = (value: object): boolean => typeof (value as Partial<AbortSignal>).aborted === 'boolean';
 

@@ -19,18 +19,30 @@ import { type Outcome, ZabError } from '../model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
-import { CONFIG_PATH } from '../tree/paths.ts';
+import { CONFIG_PATH, parentsOf } from '../tree/paths.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
-import { type CallName, checkedKind, checkedPath, signalOf } from './arguments.ts';
+import { type CallName, checkedKind, checkedPath, checkOptions } from './arguments.ts';
 import { CallSettler } from './call-settler.ts';
-import { abortError, CallKind, type CallKindCode, untilAborted } from './calls.ts';
+import { abortError, type Call, CallKind, type CallKindCode, untilAborted } from './calls.ts';
+import { copyOfData } from './copies.ts';
+import { inSteps, signalOf } from './deadline.ts';
 import type { Drain } from './drain.ts';
 import { INTERNALS, type SessionInternals } from './internals.ts';
 import { GuardedEmitter, type ListenerErrors } from './listeners.ts';
 import { membersIn, reconfigure } from './members.ts';
-import { createRequest, deleteRequest, multiOps, setAclRequest, setDataRequest, syncRequest } from './operations.ts';
+import {
+  createRequest,
+  deleteRequest,
+  multiOps,
+  setAclRequest,
+  setDataRequest,
+  sizeBound,
+  syncRequest,
+} from './operations.ts';
 import { procedureRequest } from './procedures.ts';
 import { ReadyCalls } from './ready.ts';
+import { setOperation, setRequest } from './set.ts';
+import { SetQueue } from './set-queue.ts';
 import { createPath, deleteTree } from './subtrees.ts';
 import { INSPECT, sessionSummary } from './summary.ts';
 import { type WatchOwner, watchOf } from './watch-owner.ts';
@@ -70,6 +82,11 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   abstract readonly lastZxid: Long;
   readonly [INTERNALS]: SessionInternals;
   protected readonly settler = new CallSettler();
+  /** A subclass passes a call to it if it {@link SetQueue.claimsCall | claims} that. */
+  protected readonly sets: SetQueue = new SetQueue(this, this.settler, {
+    admit: (call, waiting) => this.admitWaiting(call, waiting),
+    release: (call) => this.releaseWaiting(call),
+  });
   protected readonly readyCalls = new ReadyCalls();
   protected readonly closeCalled = new AbortController();
   protected currentState: SessionState;
@@ -80,6 +97,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected endReason: EndReason | null = null;
   protected abstract readonly watchOwner: WatchOwner;
   readonly #options: BaseSessionOptions;
+  /** The calls of `close` and `detach` that wait for a `set`. */
+  #queuedEnds = 0;
 
   constructor(options: BaseSessionOptions) {
     super(options.listenerFailed);
@@ -110,7 +129,20 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   ready(options?: CallOptions): Promise<void> {
-    return this.readyCalls.wait(options, (signal) => this.refusal('', signal, false));
+    return this.#inSteps(options, (steps) => this.readyCalls.wait(steps, (signal) => this.refusal('', signal, false)));
+  }
+
+  /** The signal that ends a call, including its `timeout`. Throws BAD_ARGUMENTS. */
+  protected signalOf(options: CallOptions | undefined): AbortSignal | undefined {
+    return options === undefined ? undefined : signalOf(options, this.#options.clock, this);
+  }
+
+  /** Runs a call with options whose `timeout` covers all its steps. */
+  #inSteps<Options extends CallOptions | undefined, T>(
+    options: Options,
+    run: (options: Options) => Promise<T>,
+  ): Promise<T> {
+    return inSteps(options, this.#options.clock, this, run);
   }
 
   toJSON(): object {
@@ -130,7 +162,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }> {
-    return createPath(this, path, data, options);
+    return this.#inSteps(options, (steps) => createPath(this, path, data, steps));
   }
 
   delete(path: string, options?: VersionOptions): Promise<void> {
@@ -138,8 +170,26 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   deleteTree(path: string, options?: CallOptions): Promise<void> {
-    return deleteTree(this, path, options, this.#options.maxRequestBytes);
+    return this.#inSteps(options, (steps) => deleteTree(this, path, steps, this.#options.maxRequestBytes));
   }
+
+  set(path: string, data: DataInput, options?: CreateOptions & CallOptions): Promise<{ created: boolean }> {
+    try {
+      const { defaultAcl } = this.#options;
+      const request = setRequest(path, data, options, defaultAcl);
+      const parentBytes = sizeBound({ ...request, data: null, acl: defaultAcl });
+      const bytes = sizeBound(request) + parentsOf(path).length * parentBytes;
+      return this.sets.add(path, this.signalOf(options), bytes, setOperation(path, data, options));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** Counts a call that waits for a `set` and returns null, or returns OVERLOADED. `waiting` calls are before it. */
+  protected abstract admitWaiting(call: Call, waiting: number): ZabError | null;
+
+  /** A call that {@link admitWaiting} has counted no longer waits. */
+  protected releaseWaiting(_call: Call): void {}
 
   setData(path: string, data: DataInput, options?: VersionOptions): Promise<Stat> {
     return this.write(CallKind.setData, path, options, () => setDataRequest(path, data, options));
@@ -196,8 +246,20 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   abstract getEphemerals(prefix?: string, options?: CallOptions): Promise<string[]>;
   abstract getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }>;
   abstract multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]>;
-  abstract addAuth(scheme: string, credential: string | Uint8Array): Promise<void>;
-  abstract whoAmI(): Promise<Id[]>;
+  abstract whoAmI(options?: CallOptions): Promise<Id[]>;
+
+  addAuth(scheme: string, credential: string | Uint8Array, options?: CallOptions): Promise<void> {
+    return this.#inSteps(options, (steps) => {
+      checkOptions('addAuth', steps);
+      const signal = this.signalOf(steps);
+      if (signal?.aborted) throw abortError(signal, undefined, 'not-done');
+      const copy = copyOfData(credential);
+      const add = (): Promise<void> => untilAborted(this.authenticate(scheme, copy), signal);
+      return this.sets.claimsCall() ? this.sets.add('', signal, 0, add) : add();
+    });
+  }
+
+  protected abstract authenticate(scheme: string, credential: string | Uint8Array): Promise<void>;
 
   // ---- membership ----
 
@@ -206,8 +268,10 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
-    return reconfigure(this, change, options, (request, call) =>
-      this.write(CallKind.reconfig, CONFIG_PATH, call, () => request),
+    return this.#inSteps(options, (steps) =>
+      reconfigure(this, change, steps, (request, call) =>
+        this.write(CallKind.reconfig, CONFIG_PATH, call, () => request),
+      ),
     );
   }
 
@@ -227,8 +291,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     return watchOf(this.watchOwner, path, listener, options);
   }
 
-  removeWatches(path: string, kind: WatchKind = 'any'): Promise<void> {
-    return this.runLocally('removeWatches', path, undefined, () => {
+  removeWatches(path: string, kind: WatchKind = 'any', options?: CallOptions): Promise<void> {
+    return this.runLocally('removeWatches', path, options, () => {
       if (!this.watchOwner.remove(path, checkedKind(kind, path)))
         throw ZabError.fromNumber(Err.noWatcher, checkedPath(path));
     });
@@ -240,11 +304,33 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   // ---- closing ----
 
   close(options?: CallOptions): Promise<void> {
-    return untilAborted(this.isFinal ? Promise.resolve() : (this.ending ?? this.startClose()), signalOf(options));
+    return this.#inSteps(options, (steps) => {
+      const isFirst = this.#queuedEnds === 0;
+      const closing = this.#end(() => this.startClose());
+      // It waits for a `set`, but the recipes must learn of it now.
+      if (isFirst && this.#queuedEnds !== 0 && !this.isFinal && this.ending === null) this.closeCalled.abort(null);
+      return untilAborted(closing, this.signalOf(steps));
+    });
   }
 
   detach(options?: CallOptions): Promise<void> {
-    return untilAborted(this.isFinal ? Promise.resolve() : (this.ending ?? this.startDetach()), signalOf(options));
+    return this.#inSteps(options, (steps) =>
+      untilAborted(
+        this.#end(() => this.startDetach()),
+        this.signalOf(steps),
+      ),
+    );
+  }
+
+  /** Starts to end the session after the earlier sets, unless it is already ending by then. */
+  #end(start: () => Promise<void>): Promise<void> {
+    const end = (): Promise<void> => (this.isFinal ? Promise.resolve() : (this.ending ?? start()));
+    if (!this.sets.claimsCall()) return end();
+    this.#queuedEnds++;
+    return this.sets.add('', undefined, null, () => {
+      this.#queuedEnds--;
+      return end();
+    });
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -2,6 +2,7 @@ import { ZabError } from '../model/errors.ts';
 import type { MultiOp } from '../model/records.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
 import type { CallSettler } from './call-settler.ts';
+import { Deadline } from './deadline.ts';
 
 /**
  * The request number after `cxid`. It wraps to 1, because 0 and negative numbers are reserved
@@ -111,7 +112,9 @@ export class Call implements Abortable {
   }
 }
 
+/** The error for a call whose signal has aborted: ABORTED, or OPERATION_TIMEOUT if that was its `timeout`. */
 export function abortError(signal: AbortSignal, path: string | undefined, outcome: 'not-done' | 'unknown'): ZabError {
+  if (signal instanceof Deadline && signal.hasPassed) return signal.error(path, outcome);
   const what =
     outcome === 'unknown'
       ? 'aborted by its signal after it was sent: it might still be applied'
@@ -182,11 +185,16 @@ export function stoppedError(outcome: 'not-done' | 'unknown', cause: Error | nul
   );
 }
 
-/** Waits for a session to end. The signal cancels only the wait, not the ending. */
+/** Waits for something that cannot be cancelled, such as the end of a session. The signal cancels only the wait. */
 export function untilAborted(ending: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
   if (signal === undefined) return ending;
   return new Promise((resolve, reject) => {
-    const wait = { aborted: (): void => reject(abortError(signal, undefined, 'unknown')) };
+    const wait = {
+      aborted: (): void => {
+        unlistenToAbort(signal, wait);
+        reject(abortError(signal, undefined, 'unknown'));
+      },
+    };
     ending.then(resolve, reject).finally(() => unlistenToAbort(signal, wait));
     if (signal.aborted) wait.aborted();
     else listenToAbort(signal, wait);

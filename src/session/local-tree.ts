@@ -1,11 +1,14 @@
 import type Long from 'long';
+import type { CallOptions } from '../api/operations.ts';
 import type { TreeReader } from '../api/tree.ts';
 import { compareZxid, frozenLong, type LongInput } from '../model/zxid.ts';
+import type { Clock } from '../seams/clock.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
 import { checkedLong, checkedPath } from './arguments.ts';
 import { abortError } from './calls.ts';
+import { signalOf } from './deadline.ts';
 import { fail } from './settling.ts';
 import { type ZxidWaiter, ZxidWaiters } from './zxid-waiters.ts';
 
@@ -95,12 +98,18 @@ export class LocalTree extends TreeView implements TreeReader {
   readonly #waiters = new ZxidWaiters();
   /** Creates the error for waits after the node has stopped. Null while it runs. */
   #stopped: (() => Error) | null = null;
+  readonly #clock: Clock;
 
-  reached(wanted: LongInput, options?: { signal?: AbortSignal }): Promise<void> {
-    const signal = options?.signal;
+  constructor(source: { readonly tree: ZnodeTree }, clock: Clock) {
+    super(source);
+    this.#clock = clock;
+  }
+
+  reached(wanted: LongInput, options?: CallOptions): Promise<void> {
     if (this.#stopped !== null) return Promise.reject(this.#stopped());
-    if (signal?.aborted) return Promise.reject(abortError(signal, undefined, 'not-done'));
     return new Promise((resolve, reject) => {
+      const signal = signalOf(options, this.#clock);
+      if (signal?.aborted) return reject(abortError(signal, undefined, 'not-done'));
       const zxid = checkedLong('the zxid', wanted);
       if (compareZxid(this.lastZxid, zxid) >= 0) return resolve();
       this.#waiters.add(new ReachedWaiter(zxid, signal, this.#waiters, resolve, reject));

@@ -1,6 +1,6 @@
 import type { CallOptions } from '../api/operations.ts';
 import type { ZabError } from '../model/errors.ts';
-import { checkOptions, signalOf } from './arguments.ts';
+import { checkOptions } from './arguments.ts';
 import { CallSettler } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
 
@@ -13,14 +13,14 @@ export class ReadyCalls {
 
   /**
    * Waits until calls are accepted. Settles immediately if they are, or if they never will be again. `refusalOf`
-   * returns the error that any other call would get.
+   * returns the error that any other call would get. A `timeout` must already be part of the signal.
    */
   async wait(
     options: CallOptions | undefined,
     refusalOf: (signal: AbortSignal | undefined) => ZabError | null,
   ): Promise<void> {
     checkOptions('ready', options);
-    const signal = signalOf(options);
+    const signal = options?.signal || undefined;
     const refusal = refusalOf(signal);
     if (refusal === null) return;
     if (refusal.code !== 'CONNECTION_LOSS') throw refusal;

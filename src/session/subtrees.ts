@@ -1,7 +1,7 @@
 import type { CallOptions, CreateOptions, DataInput, MultiOperation } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
-import { parentOf } from '../tree/paths.ts';
+import { parentsOf } from '../tree/paths.ts';
 import { badArgument, checkedTarget, checkOptions } from './arguments.ts';
 import { copyOfOperation } from './copies.ts';
 
@@ -23,7 +23,7 @@ const codeOf = (error: unknown): string => (error instanceof ZabError ? error.co
 
 /** See {@link Session.createPath}. */
 export async function createPath(
-  session: Session,
+  session: Pick<Session, 'create' | 'multi' | 'exists' | 'getChildren'>,
   path: string,
   data: DataInput | undefined,
   options: (CreateOptions & CallOptions) | undefined,
@@ -53,9 +53,12 @@ export async function createPath(
  * The parents of `path` that do not exist, from the top. Rejects with NO_NODE if the session's root
  * does not exist.
  */
-async function missingParents(session: Session, path: string, signal: AbortSignal | undefined): Promise<string[]> {
-  const parents: string[] = [];
-  for (let at = parentOf(path); at !== ''; at = parentOf(at)) parents.unshift(at);
+async function missingParents(
+  session: Pick<Session, 'exists' | 'getChildren'>,
+  path: string,
+  signal: AbortSignal | undefined,
+): Promise<string[]> {
+  const parents = parentsOf(path);
   const found = await Promise.all(['/', ...parents].map((parent) => exists(session, parent, signal)));
   // Only a session whose chroot does not exist has no root. This read rejects with the right error.
   if (!found[0]) await session.getChildren('/', { signal });
@@ -63,7 +66,11 @@ async function missingParents(session: Session, path: string, signal: AbortSigna
 }
 
 /** Whether a znode exists. NO_AUTH implies that it does. */
-async function exists(session: Session, path: string, signal: AbortSignal | undefined): Promise<boolean> {
+export async function exists(
+  session: Pick<Session, 'exists'>,
+  path: string,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
   try {
     return (await session.exists(path, { signal })) !== null;
   } catch (error) {

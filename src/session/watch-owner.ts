@@ -101,13 +101,21 @@ export class WatchOwner {
 
   /** Ends the persistent watches on exactly `path`. Returns whether there was one. */
   endPersistent(path: string): boolean {
-    let found = false;
-    for (const [watch, end] of [...this.#persistent]) {
-      if (watch.path !== outer(path)) continue;
-      end();
-      found = true;
-    }
-    return found;
+    const enders = this.endersOf(path);
+    for (const end of enders) end();
+    return enders.length !== 0;
+  }
+
+  /** For each persistent watch on exactly `path`, the function that ends it. */
+  endersOf(path: string): (() => void)[] {
+    return [...this.#persistent].filter(([watch]) => watch.path === outer(path)).map(([, end]) => end);
+  }
+
+  /** Replaces the buffered events by one `overflow` for each persistent watch. Call it before {@link release}. */
+  overflow(zxid: Long): void {
+    this.#gate.clear();
+    for (const { sink, path } of this.#persistent.keys())
+      this.#gate.hold({ sink, event: { type: 'overflow', path, zxid } });
   }
 
   /** Buffers events until {@link release}. */

@@ -65,3 +65,10 @@ const codePoint = (text: string, at: number): string =>
 export function sequenceSuffix(counter: number): string {
   return counter >= 0 ? String(counter).padStart(10, '0') : `-${String(-counter).padStart(9, '0')}`;
 }
+
+/** The ancestors of a valid path, from the top, without the root. */
+export function parentsOf(path: string): string[] {
+  const parents: string[] = [];
+  for (let at = path.indexOf('/', 1); at !== -1; at = path.indexOf('/', at + 1)) parents.push(path.slice(0, at));
+  return parents;
+}

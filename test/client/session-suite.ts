@@ -9,6 +9,7 @@ import {
   type SessionOptions,
   type WatchEvent,
   type ZabError,
+  type ZnodeData,
 } from '../../src/index.ts';
 import { eventually, failureOf, within } from '../ensemble/client.ts';
 
@@ -675,6 +676,82 @@ const SUBTREES: Record<string, Case> = {
   },
 };
 
+const SETS: Record<string, Case> = {
+  'set creates a znode with its parents, and then replaces its data': async ({ session, base }) => {
+    const path = `${base}/a/b/c`;
+    expect(await session.set(path, 'one')).toEqual({ created: true });
+    expect((await session.getData(path)).stat.version).toBe(0);
+    expect(await session.set(path, 'two', { mode: 'ephemeral' })).toEqual({ created: false });
+    const znode = await session.getData(path);
+    expect([znode.text(), znode.stat.version, znode.stat.ephemeralOwner.isZero()]).toEqual(['two', 1, true]);
+    await session.set(`${base}/e`, null, { mode: 'ephemeral', acl: READ_ACL });
+    expect(await session.getEphemerals(base)).toEqual([`${base}/e`]);
+    expect(await refusal(() => session.set(`${base}/e`, 'x'))).toMatch(/^NO_AUTH not-done /);
+    for (const options of [{ version: 0 }, { mode: 'persistentSequential' }, { timeout: -1 }, 3])
+      expect(await refusal(() => session.set(path, '', options as never))).toMatch(/^BAD_ARGUMENTS not-done /);
+  },
+  'concurrent first sets all succeed, each exactly once': async ({ session, other, base, open }) => {
+    const sessions = [session, other, await open(), await open()];
+    const path = `${base}/a/b/c`;
+    const results = await Promise.all(Array.from({ length: 60 }, (_, i) => sessions[i % 4].set(path, String(i))));
+    expect(results.filter(({ created }) => created)).toHaveLength(1);
+    await session.sync();
+    expect((await session.getData(path)).stat.version).toBe(59);
+    await Promise.all(sessions.slice(2).map((one) => one.close()));
+  },
+  'sets keep the order of pipelined calls, and copy their data': async ({ session, base }) => {
+    const [a, b] = [`${base}/x/a`, `${base}/y/b`];
+    const bytes = new Uint8Array([50]);
+    const settled: number[] = [];
+    const calls: Promise<unknown>[] = [
+      session.exists(a),
+      session.set(a, '1'),
+      session.getData(a),
+      session.set(a, bytes),
+      session.set(b, '3'),
+      session.set(b, '4'),
+      session.setData(a, bytes, { version: 1 }),
+      session.getData(a),
+      session.getData(b),
+      session.delete(a),
+      session.set(a, '5'),
+      session.getData(a),
+      session.close(),
+    ];
+    bytes[0] = 0;
+    const results = await Promise.all(calls.map((call, i) => call.finally(() => settled.push(i))));
+    expect(results[0]).toBeNull();
+    expect([2, 7, 8, 11].map((i) => (results[i] as ZnodeData).text())).toEqual(['1', '2', '4', '5']);
+    expect([1, 3, 4, 5, 10].map((i) => (results[i] as { created: boolean }).created)).toEqual([
+      true,
+      false,
+      true,
+      false,
+      true,
+    ]);
+    expect(settled).toEqual([...calls.keys()]);
+  },
+  'waiting sets share a transaction, and one that is rejected fails alone': async ({ session, base }) => {
+    const paths = Array.from({ length: 20 }, (_, i) => `${base}/p/${i}`);
+    await Promise.all(paths.map((path) => session.set(path, 'x')));
+    const stats = await Promise.all(paths.map((path) => session.exists(path)));
+    expect(new Set(stats.map((stat) => String(stat!.czxid))).size).toBe(2);
+    await session.setAcl(paths[5], READ_ACL);
+    const results = await Promise.allSettled(paths.map((path) => session.set(path, 'y')));
+    expect(results.flatMap((one) => (one.status === 'rejected' ? [one.reason.path] : []))).toEqual([paths[5]]);
+    expect((await session.getData(paths[6])).stat.version).toBe(1);
+  },
+  'a set that is aborted while it waits is never sent': async ({ session, base }) => {
+    const cancel = new AbortController();
+    const first = session.set(`${base}/a`, '');
+    const second = refusal(() => session.set(`${base}/b`, '', { signal: cancel.signal, timeout: 60_000 }));
+    cancel.abort();
+    expect(await second).toMatch(/^ABORTED not-done /);
+    expect((await session.getChildren(base, { timeout: 60_000 })).children).toEqual(['a']);
+    await first;
+  },
+};
+
 const SESSIONS: Record<string, Case> = {
   'a wait for a one-shot watch ends when the session is lost': async ({ open, session, base }) => {
     const waiter = await open();
@@ -878,6 +955,7 @@ export function sessionSuite(name: string, start: () => Promise<SuiteEnsemble>):
       ...ARGUMENTS,
       ...WATCHES,
       ...SUBTREES,
+      ...SETS,
       ...SESSIONS,
     })) {
       test(title, async () => {
