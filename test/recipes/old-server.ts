@@ -1,4 +1,4 @@
-import type { Session } from 'zab-ensemble';
+import type { Session, Watcher, WatchOptions } from 'zab-ensemble';
 import type { KeptSession } from 'zab-ensemble/recipes';
 
 /** The same object with some methods replaced. */
@@ -20,8 +20,17 @@ export function atOldServer(session: Session): Session {
 }
 
 /** A kept session whose sessions are all at such servers. */
-export function atOldServers(kept: KeptSession): KeptSession {
+export function atOldServers(kept: KeptSession, wrap = atOldServer): KeptSession {
   return replaced(kept, {
-    ready: async (...options: Parameters<KeptSession['ready']>) => atOldServer(await kept.ready(...options)),
+    ready: async (...options: Parameters<KeptSession['ready']>) => wrap(await kept.ready(...options)),
   });
+}
+
+/** A session as at a server of ZooKeeper 3.8, whose events have no zxid. */
+export function withoutEventZxids(session: Session): Session {
+  const watch = (path: string, listener: Watcher | WatchOptions, options?: WatchOptions) =>
+    typeof listener === 'function'
+      ? session.watch(path, (event) => listener({ ...event, zxid: event.zxid.and(0) }), options)
+      : session.watch(path, listener);
+  return replaced(session, { watch });
 }

@@ -1,3 +1,4 @@
+import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
@@ -79,10 +80,14 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   // ---- what the follower reports ----
 
   complete(): void {
-    const changes = this.#copy.apply(this.#session!.lastZxid);
+    this.consistent(this.#session!.lastZxid);
+  }
+
+  consistent(zxid: Long): void {
+    const changes = this.#copy.apply(zxid);
     this.tree.advanced();
     this.#notify(changes);
-    this.#setCurrent(true);
+    this.#setCurrent(this.#session!.state === 'connected');
   }
 
   delayed(): void {
@@ -160,10 +165,12 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
    * no watch reports them.
    */
   async #pollZxid(): Promise<void> {
-    if (this.#isPolling) return;
-    this.#isPolling = true;
     // Lets calls that need not wait complete first.
     await null;
+    if (this.#awaited > 0 && this.#isCurrent) this.#tracker?.confirm();
+    await null;
+    if (this.#isPolling) return;
+    this.#isPolling = true;
     while (this.#awaited > 0 && this.#end === null) {
       await this.#tracker?.refresh();
       await sleep(this.#options.clock, POLL_INTERVAL, this.#closing.signal).catch(() => {});

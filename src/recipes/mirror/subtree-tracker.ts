@@ -1,3 +1,4 @@
+import type Long from 'long';
 import type { ReadOptions } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import type { WatchEvent } from '../../api/watches.ts';
@@ -7,12 +8,17 @@ import { outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { childPath } from '../own-znode.ts';
 import { isOver, retryOnConnectionLoss, sleep } from '../waits.ts';
+import { Cut } from './cut.ts';
 import type { TreeCopy } from './tree-copy.ts';
 
 /** The maximum number of reads in flight. More would delay the session's other calls. */
 const MAX_READS = 256;
 /** The delay before a failed read is retried, in ms. */
 const RETRY_PAUSE = 10;
+/** Without a `maxDelay`, how long single reads may take to reach a consistent state before a {@link Cut} does, in ms. */
+const CUT_DELAY = 20;
+/** The same after a cut has failed, in which case single reads must reduce the backlog or report the cause. */
+const CUT_RETRY_DELAY = 500;
 
 /** A read of one znode that is in flight. */
 interface PendingRead {
@@ -34,6 +40,8 @@ interface ReadReply {
 export interface TrackerHost {
   /** The copy has everything up to the session's `lastZxid`. */
   complete(): void;
+  /** The copy is the state at `zxid`, and later changes remain to be read. */
+  consistent(zxid: Long): void;
   /** The copy has not been complete at any moment for `maxDelay`. */
   delayed(): void;
   /** A znode cannot be read. It and its descendants are omitted from the copy. */
@@ -45,6 +53,8 @@ export interface TrackerHost {
 export interface TrackerOptions {
   readonly clock: Clock;
   readonly maxDelay: number;
+  /** Selects znodes without children that are not copied. The Stat of their parent can then be outdated. */
+  readonly omits?: (path: string) => boolean;
 }
 
 /**
@@ -70,6 +80,8 @@ export class SubtreeTracker {
   #queue = this.#waiting.entries();
   readonly #pending = new Map<string, PendingRead>();
   #reads = 0;
+  /** While it is set, it receives the events and no single reads are sent. */
+  #cut: Cut | null = null;
   #timer: TimerHandle | null = null;
   #stopWatch = (): void => {};
   /** Requests one-shot watches if the server does not support recursive ones. */
@@ -120,6 +132,11 @@ export class SubtreeTracker {
     this.#setTimer(false);
   }
 
+  /** Results in `complete` now if nothing remains to be read. */
+  confirm(): void {
+    if (this.#isActive) this.#checkComplete();
+  }
+
   /** Results in `complete` with everything committed before this call, unless the session is lost. */
   async refresh(): Promise<void> {
     await this.#sync().catch(() => {});
@@ -140,15 +157,19 @@ export class SubtreeTracker {
 
   /** Reads the whole subtree. */
   #scan(): void {
+    this.#cut = null;
     this.#waiting.clear();
     this.#pending.clear();
     this.#copy.forget();
     this.#want(this.#root, true);
   }
 
-  readonly #changed = ({ type, path }: WatchEvent): void => {
+  readonly #changed = (event: WatchEvent): void => {
+    const { type, path } = event;
     if (!this.#isActive) return;
     if (type === 'overflow') return this.#scan();
+    if (this.#options.omits?.(path)) return;
+    if (this.#cut !== null) return this.#cut.add(event);
     if (path === this.#root) return this.#want(path, false);
     if (type === 'deleted') {
       // Another event follows if it is recreated, so memory is only used for znodes that exist.
@@ -170,6 +191,7 @@ export class SubtreeTracker {
   }
 
   readonly #fillWindow = (): void => {
+    if (this.#cut !== null) return;
     while (this.#reads < MAX_READS && this.#waiting.size > 0 && this.#isActive && this.#session.state === 'connected') {
       const next = this.#queue.next();
       if (next.done) this.#queue = this.#waiting.entries();
@@ -228,6 +250,7 @@ export class SubtreeTracker {
     for (const name of names) {
       const child = childPath(path, name);
       left.delete(name);
+      if (this.#options.omits?.(child)) continue;
       if (isScan || !(this.#copy.has(child) || this.#pending.has(child))) this.#want(child, isScan);
     }
     for (const name of left) {
@@ -255,21 +278,67 @@ export class SubtreeTracker {
   }
 
   #checkComplete(): void {
+    if (this.#cut !== null) return;
     if (this.#waiting.size + this.#pending.size > 0 || this.#session.state !== 'connected') return;
     this.#setTimer(false);
     this.#host.complete();
   }
 
   /** The timer runs while reads are outstanding. */
-  #setTimer(runs: boolean): void {
+  #setTimer(runs: boolean, cutDelay = CUT_DELAY): void {
     const { clock, maxDelay } = this.#options;
     if (this.#timer !== null) clock.clearTimer(this.#timer);
     this.#timer = null;
-    if (!runs || maxDelay === Number.POSITIVE_INFINITY) return;
-    this.#timer = clock.setTimer(maxDelay, () => {
+    if (!runs) return;
+    const isStrict = maxDelay === Number.POSITIVE_INFINITY;
+    // A server without recursive watches has no `multiRead` either.
+    if (isStrict && this.#readOptions !== undefined) return;
+    this.#timer = clock.setTimer(isStrict ? cutDelay : maxDelay, () => {
       this.#setTimer(true);
-      if (this.#session.state === 'connected' && !this.#isScanning) this.#host.delayed();
+      if (this.#session.state !== 'connected' || this.#isScanning) return;
+      if (!isStrict) this.#host.delayed();
+      else if (this.#cut === null) this.#readCut().catch((error: unknown) => this.#host.failed(error));
     });
+  }
+
+  /** Replaces the outstanding reads with a cut. */
+  async #readCut(): Promise<void> {
+    const cut = new Cut(this.#session, this.#root, [...this.#waiting.keys(), ...this.#pending.keys()]);
+    const isWanted = (): boolean => this.#isActive && this.#cut === cut;
+    this.#cut = cut;
+    this.#waiting.clear();
+    this.#pending.clear();
+    const state = await cut.find(isWanted).catch(() => undefined);
+    if (!isWanted()) return;
+    // Only a single read lists the children of a znode that was unreadable until now.
+    if (state === undefined || this.#hasUnknownChildren(state.znodes)) {
+      this.#cut = null;
+      this.#setTimer(true, CUT_RETRY_DELAY);
+      for (const path of cut.outdated) this.#want(path, false);
+      return;
+    }
+    for (const [path, znode] of state.znodes) {
+      if (znode === null) this.#copy.missing(path);
+      else this.#copy.found(path, znode);
+    }
+    this.#host.consistent(state.zxid);
+    if (!isWanted()) return;
+    this.#cut = null;
+    this.#setTimer(true);
+    for (const event of state.later()) this.#changed(event);
+    this.#fillWindow();
+    this.#checkComplete();
+  }
+
+  #hasUnknownChildren(znodes: ReadonlyMap<string, ZnodeData | null>): boolean {
+    const children = new Map<string, number>();
+    for (const [path, znode] of znodes) {
+      const parent = outer(parentOf(path));
+      if (znode !== null) children.set(parent, (children.get(parent) ?? 0) + 1);
+    }
+    for (const [path, znode] of znodes)
+      if (znode !== null && !this.#copy.has(path) && znode.stat.numChildren > (children.get(path) ?? 0)) return true;
+    return false;
   }
 
   get #isScanning(): boolean {

@@ -2,7 +2,7 @@ import { compareZxid, type Session, ZabError, type ZnodeData } from 'zab-ensembl
 import { mirrorTree, type SubtreeReader, type TreeMirror } from 'zab-ensemble/recipes';
 import type { Chance, ExploreOptions, Simulation } from 'zab-ensemble/testing';
 import { type Contender, contest, type Rule } from '../contest.ts';
-import { atOldServers } from '../old-server.ts';
+import { atOldServers, withoutEventZxids } from '../old-server.ts';
 
 type Zxid = Session['id'];
 
@@ -95,7 +95,11 @@ export const mirror: Rule = (options) => {
     const history = new History(sim);
     return async ({ source, clock, sleep, chance, label, turn }) => {
       const isWhole = chance.chance(0.8);
-      const from = chance.chance(0.2) ? atOldServers(source) : source;
+      const from = chance.chance(0.2)
+        ? atOldServers(source)
+        : chance.chance(0.4)
+          ? atOldServers(source, withoutEventZxids)
+          : source;
       const copy = mirrorTree(from, ROOT, {
         clock,
         maxDelay: isWhole ? Number.POSITIVE_INFINITY : chance.between(1, 20),
