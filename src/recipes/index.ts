@@ -9,6 +9,7 @@ export * from './barriers/index.ts';
 export * from './groups/index.ts';
 export { type KeepOptions, keepSession } from './kept-session.ts';
 export * from './locks/index.ts';
+export * from './map/index.ts';
 export * from './mirror/index.ts';
 export * from './queues/index.ts';
 export * from './shares/index.ts';

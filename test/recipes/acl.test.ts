@@ -106,6 +106,13 @@ const USES: Readonly<Record<string, Use>> = {
     once((work, options) => new recipes.Partitioner(a, path, ['item'], { clock }).run(work, options)),
   Schedule: (a, _b, path, clock) =>
     once((work, options) => new recipes.Schedule(a, path, { every: 100, clock }).run(work, options)),
+  SharedMap: async (a, b, path, clock) => {
+    await using first = await recipes.SharedMap.open(a, path, { codec: recipes.int, clock });
+    await using second = await recipes.SharedMap.open(b, path, { codec: recipes.int, clock });
+    await Promise.all([first, second].map((map) => map.update('n', (n = 0) => n + 1)));
+    await first.set('brief', 1, { ttl: 50 });
+    while (first.has('brief')) await pause(clock, 10);
+  },
   mirrorTree: async (a, b, path, clock) => {
     await using mirror = recipes.mirrorTree(b, path, { clock });
     await mirror.ready();

@@ -96,6 +96,11 @@ export const ACTIVITIES: Readonly<Record<string, Activity>> = {
     await value.update(() => label, { signal });
     await aborted(signal);
   },
+  SharedMap: async ({ source, path, clock, signal, label }) => {
+    await using map = await recipes.SharedMap.open(source, path, { codec: recipes.text, clock, signal });
+    await map.update('key', () => label, { ttl: 500, signal });
+    await aborted(signal);
+  },
   Group: async ({ source, path, clock, signal, label }) => {
     await using group = new recipes.Group(source, path, { clock });
     await using _member = group.join(label);

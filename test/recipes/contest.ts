@@ -1,4 +1,4 @@
-import { compareZxid, type Session, type SessionOptions } from 'zab-ensemble';
+import { compareZxid, type EnsembleNode, type Session, type SessionOptions } from 'zab-ensemble';
 import { type KeptSession, keepSession } from 'zab-ensemble/recipes';
 import { type Chance, type ExploreOptions, explore, type Simulation } from 'zab-ensemble/testing';
 import { Operator, type OperatorOptions } from './operator.ts';
@@ -81,6 +81,8 @@ type Machine = ReturnType<Simulation['machine']>;
 /** One process of a contest. */
 export interface Client {
   readonly source: KeptSession;
+  /** If its process has a replica. */
+  readonly node?: EnsembleNode;
   /** Of its sessions, ms. */
   readonly timeout: number;
   readonly machine: Machine;
@@ -172,6 +174,7 @@ export async function contest(
           );
           await contender({
             source,
+            node,
             timeout,
             machine: sim.machine(id),
             clock,

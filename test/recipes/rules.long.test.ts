@@ -3,6 +3,7 @@ import * as barriers from './rules/barriers.ts';
 import * as common from './rules/common.ts';
 import * as groups from './rules/groups.ts';
 import * as locks from './rules/locks.ts';
+import * as map from './rules/map.ts';
 import * as mirror from './rules/mirror.ts';
 import * as procedures from './rules/procedures.ts';
 import * as queues from './rules/queues.ts';
@@ -15,7 +16,7 @@ import * as values from './rules/values.ts';
  */
 
 const seeds = Number(process.env.SEEDS ?? 4);
-const rooms = { barriers, common, groups, locks, mirror, procedures, queues, shares, values };
+const rooms = { barriers, common, groups, locks, map, mirror, procedures, queues, shares, values };
 
 describe.each(Object.entries(rooms))('%s', (_room, rules) => {
   it.each(Object.entries(rules))('%s', { timeout: 30_000 * seeds }, async (_name, rule) => {

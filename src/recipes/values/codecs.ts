@@ -242,7 +242,7 @@ function ignoreRejection<T>(value: T): T {
 }
 
 /** Decodes data. Throws MARSHALLING_ERROR if the codec rejects it. */
-export function decoded<T>(codec: Codec<T, never>, data: Uint8Array, path: string): T {
+export function decoded<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array, path: string): T {
   try {
     return codec.decode(data);
   } catch (cause) {

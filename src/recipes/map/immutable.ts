@@ -1,0 +1,69 @@
+/* All readers of a map share one decoded value, so none of them may be able to change it. */
+
+type Copier = () => unknown;
+
+const MUTATORS: readonly (readonly [type: new (...args: never[]) => object, methods: readonly string[]])[] = [
+  [Map, ['set', 'delete', 'clear']],
+  [Set, ['add', 'delete', 'clear']],
+  [Date, Object.getOwnPropertyNames(Date.prototype).filter((name) => name.startsWith('set'))],
+];
+
+function refuse(): never {
+  throw new TypeError('a value of a SharedMap cannot be modified: change a copy, and store it with set or update');
+}
+
+/** Stands for a value that contains binary data, which JavaScript cannot freeze. Each reader gets a copy of that data. */
+export class Binary<T> {
+  constructor(readonly copy: () => T) {}
+}
+
+/** Freezes a value deeply. */
+export function immutable<T>(value: T): T | Binary<T> {
+  if (typeof value !== 'object' || value === null) return value;
+  const copier = freeze(value, new Map());
+  return copier === undefined ? value : new Binary(copier as () => T);
+}
+
+export const readable = <T>(stored: T | Binary<T>): T => (stored instanceof Binary ? stored.copy() : stored);
+
+/** Returns a function that copies `value` if it contains binary data. The copy shares all other parts. */
+function freeze(value: unknown, visited: Map<object, Copier | undefined>): Copier | undefined {
+  // Matching writes to a regular expression's `lastIndex`.
+  if (typeof value !== 'object' || value === null || value instanceof RegExp) return undefined;
+  if (value instanceof ArrayBuffer) return () => value.slice(0);
+  if (value instanceof DataView) return () => new DataView(value.buffer.slice(0), value.byteOffset, value.byteLength);
+  // A Buffer's own `slice` does not copy.
+  if (ArrayBuffer.isView(value)) return () => Uint8Array.prototype.slice.call(value);
+  if (visited.has(value)) return visited.get(value);
+  visited.set(value, undefined);
+  const copier = value instanceof Map || value instanceof Set ? ofCollection(value, visited) : ofObject(value, visited);
+  visited.set(value, copier);
+  for (const [type, methods] of MUTATORS) {
+    if (!(value instanceof type) || !Object.isExtensible(value)) continue;
+    for (const name of methods) Object.defineProperty(value, name, { value: refuse });
+  }
+  Object.freeze(value);
+  return copier;
+}
+
+function ofObject(value: object, visited: Map<object, Copier | undefined>): Copier | undefined {
+  const binary: [name: string, copier: Copier][] = [];
+  for (const name of Object.keys(value)) {
+    const copier = freeze((value as Record<string, unknown>)[name], visited);
+    if (copier !== undefined) binary.push([name, copier]);
+  }
+  if (binary.length === 0) return undefined;
+  return () => {
+    const copy = Array.isArray(value) ? [...value] : Object.setPrototypeOf({ ...value }, Object.getPrototypeOf(value));
+    for (const [name, copier] of binary) copy[name] = copier();
+    return copy;
+  };
+}
+
+function ofCollection(
+  value: Map<unknown, unknown> | Set<unknown>,
+  visited: Map<object, Copier | undefined>,
+): Copier | undefined {
+  const copier = freeze([...value], visited) as (() => [unknown, unknown][]) | undefined;
+  return copier && (() => (value instanceof Map ? new Map(copier()) : new Set(copier())));
+}

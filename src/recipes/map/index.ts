@@ -1,0 +1,3 @@
+export type { MapChange } from './contents.ts';
+export { SharedMap, type SharedMapEvents, type SharedMapOptions } from './shared-map.ts';
+export type { MapTransaction, MapWriteOptions } from './transaction.ts';

@@ -1,0 +1,109 @@
+import { badArgument, show } from '../../session/arguments.ts';
+import { childPath } from '../own-znode.ts';
+
+/* The znodes of a map (docs/guides/recipes/map.md#znodes). All clients must agree on everything here. */
+
+/** In UTF-16 code units. */
+export const MAX_KEY_LENGTH = 1024;
+/** The number of deletion counters. A deletion conflicts only with the readers of keys that share its counter. */
+const COUNTERS = 64;
+const EMPTY_KEY = '%';
+
+/** A leading dot, the escape character, the separator, and all that ZooKeeper forbids in a path. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: they are forbidden in paths
+const ESCAPED = /^\.|[%/\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\u{10ffff}]/gu;
+
+function escapeCharacter(character: string): string {
+  const code = character.codePointAt(0)!;
+  if (code >= 0xd800 && code <= 0xdfff) return `%u${code.toString(16).toUpperCase()}`;
+  return character === '.' ? '%2E' : encodeURIComponent(character);
+}
+
+/** The name of a key's znode. */
+export const nameOf = (key: string): string => (key === '' ? EMPTY_KEY : key.replace(ESCAPED, escapeCharacter));
+
+/** The key whose znode has this name. Undefined unless the name is the canonical one, so no two names share a key. */
+export function keyOf(name: string): string | undefined {
+  if (name === EMPTY_KEY) return '';
+  try {
+    const key = name.replace(/%u(D[89A-F][\dA-F]{2})|(?:%[\dA-F]{2})+/g, (escaped, surrogate?: string) =>
+      surrogate === undefined ? decodeURIComponent(escaped) : String.fromCharCode(Number.parseInt(surrogate, 16)),
+    );
+    return key.length <= MAX_KEY_LENGTH && nameOf(key) === name ? key : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Throws BAD_ARGUMENTS unless `key` can be stored. */
+export function checkKey(key: string, path: string): void {
+  if (typeof key !== 'string') throw badArgument(`a key must be a string, not ${show(key)}`, path);
+  if (key.length > MAX_KEY_LENGTH)
+    throw badArgument(`a key of ${key.length} characters exceeds the limit of ${MAX_KEY_LENGTH}`, path);
+}
+
+/** FNV-1a over the UTF-16 code units. */
+function hashOf(key: string): number {
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);
+  return hash >>> 0;
+}
+
+export class Layout {
+  readonly path: string;
+  /** The parent of everything but the entries. */
+  readonly internal: string;
+  readonly #entries: string;
+  readonly #expiries: string;
+  readonly #counters: string;
+  readonly #markers: string;
+
+  constructor(path: string) {
+    this.path = path;
+    this.#entries = childPath(path, '');
+    this.internal = childPath(path, '.map');
+    this.#expiries = `${this.internal}/expires-`;
+    this.#counters = `${this.internal}/deletions-`;
+    this.#markers = `${this.internal}/mark-`;
+  }
+
+  entryOf(key: string): string {
+    return this.#entries + nameOf(key);
+  }
+
+  expiryOf(key: string): string {
+    return this.#expiries + nameOf(key);
+  }
+
+  /**
+   * The znode whose version counts the deletions of `key`, among others. The entry's own version restarts at 0 when it
+   * is recreated, so it cannot prove alone that the entry is unchanged.
+   */
+  counterOf(key: string): string {
+    return this.#counters + (hashOf(key) % COUNTERS);
+  }
+
+  /** The queue of the sessions that contend for one key or, without a key, with transactions. */
+  queueOf(key?: string): string {
+    return `${this.#markers}turns${key === undefined ? '' : `-${hashOf(key).toString(16)}`}`;
+  }
+
+  /** The key, if `path` is an entry. */
+  entryAt(path: string): string | undefined {
+    return path.length > this.#entries.length ? keyOf(path.slice(this.#entries.length)) : undefined;
+  }
+
+  /** The key, if `path` is the expiry of one. */
+  expiryAt(path: string): string | undefined {
+    return path.startsWith(this.#expiries) ? keyOf(path.slice(this.#expiries.length)) : undefined;
+  }
+
+  isCounter(path: string): boolean {
+    return path.startsWith(this.#counters);
+  }
+
+  /** Whether `path` is a marker or a queue of the writers, which readers do not need. */
+  isTransient(path: string): boolean {
+    return path.startsWith(this.#markers);
+  }
+}

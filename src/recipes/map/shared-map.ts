@@ -1,0 +1,309 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
+import type { EnsembleNode } from '../../api/node.ts';
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../model/errors.ts';
+import type { Clock } from '../../seams/clock.ts';
+import { badArgument, checkedPath, show } from '../../session/arguments.ts';
+import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { inSession } from '../in-session.ts';
+import { CopiedMirror } from '../mirror/copied-mirror.ts';
+import type { TreeMirror } from '../mirror/mirror-view.ts';
+import { NodeMirror } from '../mirror/node-mirror.ts';
+import { checkedOptions, warnOfIgnored } from '../options.ts';
+import { type Codec, checkedCodec, isThenable } from '../values/codecs.ts';
+import { clockOf, until, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { Contents, type MapChange } from './contents.ts';
+import { readable } from './immutable.ts';
+import { checkKey, Layout } from './layout.ts';
+import { Sweeper } from './sweeper.ts';
+import {
+  type Draft,
+  expiryOf,
+  type MapParts,
+  type MapTransaction,
+  type MapWriteOptions,
+  putOf,
+  versionOf,
+} from './transaction.ts';
+import { type Write, Writer } from './writer.ts';
+
+/** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
+export interface SharedMapOptions<T, Input = T> extends WaitOptions {
+  /** How the values are stored: `json()`, `text`, `int`, `long`, `decimal`, `bytes`, or your own synchronous codec. */
+  readonly codec: Codec<T, Input>;
+  /** @default the session's clock */
+  readonly clock?: Clock;
+}
+
+/** Events of a {@link SharedMap}. */
+export interface SharedMapEvents<T> {
+  /** A key was written or deleted. The map already shows the whole transaction. */
+  change: [change: MapChange<T>];
+  /** An entry cannot be decoded, or the session may not read it. The map omits it. */
+  unreadable: [error: ZabError, key: string];
+  /** The map became current, or was disconnected and now serves its last state. */
+  current: [isCurrent: boolean];
+  /** Expired keys could not be deleted, for example for lack of permission. It will be retried. */
+  failed: [error: unknown];
+  /**
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
+   * the console.
+   */
+  listenerError: [error: unknown, listener: string];
+}
+
+/**
+ * A replicated map from strings to typed values, each stored in a child of the znode at `path`. Reads are synchronous
+ * and local, and never show part of a transaction. Values are frozen, because all readers share them.
+ *
+ * A write is applied exactly once, and resolves when this map shows it. If it is cancelled in flight, or the session
+ * ends before the reply, it rejects with the outcome `unknown`.
+ *
+ * `T` is the type that is read, and `Input` the type that is written: see {@link Codec}.
+ */
+export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> implements AsyncDisposable {
+  /** The parent of the entries. It need not exist. */
+  readonly path: string;
+  readonly #source: Session | KeptSession;
+  readonly #mirror: TreeMirror;
+  readonly #parts: MapParts<T, Input>;
+  readonly #contents: Contents<T>;
+  readonly #writer: Writer<T, Input>;
+  readonly #sweeper: Sweeper<T, Input>;
+  readonly #subject: WaitSubject;
+  readonly #closing = new AbortController();
+
+  private constructor(from: EnsembleNode | Session | KeptSession, path: string, options: SharedMapOptions<T, Input>) {
+    super(logListenerErrors(silent));
+    this.path = checkedPath(path) || '/';
+    const codec = checkedCodec(options.codec);
+    const isNode = 'tree' in from;
+    const source = isNode ? from.session : from;
+    const { clock = clockOf(source) } = options;
+    const closing = this.#closing.signal;
+    const layout = new Layout(this.path);
+    const omits = (at: string): boolean => layout.isTransient(at);
+    const mirror = isNode
+      ? new NodeMirror(from, this.path, clock)
+      : new CopiedMirror(source, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits });
+    const contents = new Contents(mirror, layout, codec);
+    const parts = { layout, contents, codec };
+    const writer = new Writer(source, parts, clock, async ({ lastZxid }, signal) => {
+      // A node reports a change before its session does.
+      if (!isNode) await mirror.reached(lastZxid, { signal });
+      contents.apply();
+    });
+    this.#source = source;
+    this.#mirror = mirror;
+    this.#parts = parts;
+    this.#contents = contents;
+    this.#writer = writer;
+    this.#subject = { clock, source, path: this.path, interrupt: closing };
+    const isCurrent = (): boolean => mirror.isCurrent;
+    const failed = (error: unknown): void => void this.emit('failed', error);
+    this.#sweeper = new Sweeper({ source, parts, writer, clock, closing, isCurrent, failed });
+  }
+
+  /**
+   * Opens the map at `path`, and resolves when it has every entry that was committed before the call. Given a node, it
+   * reads that node's tree and writes through `node.session`. With a `KeptSession` it survives session expiry; with a
+   * plain session it stops when the session ends.
+   */
+  static async open<T, Input = T>(
+    source: EnsembleNode | Session | KeptSession,
+    path: string,
+    options: SharedMapOptions<T, Input>,
+  ): Promise<SharedMap<T, Input>> {
+    if (typeof source?.on !== 'function') throw badArgument('the first argument must be a node or a session');
+    warnOfIgnored('SharedMap.open', options, ['ttl'], 'pass it to each write');
+    const map = new this(source, path, checkedOptions(options, path));
+    try {
+      await withWaitOptions(map.#subject, options, ({ signal }) => map.#load(signal));
+      return map;
+    } catch (error) {
+      await map.close();
+      throw error;
+    }
+  }
+
+  async #load(signal: AbortSignal): Promise<void> {
+    const [contents, sweeper] = [this.#contents, this.#sweeper];
+    await contents.load(this.#subject.clock, signal);
+    await this.sync({ signal });
+    contents.listener = {
+      changed: (change) => this.emit('change', change),
+      unreadable: (error, key) => this.emit('unreadable', error, key),
+      expiryChanged: (key, expiry) => sweeper.track(key, expiry),
+    };
+    this.#mirror.on('current', (isCurrent) => {
+      contents.apply();
+      sweeper.plan();
+      this.emit('current', isCurrent);
+    });
+    await until(signal, sweeper.start());
+  }
+
+  // ---- reads ----
+
+  /** The value of a key. Undefined if there is none, or if the entry is {@link unreadable}. */
+  get(key: string): T | undefined {
+    return this.#contents.get(key);
+  }
+
+  /** Whether a key has a value. */
+  has(key: string): boolean {
+    return this.#contents.values.has(key);
+  }
+
+  /** The number of keys that have a value. */
+  get size(): number {
+    return this.#contents.values.size;
+  }
+
+  /** The keys, in no particular order. As with a `Map`, an iteration that yields can see later changes. */
+  keys(): ReturnType<Map<string, T>['keys']> {
+    return this.#contents.values.keys();
+  }
+
+  /** The values, in the order of {@link keys}. */
+  *values(): ReturnType<Map<string, T>['values']> {
+    for (const stored of this.#contents.values.values()) yield readable(stored);
+  }
+
+  /** The keys with their values, in the order of {@link keys}. */
+  *entries(): ReturnType<Map<string, T>['entries']> {
+    for (const [key, stored] of this.#contents.values) yield [key, readable(stored)];
+  }
+
+  /** The same as {@link entries}. */
+  [Symbol.iterator](): ReturnType<Map<string, T>['entries']> {
+    return this.entries();
+  }
+
+  /** Calls `callback` for each entry. */
+  forEach(callback: (value: T, key: string, map: this) => void, thisArg?: unknown): void {
+    for (const [key, value] of this) callback.call(thisArg, value, key, this);
+  }
+
+  /**
+   * The version of an entry for {@link trySet}, or undefined if it does not exist. It is the same in all clients, and
+   * changes with every write.
+   */
+  versionOf(key: string): string | undefined {
+    return versionOf(this.#contents.revisions.get(key));
+  }
+
+  /** The entries that the map omits, with the reason: MARSHALLING_ERROR or NO_AUTH. */
+  get unreadable(): ReadonlyMap<string, ZabError> {
+    return new Map(this.#contents.unreadable);
+  }
+
+  /** Whether the map is receiving changes. While this is false, it serves its last state. */
+  get isCurrent(): boolean {
+    return this.#mirror.isCurrent;
+  }
+
+  /** Resolves when the map shows every write that any client completed before the call. */
+  sync(options?: WaitOptions): Promise<void> {
+    return withWaitOptions(this.#subject, options, ({ signal }) =>
+      inSession(this.#source, signal, (session) => this.#writer.sync(session, signal), true),
+    );
+  }
+
+  // ---- writes ----
+
+  /** Creates or replaces an entry. A key is any string of up to 1024 UTF-16 code units. */
+  async set(key: string, value: Input, options?: MapWriteOptions): Promise<void> {
+    const put = putOf(this.#parts, key, value, options);
+    await this.#submit({ key, body: (draft) => draft.put(key, put) }, options);
+  }
+
+  /** Deletes an entry, and resolves to whether it existed. */
+  async delete(key: string, options?: WaitOptions): Promise<boolean> {
+    checkKey(key, this.path);
+    return this.#submit({ key, body: (draft) => draft.discard(key) }, options);
+  }
+
+  /**
+   * Compare-and-set: sets the value if the entry still has the version that {@link versionOf} returned, and otherwise
+   * resolves to false. With `undefined` it only creates an entry.
+   */
+  async trySet(key: string, value: Input, version: string | undefined, options?: MapWriteOptions): Promise<boolean> {
+    const put = putOf(this.#parts, key, value, options);
+    if (version !== undefined && typeof version !== 'string')
+      throw badArgument(`the version must be a result of versionOf, not ${show(version)}`, this.path);
+    const body = (draft: Draft<T, Input>): boolean => {
+      if (draft.versionOf(key) !== version) return false;
+      draft.put(key, put);
+      return true;
+    };
+    return this.#submit({ key, body }, options);
+  }
+
+  /**
+   * Atomically replaces a value with `change(value)`, and resolves to the result. `undefined` stands for a missing
+   * entry, so returning it deletes the key. `change` must be synchronous. It is called again after a conflict, so it
+   * should have no side effects. Rejects with MARSHALLING_ERROR if the entry cannot be decoded.
+   */
+  update(key: string, change: (value: T | undefined) => Input, options?: MapWriteOptions): Promise<T>;
+  /** With a function that can delete the key. */
+  update(
+    key: string,
+    change: (value: T | undefined) => Input | undefined,
+    options?: MapWriteOptions,
+  ): Promise<T | undefined>;
+  async update(
+    key: string,
+    change: (value: T | undefined) => Input | undefined,
+    options?: MapWriteOptions,
+  ): Promise<T | undefined> {
+    checkKey(key, this.path);
+    this.#checkFunction(change);
+    const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.ttl === undefined];
+    const body = (draft: Draft<T, Input>): T | undefined => {
+      const value = this.#synchronous(change(draft.get(key)));
+      if (value === undefined) return void draft.delete(key);
+      const { data } = putOf(this.#parts, key, value, undefined);
+      draft.put(key, { data, expiry: keepsExpiry ? this.#contents.deadlineOf(key)?.toString() : expiry });
+      return draft.get(key);
+    };
+    return this.#submit({ key, queue: this.#parts.layout.queueOf(key), body }, options);
+  }
+
+  /**
+   * Reads and writes several keys atomically, and resolves to what `body` returns. If it throws, nothing is written.
+   * `body` must be synchronous. It is called again if a key that it read has changed, so it should have no side effects.
+   */
+  async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WaitOptions): Promise<Result> {
+    this.#checkFunction(body);
+    warnOfIgnored('SharedMap.transaction', options, ['ttl'], 'pass it to tx.set');
+    const queue = this.#parts.layout.queueOf();
+    return this.#submit({ queue, body: (draft) => this.#synchronous(body(draft)) }, options);
+  }
+
+  /** Stops updating the map. Its last state remains readable. Pending and later writes reject with ABORTED. */
+  async close(): Promise<void> {
+    this.#closing.abort(new ZabError('ABORTED', `ABORTED: the map at ${this.path} was closed`, 'not-done', this.path));
+    this.#sweeper.plan();
+    await this.#mirror.close();
+  }
+
+  /** The same as {@link close}. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #submit<Result>(write: Write<T, Input, Result>, options: WaitOptions | undefined): Promise<Result> {
+    return withWaitOptions(this.#subject, options, ({ signal }) => this.#writer.submit(write, signal));
+  }
+
+  #checkFunction(value: unknown): void {
+    if (typeof value !== 'function') throw badArgument(`expected a function, not ${show(value)}`, this.path);
+  }
+
+  #synchronous<Result>(result: Result): Result {
+    if (!isThenable(result)) return result;
+    result.then(undefined, () => {});
+    throw badArgument('the function must be synchronous, but it returned a promise', this.path);
+  }
+}

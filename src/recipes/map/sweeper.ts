@@ -1,0 +1,152 @@
+import type { KeptSession } from '../../api/kept-session.ts';
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../model/errors.ts';
+import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import { inSession } from '../in-session.ts';
+import { Heap } from '../queues/heap.ts';
+import { randomOf, retryOnConnectionLoss } from '../waits.ts';
+import type { Expiry } from './contents.ts';
+import type { Draft, MapParts } from './transaction.ts';
+import type { Writer } from './writer.ts';
+
+/** The most keys that one transaction deletes. */
+const BATCH = 200;
+/** Maps wait a random time up to this after a deadline, in ms, so that usually only one of them writes. */
+const SPREAD = 250;
+/** The longest timer, in ms, because the wall clock can jump. */
+const LONGEST_WAIT = 1000;
+/** The pause after a failure, in ms. */
+const RETRY_PAUSE = 10_000;
+
+interface Due {
+  /** The key. */
+  readonly name: string;
+  readonly time: number;
+}
+
+export interface SweeperHost<T, Input> {
+  readonly source: Session | KeptSession;
+  readonly parts: MapParts<T, Input>;
+  readonly writer: Writer<T, Input>;
+  readonly clock: Clock;
+  readonly closing: AbortSignal;
+  isCurrent(): boolean;
+  failed(error: unknown): void;
+}
+
+/**
+ * Deletes the expired keys of a map. TTL znodes would not do: their lifetime is fixed at their creation, the leader
+ * checks them once a minute, and Apache ZooKeeper disables them by default.
+ *
+ * Deadlines refer to the leader's clock. The local clock only decides when to ask the leader for the time.
+ */
+export class Sweeper<T, Input> {
+  readonly #host: SweeperHost<T, Input>;
+  readonly #due = new Heap<Due>((a, b) => a.time - b.time);
+  /** The leader's wall clock minus the local one, as far as it is known. */
+  #offset = 0;
+  #timer: TimerHandle | null = null;
+  /** The first deadline when the timer was set. */
+  #planned: number | undefined;
+  /** By the monotonic clock. */
+  #pausedUntil = Number.NEGATIVE_INFINITY;
+  #isSweeping = false;
+
+  constructor(host: SweeperHost<T, Input>) {
+    this.#host = host;
+  }
+
+  get #leaderTime(): number {
+    return this.#host.clock.wall() + this.#offset;
+  }
+
+  /** Learns the leader's time, and deletes the keys that expired while no map was open. Never rejects. */
+  async start(): Promise<void> {
+    this.#isSweeping = true;
+    for (const [key, expiry] of this.#host.parts.contents.expiries) this.track(key, expiry);
+    await this.#sweep(Number.POSITIVE_INFINITY);
+  }
+
+  track(key: string, expiry: Expiry | undefined): void {
+    if (expiry === undefined || expiry.deadline === Number.POSITIVE_INFINITY) this.#due.remove(key);
+    else {
+      this.#due.add({ name: key, time: expiry.deadline });
+      this.#offset = Math.max(this.#offset, expiry.mtime - this.#host.clock.wall());
+    }
+    if (this.#due.top?.time !== this.#planned) this.plan();
+  }
+
+  /** Sets the timer. It runs only while the map is current, so it never keeps a process alive on its own. */
+  plan(): void {
+    const { clock, source, closing } = this.#host;
+    if (this.#timer !== null) clock.clearTimer(this.#timer);
+    this.#timer = null;
+    this.#planned = this.#due.top?.time;
+    if (this.#planned === undefined || this.#isSweeping || closing.aborted || !this.#host.isCurrent()) return;
+    const wait = this.#planned + randomOf(source).below(SPREAD) - this.#leaderTime;
+    const pause = this.#pausedUntil - clock.now();
+    this.#timer = clock.setTimer(Math.max(0, pause, Math.min(wait, LONGEST_WAIT)), () => {
+      this.#timer = null;
+      void this.#sweep(this.#leaderTime);
+    });
+  }
+
+  /** Does nothing unless a key might be due at `estimate`. */
+  async #sweep(estimate: number): Promise<void> {
+    const { clock, closing } = this.#host;
+    this.#isSweeping = true;
+    try {
+      if (this.#due.top !== undefined && this.#due.top.time <= estimate) {
+        const now = await this.#askLeader();
+        for (let keys = this.#dueAt(now); keys.length > 0; keys = this.#dueAt(now)) await this.#delete(keys, now);
+      }
+    } catch (error) {
+      // A lost session or an unknown outcome needs no pause: the map shows what remains to be deleted.
+      const isTransient = error instanceof ZabError && error.outcome === 'unknown';
+      if (!isTransient) this.#pausedUntil = clock.now() + RETRY_PAUSE;
+      if (!isTransient && !closing.aborted && this.#host.isCurrent()) this.#host.failed(error);
+    }
+    this.#isSweeping = false;
+    this.plan();
+  }
+
+  #dueAt(now: number): string[] {
+    return this.#due.first(BATCH, ({ time }) => time <= now).map(({ name }) => name);
+  }
+
+  /** Resolves to the leader's time, which only a write reveals. */
+  async #askLeader(): Promise<number> {
+    const { source, parts, clock, closing: signal } = this.#host;
+    const touch = (session: Session) =>
+      retryOnConnectionLoss(session, signal, () => session.setData(parts.layout.internal, '', { signal }));
+    const { mtime } = await inSession(source, signal, touch, true);
+    this.#offset = mtime - clock.wall();
+    return mtime;
+  }
+
+  async #delete(keys: readonly string[], now: number): Promise<void> {
+    const { parts, writer, closing } = this.#host;
+    const body = (draft: Draft<T, Input>): void => {
+      for (const key of keys) {
+        const expiry = parts.contents.expiries.get(key);
+        if (expiry === undefined || expiry.deadline > now) continue;
+        // Without a deadline, a client that did not know of the expiry has replaced or deleted the entry.
+        if (parts.contents.deadlineOf(key) === undefined) draft.dropExpiry(key);
+        else draft.delete(key);
+      }
+    };
+    try {
+      await writer.submit({ body }, closing);
+    } catch (error) {
+      const codes = ['BAD_ARGUMENTS', 'NOT_EMPTY', 'NO_AUTH'];
+      if (!(error instanceof ZabError) || !codes.includes(error.code)) throw error;
+      // The transaction is too large, or one entry cannot be deleted. That must not keep the others.
+      const half = keys.length >> 1;
+      if (half > 0) for (const part of [keys.slice(0, half), keys.slice(half)]) await this.#delete(part, now);
+      else {
+        if (parts.contents.expiries.has(keys[0])) this.#due.add({ name: keys[0], time: now + RETRY_PAUSE });
+        this.#host.failed(error);
+      }
+    }
+  }
+}
