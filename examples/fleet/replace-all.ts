@@ -82,7 +82,7 @@ async function write(writer: number): Promise<void> {
   for (let i = 0; !isDone; i++) {
     const { url } = [...running][i % running.size];
     const name = `flag-${writer}-${i}`;
-    if (await request(`${url}/flags/${name}`, { method: 'PUT', body: name })) acknowledged.push(name);
+    if (await request(`${url}/flags/${name}`, { method: 'PUT', body: '{"percent":50}' })) acknowledged.push(name);
     await sleep(20);
   }
 }
@@ -108,7 +108,7 @@ for (const [i, copy] of originals.entries()) {
 const earlierReports = reports.length;
 isDone = true;
 await Promise.all(writers);
-await everyCopy('has every write', '/flags', (flags) => acknowledged.every((name) => flags[name] === name));
+await everyCopy('has every write', '/flags', (flags) => acknowledged.every((name) => name in flags));
 await until('a replacement has run the job', () => reports.length > earlierReports);
 assert.equal(new Set(reports).size, reports.length, 'the job ran twice for one due time');
 say(`none of the first copies is left, and all five have the ${count(acknowledged.length)} acknowledged writes`);

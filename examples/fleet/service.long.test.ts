@@ -1,26 +1,60 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePortRanges } from '../support/ports.ts';
+import { freePortRanges, freePorts } from '../support/ports.ts';
 
-/* Process 1 of a container ignores a signal without a handler. Any other process is killed by it, and has no code. */
-
-test.skipIf(process.platform === 'win32')('the service handles SIGTERM while it waits for the others', async () => {
+async function startService(settings: NodeJS.ProcessEnv) {
   const root = mkdtempSync(join(tmpdir(), 'zab-service-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true, maxRetries: 5 }));
   const outfile = join(root, 'service.mjs');
   const entryPoints = [fileURLToPath(new URL('./service.ts', import.meta.url))];
   await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node20', outfile });
-  const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
-  const env = { ...process.env, DISCOVER, SECRET: 'example', DATA_DIR: join(root, 'data') };
+  const env = { ...process.env, ...settings, DATA_DIR: join(root, 'data') };
   const copy = spawn(process.execPath, [outfile], { env, stdio: ['ignore', 'ignore', 'pipe'] });
   onTestFinished(() => void copy.kill('SIGKILL'));
+  return copy;
+}
+
+test('the service stores concurrent first writes, and survives bad requests', async () => {
+  const [port] = await freePorts(1);
+  (await startService({ HOST: '127.0.0.1', PORT: `${port}` })).stderr.resume();
+  const url = `http://127.0.0.1:${port}`;
+  await expect.poll(() => fetch(`${url}/health`).then(({ status }) => status), { timeout: 30_000 }).toBe(200);
+  const flag = `${url}/flags/${encodeURIComponent('dark mode/eu')}`;
+  const put = async (to: string, body: string) => (await fetch(to, { method: 'PUT', body })).status;
+  const statuses = await Promise.all(Array.from({ length: 60 }, () => put(flag, '{"percent":10}')));
+  expect(new Set(statuses)).toEqual(new Set([200]));
+
+  for (const body of ['', 'null', '{"percent":101}']) expect(await put(flag, body)).toBe(400);
+  for (const key of ['%', 'x'.repeat(2000)]) expect(await put(`${url}/flags/${key}`, '{"percent":1}')).toBe(400);
+  // The answer comes before the body.
+  for (const [headers, statusCode] of [
+    [{ 'content-length': 2 ** 31 }, 413],
+    [{ 'transfer-encoding': 'chunked' }, 411],
+  ] as const) {
+    const large = request(flag, { method: 'PUT', headers }).on('error', () => {});
+    large.write('{');
+    expect((await once(large, 'response'))[0]).toMatchObject({ statusCode });
+    large.destroy();
+  }
+
+  expect(await (await fetch(`${url}/flags`)).json()).toEqual({ 'dark mode/eu': { percent: 10 } });
+  expect((await fetch(flag, { method: 'DELETE' })).status).toBe(200);
+  expect((await fetch(flag)).status).toBe(404);
+});
+
+/* Process 1 of a container ignores a signal without a handler. Any other process is killed by it, and has no code. */
+
+test.skipIf(process.platform === 'win32')('the service handles SIGTERM while it waits for the others', async () => {
+  const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
+  const copy = await startService({ DISCOVER, SECRET: 'example' });
   const exited = once(copy, 'exit');
   for await (const line of createInterface({ input: copy.stderr })) if (line.includes('waiting')) break;
   copy.kill('SIGTERM');

@@ -1,7 +1,7 @@
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { createEnsembleNode, lineLogger } from 'zab-ensemble';
-import { Schedule } from 'zab-ensemble/recipes';
+import { createEnsembleNode, lineLogger, ZabError } from 'zab-ensemble';
+import { json, Schedule, SharedMap } from 'zab-ensemble/recipes';
 
 // Feature flags and a scheduled job. Every copy runs this file with the same settings; without DISCOVER it
 // is a single server.
@@ -11,30 +11,42 @@ const fleet = discover === undefined ? {} : { name: 'flags', discover, voters: 3
 let stop = (): unknown => process.exit();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop());
 const node = await createEnsembleNode({ ...fleet, dataDir, maxSessionTimeout: 5000, logger: lineLogger() });
+
+// A flag is on for a percentage of users. A Zod, Valibot or ArkType schema can take the place of this function.
+function checkFlag(value: unknown): { percent: number } {
+  const { percent } = Object(value);
+  if (typeof percent === 'number' && percent >= 0 && percent <= 100) return { percent };
+  throw new TypeError('percent must be a number from 0 to 100');
+}
+const flags = await SharedMap.open(node, '/flags', { codec: json(checkFlag) });
 stop = () => node.shutdown();
-const { tree, session } = node;
 
-const flags = (): Record<string, string | undefined> =>
-  Object.fromEntries(tree.getChildren('/flags')?.map((name) => [name, tree.getData(`/flags/${name}`)?.text()]) ?? []);
-
-async function handle(method: string | undefined, path: string, body: string): Promise<[number, unknown]> {
-  if (path === '/health') return [node.serving ? 200 : 503, { failuresTolerated: node.metrics().failuresTolerated }];
-  if (method === 'GET' && path === '/flags') return [200, flags()]; // a local read
-  if (method !== 'PUT' || !/^\/flags\/[\w-]+$/.test(path)) return [404, 'not found'];
-  const limit = { signal: AbortSignal.timeout(10_000) };
-  await (tree.exists(path) ? session.setData(path, body, limit) : session.createPath(path, body, limit));
-  return [200, 'stored']; // a quorum has it on disk
+async function handle(request: IncomingMessage): Promise<[status: number, result: unknown]> {
+  const { method, url = '', headers } = request;
+  if (url === '/health') return [node.serving ? 200 : 503, { failuresTolerated: node.metrics().failuresTolerated }];
+  if (url === '/flags' && method === 'GET') return [200, Object.fromEntries(flags)];
+  if (!url.startsWith('/flags/')) return [404, 'not found'];
+  const key = decodeURIComponent(url.slice('/flags/'.length).split('?')[0]);
+  if (method === 'GET') return flags.has(key) ? [200, flags.get(key)] : [404, 'not found']; // local, already decoded
+  if (method === 'DELETE')
+    return (await flags.delete(key, { timeout: 10_000 })) ? [200, 'deleted'] : [404, 'not found'];
+  if (method !== 'PUT') return [405, 'use GET, PUT or DELETE'];
+  if (headers['content-length'] === undefined) return [411, 'Content-Length is required'];
+  if (Number(headers['content-length']) > 4096) return [413, 'a flag has at most 4096 bytes'];
+  await flags.set(key, JSON.parse(await text(request)), { timeout: 10_000 });
+  return [200, 'stored']; // a quorum has it on disk, and this copy shows it
 }
 
 const server = createServer(async (request, response) => {
-  const handled = text(request).then((body) => handle(request.method, request.url ?? '', body));
-  const [status, result] = await handled.catch((error): [number, unknown] => [503, String(error)]);
+  const [status, result] = await handle(request).catch((error): [number, unknown] => {
+    return [error instanceof ZabError && error.code !== 'BAD_ARGUMENTS' ? 503 : 400, String(error)];
+  });
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(result));
 }).listen(Number(PORT), HOST);
 
 // One copy at a time runs the job, and another takes over when its session expires.
-const report = new Schedule(session, '/jobs/report', { every: 2000 }).on('failed', console.error);
-report.run(({ due }) => console.log(`report ${due.toISOString()}: ${Object.keys(flags()).length} flags`));
+const report = new Schedule(node.session, '/jobs/report', { every: 2000 }).on('failed', console.error);
+report.run(({ due }) => console.log(`report ${due.toISOString()}: ${flags.size} flags`));
 
 await node.closed;
 server.close().closeAllConnections();

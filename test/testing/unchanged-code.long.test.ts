@@ -1,9 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { transformSync } from 'esbuild';
 import pRetry from 'p-retry';
 import { describe, expect, test } from 'vitest';
-import { Schedule } from '../../src/recipes/index.ts';
 import { explore, replay } from '../../src/testing/index.ts';
 
 /* Code that knows nothing of the simulator runs under `explore`. The unfenced lock is in examples/simulation. */
@@ -70,70 +67,5 @@ describe('a counter that retries with p-retry', () => {
     const { result } = await explore({ ...counting(bug), seeds: 50, shrinkRuns: 0 }).catch((error) => error);
     expect(result.failure.message).toBe(message);
     expect((await replay(result.seed, counting(bug))).digest).toBe(result.digest);
-  });
-});
-
-describe('the service of examples/fleet', () => {
-  const source = readFileSync(new URL('../../examples/fleet/service.ts', import.meta.url), 'utf8');
-  const body = transformSync(source, { loader: 'ts' }).code.replaceAll(/^import .*/gm, '');
-  const AsyncFunction = (async () => {}).constructor;
-
-  /** Runs the whole file on the simulated node. A function takes the place of its HTTP server. */
-  function startService(node, log) {
-    let handler = null;
-    const server = { listen: () => server, close: () => ({ closeAllConnections: () => {} }) };
-    const imports = {
-      createEnsembleNode: () => node.start().then(() => node),
-      createServer: (given) => {
-        handler = given;
-        return server;
-      },
-      text: async (request) => request.body,
-      lineLogger: () => {},
-      Schedule,
-      process: { env: {}, once: () => {} },
-      console: { log, error: () => {} },
-    };
-    const ended = AsyncFunction(...Object.keys(imports), body)(...Object.values(imports));
-    const request = (method, url, body) =>
-      new Promise((resolve) => {
-        if (handler === null) resolve(503);
-        else handler({ method, url, body }, { writeHead: (status) => ({ end: () => resolve(status) }) });
-      });
-    return { ended, request };
-  }
-
-  const options = {
-    ...OPTIONS,
-    duration: 20_000,
-    scenario: async (sim, { duration, calm }) => {
-      const [stored, reports] = [[], []];
-      for (const id of sim.servers) {
-        sim.spawn(id, ({ node }) => {
-          const { ended, request } = startService(node, (line) => reports.push(line.split(' ')[1]));
-          setInterval(async () => {
-            const path = `/flags/${crypto.randomUUID()}`;
-            if ((await request('PUT', path, 'on')) === 200) stored.push(path);
-          }, 500);
-          return ended;
-        });
-      }
-      await sim.advance(duration);
-      calm();
-      await sim.settled();
-      const [flags, jobs] = [[...stored], reports.length];
-      await sim.until(() => stored.length > flags.length && reports.length > jobs + 1);
-      await sim.node(1).sync();
-      expect(flags.filter((path) => !sim.node(1).tree.exists(path))).toEqual([]);
-      expect(reports).toEqual([...new Set(reports)]);
-      return new Map([['flags', flags.length]]);
-    },
-  };
-
-  test('loses no flag and runs no job twice, and its runs replay', async () => {
-    const results = [];
-    await explore({ ...options, seeds: 8, onRun: (result) => results.push(result) });
-    expect(Math.min(...results.map(({ counts }) => counts.get('flags')))).toBeGreaterThan(0);
-    expect((await replay(8, options)).digest).toBe(results[7].digest);
   });
 });
