@@ -11,6 +11,7 @@ import { failover } from './failover.ts';
 import { fleet, secret } from './fleet.ts';
 import { endurance, flood } from './flood.ts';
 import { join } from './join.ts';
+import { map } from './map.ts';
 import { measuring } from './measuring.ts';
 import { commits, heap, reads } from './memory.ts';
 import { observer } from './observer.ts';
@@ -48,6 +49,7 @@ const ROWS: readonly Row[] = [
   observer,
   recipes,
   queue,
+  map,
   measuring,
   testEnsemble,
 ];

@@ -1,0 +1,63 @@
+import { execFile } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { build } from 'esbuild';
+import type { MapFigures } from './map-process.ts';
+import { hundredths, type Result, type Row, whole } from './report.ts';
+import { spread } from './stats.ts';
+
+/** Runs in a fresh process, so that one size does not affect the heap or the optimised code of the next. */
+async function measure(program: string, folder: string, keys: number, source: string): Promise<MapFigures> {
+  const dataDir = await mkdtemp(join(folder, 'data-'));
+  const { stdout } = await promisify(execFile)(process.execPath, ['--expose-gc', program, dataDir, `${keys}`, source]);
+  return JSON.parse(stdout) as MapFigures;
+}
+
+function resultsOf(keys: number, source: string, runs: readonly MapFigures[]): Result[] {
+  const of = (name: keyof MapFigures) => spread(runs.map((figures) => figures[name]));
+  const where = `${whole(keys)} keys, ${source}`;
+  const get: Result = {
+    what: `get / Map.get, ${where}`,
+    unit: 'times',
+    value: of('ratio'),
+    show: hundredths,
+    note: `${whole(of('getNs').median)} ns against ${whole(of('mapNs').median)} ns`,
+    target: { value: 2, better: 'less' },
+    limit: 2,
+  };
+  if (keys < 10_000) return [get];
+  return [
+    get,
+    { what: `memory per key, ${where}`, unit: 'bytes', value: of('bytesPerKey'), show: whole },
+    { what: `processor time of a set, ${where}`, unit: 'µs', value: of('setMicros'), show: whole },
+    { what: `open, ${where}`, unit: 'ms', value: of('openMs'), show: whole },
+  ];
+}
+
+export const map: Row = {
+  name: 'map',
+  how:
+    'A SharedMap of small JSON objects in the process of a single server, on its node or on a session over loopback. get and Map.get take turns with the same keys. ' +
+    'Memory is what open adds. The time of a set includes the server, with 32 calls in flight.',
+  run: async ({ folder, quick }) => {
+    const root = await mkdtemp(join(folder, 'zab-map-'));
+    try {
+      const outfile = join(root, 'map.mjs');
+      const entryPoints = [fileURLToPath(new URL('./map-process.ts', import.meta.url))];
+      await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node20', outfile });
+      const results: Result[] = [];
+      for (const source of ['node', 'session']) {
+        for (const keys of [100, 10_000, 100_000]) {
+          const runs: MapFigures[] = [];
+          for (let run = 0; run < (quick ? 1 : 3); run++) runs.push(await measure(outfile, root, keys, source));
+          results.push(...resultsOf(keys, source, runs));
+        }
+      }
+      return results;
+    } finally {
+      await rm(root, { recursive: true, force: true });
+    }
+  },
+};
