@@ -11,6 +11,7 @@ const EXAMPLES = [
   'lock.ts',
   'service-discovery.ts',
   'queue.ts',
+  'rate-limiter/main.ts',
   'fleet/replace-all.ts',
   'custom-transport/main.ts',
   'simulation/main.ts',

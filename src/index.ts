@@ -32,6 +32,7 @@ export type {
   ProcedureReturn,
   ProcedureTree,
   SessionCall,
+  Transaction,
 } from './api/procedures.ts';
 export type { BytesInput, SavedSession, Session, SessionEvents, SessionOptions, SessionState } from './api/session.ts';
 export type { TreeReader } from './api/tree.ts';

@@ -10,7 +10,7 @@ import type { Transport } from '../seams/transport.ts';
 import type { AuditLog } from './audit.ts';
 import type { AuthProvider } from './auth-provider.ts';
 import type { ServerSpec } from './members.ts';
-import type { Procedure } from './procedures.ts';
+import type { Procedure, Transaction } from './procedures.ts';
 
 /**
  * Options of `createNode`, which runs on any JavaScript runtime because the caller supplies transport, storage, clock
@@ -217,7 +217,7 @@ export interface PortableNodeOptions {
    *
    * @default none
    */
-  readonly procedures?: Readonly<Record<string, Procedure>>;
+  readonly procedures?: Readonly<Record<string, Procedure<Transaction>>>;
   /**
    * Whether procedures can read every znode, or only those that their caller can read. Must be the same on every
    * participant.

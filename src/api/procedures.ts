@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { Id } from '../model/records.ts';
-import type { CallOptions, MultiOperation, MultiResult } from './operations.ts';
+import type { CallOptions, CreateOptions, DataInput, MultiOperation, MultiResult } from './operations.ts';
 import type { TreeReader } from './tree.ts';
 
 /**
@@ -13,11 +13,34 @@ export type ProcedureTree = Pick<
   'getData' | 'exists' | 'getChildren' | 'getAcl' | 'getAllChildrenNumber' | 'walk'
 >;
 
+/**
+ * The first argument of a procedure. Its reads see its own writes, which become one transaction when the procedure
+ * returns. If the procedure refuses or throws, nothing is written.
+ *
+ * Writes are checked like those of the calling session. One that is rejected throws, and the call fails with that
+ * error even if the procedure catches it. Missing parents are created without data, with the caller's default ACL.
+ */
+export interface Transaction extends ProcedureTree {
+  /** Replaces the data of a znode, or creates it and its missing parents. `options` apply only if it is created. */
+  set(path: string, data: DataInput, options?: CreateOptions): { created: boolean };
+  /** Creates a znode and its missing parents, and returns its path with any sequence number. Throws NODE_EXISTS. */
+  create(path: string, data?: DataInput, options?: CreateOptions): { path: string };
+  /** Deletes a znode, and returns whether it existed. Throws NOT_EMPTY if it has children. */
+  delete(path: string): boolean;
+  /** Deletes a znode and all its descendants, and returns whether it existed. */
+  deleteTree(path: string): boolean;
+  /**
+   * Ends the procedure and discards its writes. The call rejects with a `ProcedureError` that has the code REFUSED,
+   * this `reason` (1 to 100 letters, digits, `_`, `-` or `.`) and these `details` after a JSON round trip.
+   */
+  refuse(reason: string, details?: unknown): never;
+}
+
 /** The session that calls a procedure, and the time of the call. */
 export interface ProcedureCaller {
   /** The session id. */
   readonly session: Long;
-  /** The authenticated identities of the session. The ACL checks of the returned operations use them. */
+  /** The authenticated identities of the session. The ACL checks of the procedure's writes use them. */
   readonly identities: readonly Id[];
   /** The leader's wall-clock time, in ms since 1970. It becomes the `ctime` or `mtime` of what the procedure writes. */
   readonly time: number;
@@ -36,19 +59,27 @@ export type ProcedureReturn =
  *
  * @internal
  */
-interface ProcedureForm {
-  run(tree: ProcedureTree, args: unknown, caller: ProcedureCaller): ProcedureReturn;
+interface ProcedureForm<Tree> {
+  run(
+    tree: Tree,
+    args: unknown,
+    caller: ProcedureCaller,
+    // biome-ignore lint/suspicious/noConfusingVoidType: a function without a `return` returns `void`
+  ): Tree extends Transaction ? ProcedureReturn | { readonly result: unknown } | void : ProcedureReturn;
 }
 
 /**
- * A function that runs on the leader and returns the operations to apply for a {@link Session.call}. It must be
- * synchronous and depend only on its parameters: the tree, the caller's `args` after a JSON round trip, and the caller.
+ * A function that runs on the leader for a {@link Session.call}. It must be synchronous and depend only on its
+ * parameters: the tree, the caller's `args` after a JSON round trip, and the caller.
+ *
+ * A `Procedure<Transaction>` writes through its first argument, and returns `{ result }` or nothing. A plain
+ * `Procedure` only reads, and returns the operations to apply.
  */
-export type Procedure = ProcedureForm['run'];
+export type Procedure<Tree extends ProcedureTree = ProcedureTree> = ProcedureForm<Tree>['run'];
 
 /** The outcome of a successful {@link Session.call}. */
 export interface ProcedureResult<Result = unknown> {
-  /** The result of each operation that the procedure returned. */
+  /** The result of each write of the procedure, including parents, and then of each operation that it returned. */
   readonly results: readonly MultiResult[];
   /** The procedure's own `result`, after a JSON round trip. */
   readonly result: Result;

@@ -183,11 +183,11 @@ export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, 
   multi(operations: readonly MultiOperation[], options?: CallOptions): Promise<MultiResult[]>;
   /**
    * `call(procedure, args?, options?)` runs a procedure on the leader (see {@link PortableNodeOptions.procedures}) and
-   * applies the operations that it returns as one atomic write. `args` is serialised as JSON. Paths are absolute, even
+   * applies its writes as one transaction. `args` is serialised as JSON. Paths are absolute, even
    * if the session has a chroot.
    *
-   * Rejects with a `ProcedureError` if the procedure fails or the leader does not have it, like {@link multi} if an
-   * operation is rejected, and with NO_AUTH if a read is denied.
+   * Rejects with a `ProcedureError` if the procedure refuses or fails or the leader does not have it, like
+   * {@link multi} if a write is rejected, and with NO_AUTH if a read is denied.
    */
   call: SessionCall<Procedures>;
 

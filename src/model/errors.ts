@@ -56,6 +56,7 @@ export type TlsFault =
  * - `NODE_STOPPED`: `stop()` was called, or the replica failed.
  * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.
  * - `ABORTED`: the caller's AbortSignal aborted.
+ * - `REFUSED`: a procedure refused the call. The error's `reason` is the application's own code.
  * - `BAD_OPTIONS`: an option is invalid.
  * - `PORT_UNAVAILABLE`: a port could not be opened. `cause` is the system error.
  * - `DIRECTORY_LOCKED`: another server has the data directory open.
@@ -70,6 +71,7 @@ export type ErrorCode =
   | 'NODE_STOPPED'
   | 'OVERLOADED'
   | 'ABORTED'
+  | 'REFUSED'
   | 'BAD_OPTIONS'
   | 'PORT_UNAVAILABLE'
   | 'DIRECTORY_LOCKED'

@@ -13,10 +13,13 @@ import type { ZnodeData } from '../tree/znode-data.ts';
 /** The number of znodes that a procedure can read; each name in a list of children counts. */
 const MAX_READS = 100_000;
 
-/** The caller on whose behalf a procedure reads. */
-export interface ProcedureCaller {
+/** The caller on whose behalf a procedure reads, and its time limit. */
+export interface Bounds {
   readonly access: Access;
   readonly identities: readonly Id[];
+  readonly clock: Clock;
+  /** On the monotonic clock, ms. */
+  readonly until: number;
 }
 
 /**
@@ -27,20 +30,15 @@ export class BoundedTree implements ProcedureTree {
   /** Why reads are no longer allowed. A procedure that continues regardless has failed. */
   problem: string | null = null;
   readonly #tree: PendingTree;
-  readonly #reader: ProcedureCaller;
+  readonly #bounds: Bounds;
   /** The path of each NO_AUTH error that a read has thrown. */
   readonly #refusals = new Map<unknown, string>();
-  readonly #clock: Clock;
-  readonly #until: number;
   #reads = 0;
   #hasReturned = false;
 
-  /** `until` is on the monotonic clock, ms. */
-  constructor(tree: PendingTree, reader: ProcedureCaller, clock: Clock, until: number) {
+  constructor(tree: PendingTree, bounds: Bounds) {
     this.#tree = tree;
-    this.#reader = reader;
-    this.#clock = clock;
-    this.#until = until;
+    this.#bounds = bounds;
   }
 
   /** The procedure has returned: a reference that it retained must not expose the tree of later calls. */
@@ -85,7 +83,11 @@ export class BoundedTree implements ProcedureTree {
 
   /** `getData` denies access to a znode before its children are listed. */
   *#nodes(top: string): Generator<[path: string, node: ZnodeData]> {
-    for (const path of this.#paths(top)) yield [path, this.getData(path)!];
+    for (const path of this.#paths(top)) {
+      const node = this.getData(path);
+      // The procedure can delete znodes as it goes.
+      if (node !== undefined) yield [path, node];
+    }
   }
 
   /** The paths at and below `top`, parents first. */
@@ -93,14 +95,14 @@ export class BoundedTree implements ProcedureTree {
     const left = [top === '' ? '/' : top];
     for (let path = left.pop(); path !== undefined; path = left.pop()) {
       yield path;
-      this.#countRead(1);
+      this.countReads(1);
       for (const name of this.#namesIn(path)) left.push(`${inner(path)}/${name}`);
     }
   }
 
   #namesIn(path: string): string[] {
     const names = this.#tree.getChildren(path) ?? [];
-    this.#countRead(names.length);
+    this.countReads(names.length);
     return names;
   }
 
@@ -109,7 +111,7 @@ export class BoundedTree implements ProcedureTree {
    * BAD_ARGUMENTS for an invalid path.
    */
   #finds(path: string, perm: number): boolean {
-    this.#countRead(1);
+    this.countReads(1);
     const acl = this.#tree.aclOf(path);
     if (acl === undefined) {
       checkedPath(path);
@@ -122,14 +124,15 @@ export class BoundedTree implements ProcedureTree {
   }
 
   #permits(acl: readonly Acl[], perm: number): boolean {
-    return this.#reader.access.permitsBy(acl, perm, this.#reader.identities);
+    return this.#bounds.access.permitsBy(acl, perm, this.#bounds.identities);
   }
 
-  #countRead(count: number): void {
+  /** Throws if the procedure has returned or exceeded a limit. */
+  protected countReads(count: number): void {
     if (this.#hasReturned) throw new Error('a procedure can read its tree only until it returns');
     this.#reads += count;
     if (this.#reads > MAX_READS) this.problem ??= `it read more than ${MAX_READS} znodes`;
-    else if (this.#clock.now() > this.#until) this.problem ??= 'it exceeded its time limit';
+    else if (this.#bounds.clock.now() > this.#bounds.until) this.problem ??= 'it exceeded its time limit';
     if (this.problem !== null) throw new Error(this.problem);
   }
 }

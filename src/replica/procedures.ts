@@ -1,18 +1,17 @@
 import type { MultiOperation } from '../api/operations.ts';
 import type { ProcedureCaller } from '../api/procedures.ts';
 import { Err, Op } from '../model/codes.ts';
-import type { MultiOp } from '../model/records.ts';
 import { copyOfLong } from '../model/zxid.ts';
 import { Access } from '../session/access.ts';
 import { show } from '../session/arguments.ts';
 import { checkSize, multiOps } from '../session/operations.ts';
 import type { PendingTree } from '../tree/pending-tree.ts';
-import { type ProcedureCall, responsePart } from '../tree/procedure-call.ts';
-import type { ProcedureOutcome, ProcedureRunner } from '../tree/procedure-runner.ts';
+import { type ProcedureCall, type ProcedureResponse, responsePart } from '../tree/procedure-call.ts';
+import type { ProcedureOutcome, ProcedureRunner, Write } from '../tree/procedure-runner.ts';
 import { octetsToText } from '../util/bytes.ts';
 import { type JsonLimits, parseLimitedJson } from '../util/json.ts';
-import { BoundedTree } from './bounded-tree.ts';
 import type { ResolvedOptions } from './options.ts';
+import { ProcedureTransaction } from './procedure-transaction.ts';
 
 /** The time limit for a procedure, in ms. The leader does nothing else in the meantime. */
 const MAX_TIME = 200;
@@ -40,54 +39,57 @@ export class Procedures implements ProcedureRunner {
     return this.#isRunning;
   }
 
-  run(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree): ProcedureOutcome {
+  run(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree, write: Write): ProcedureOutcome {
     this.#isRunning = true;
     this.#hasSentRequest = false;
     try {
-      return this.#attempt(call, caller, pending);
+      return this.#attempt(call, caller, pending, write);
     } catch (error) {
       const problem = `failed: ${reasonOf(error)}`;
       this.#options.logger('debug', `procedure ${call.name} ${problem}`, { server: this.#options.id, error });
-      return { err: Err.systemError, failure: { problem } };
+      return failure(Err.systemError, { problem });
     } finally {
       this.#isRunning = false;
     }
   }
 
-  #attempt(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree): ProcedureOutcome {
+  #attempt(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree, write: Write): ProcedureOutcome {
     const { id, procedures, clock, maxRequestBytes, skipAcl, auth, procedureReads } = this.#options;
     const procedure = procedures.get(call.name);
     if (procedure === undefined)
-      return {
-        err: Err.unimplemented,
-        failure: { problem: `is not registered on the leader, server ${id}` },
-      };
+      return failure(Err.unimplemented, { problem: `is not registered on the leader, server ${id}` });
     const args: unknown = call.args === null ? undefined : parseLimitedJson(octetsToText(call.args), ARGUMENT_LIMITS);
     const startedAt = clock.now();
     const access = new Access(() => pending.applied, skipAcl || procedureReads === 'all', auth);
-    const tree = new BoundedTree(pending, { access, identities: caller.identities }, clock, startedAt + MAX_TIME);
+    const bounds = { access, identities: caller.identities, clock, until: startedAt + MAX_TIME };
+    const tx = new ProcedureTransaction(pending, bounds, { write, defaultAcl: call.defaultAcl, maxRequestBytes });
     let value: unknown;
     try {
       const identities = caller.identities.map((one) => ({ ...one }));
-      value = procedure(tree, args, { session: copyOfLong(caller.session), identities, time: caller.time });
+      value = procedure(tx, args, { session: copyOfLong(caller.session), identities, time: caller.time });
     } catch (error) {
-      const path = tree.refusedBy(error);
-      if (path === undefined) throw error;
-      return { err: Err.noAuth, failure: { refused: { path, isCreate: false, isRead: true } } };
+      if (!tx.isRejected && tx.refusal === null) {
+        const path = tx.refusedBy(error);
+        if (path === undefined) throw error;
+        return failure(Err.noAuth, { refused: { path, isCreate: false, isRead: true } });
+      }
     } finally {
-      tree.end();
+      tx.end();
       this.#warn(call.name, clock.now() - startedAt);
     }
+    if (value instanceof Promise) {
+      // Nothing else would handle its rejection.
+      value.catch(() => {});
+      throw new Error('it returned a promise, but must be synchronous');
+    }
     if (clock.now() - startedAt > MAX_TIME) throw new Error(`it took longer than ${MAX_TIME} ms`);
-    if (tree.problem !== null) throw new Error(tree.problem);
-    const { operations, result } = checkReturned(value);
-    const ops = multiOps(operations, undefined, call.defaultAcl);
-    const answer = responseOf(result);
-    const parts: readonly MultiOp[] = [responsePart(answer), ...ops];
-    checkSize({ op: Op.multi, ops: parts }, '', maxRequestBytes);
-    if (this.#hasSentRequest)
-      throw new Error('it used its node or a session, but may only read the tree that it is given');
-    return { ops, answer };
+    if (tx.problem !== null) throw new Error(tx.problem);
+    const outcome = outcomeOf(tx, value, call);
+    // The writes before a rejected one stay in the transaction, as in a multi.
+    const parts = 'ops' in outcome ? [...tx.ops, ...outcome.ops] : [];
+    checkSize({ op: Op.multi, ops: [responsePart(outcome.answer), ...parts] }, '', maxRequestBytes);
+    if (this.#hasSentRequest) throw new Error('it used its node or a session, but may only use its first argument');
+    return outcome;
   }
 
   #warn(name: string, taken: number): void {
@@ -98,18 +100,31 @@ export class Procedures implements ProcedureRunner {
   }
 }
 
+const failure = (err: number, response: ProcedureResponse): ProcedureOutcome => ({
+  err,
+  answer: JSON.stringify(response),
+});
+
+/** What becomes of a call whose procedure has ended with `value`, with a refusal or with a rejected write. */
+function outcomeOf(tx: ProcedureTransaction, value: unknown, call: ProcedureCall): ProcedureOutcome {
+  const { refusal } = tx;
+  if (refusal !== null) return failure(Err.systemError, { problem: `refused the call: ${refusal.reason}`, refusal });
+  if (tx.isRejected) return { ops: [], answer: '{}' };
+  const { operations, result } = checkReturned(value);
+  return { ops: multiOps(operations, undefined, call.defaultAcl), answer: responseOf(result) };
+}
+
 /** Validates a procedure's return value. */
 function checkReturned(value: unknown): { readonly operations: readonly MultiOperation[]; readonly result?: unknown } {
-  if (value instanceof Promise) {
-    // Nothing else would handle its rejection.
-    value.catch(() => {});
-    throw new Error('it returned a promise, but must be synchronous');
-  }
+  if (value === undefined) return { operations: [] };
   if (Array.isArray(value)) return { operations: value };
-  if (typeof value === 'object' && value !== null && 'operations' in value && Array.isArray(value.operations)) {
-    return { operations: value.operations, result: 'result' in value ? value.result : undefined };
+  if (typeof value === 'object' && value !== null) {
+    const result = 'result' in value ? value.result : undefined;
+    if ('operations' in value && Array.isArray(value.operations)) return { operations: value.operations, result };
+    // Any other key might be a misspelt list of operations.
+    if ('result' in value && Object.keys(value).length === 1) return { operations: [], result };
   }
-  throw new Error(`it returned ${show(value)} instead of a list of operations or { operations, result }`);
+  throw new Error(`it returned ${show(value)} instead of { result }, a list of operations or { operations, result }`);
 }
 
 /** The JSON that is returned to the caller. */

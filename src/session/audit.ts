@@ -3,6 +3,7 @@ import type { AuditEntry, AuditLog } from '../api/audit.ts';
 import { Err, Op } from '../model/codes.ts';
 import type { Id, LeaderRequest, Request, SyncRequest, Txn, TxnHeader } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
+import { isRefusal } from '../tree/procedure-call.ts';
 import type { OpResult, TxnResult } from '../tree/tree.ts';
 import { Fifo } from '../util/fifo.ts';
 import { LongMap } from '../util/long-map.ts';
@@ -101,6 +102,8 @@ export class Audit {
   }
 
   #completed(request: Request, { err, path, results }: TxnResult): void {
+    // Like a procedure that writes nothing, one that refuses has worked as intended.
+    if (err !== Err.ok && isRefusal(results?.[0]?.path ?? null)) return;
     const record = recordOf(request);
     const actor = {
       session: formatZxid(request.sessionId),

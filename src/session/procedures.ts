@@ -15,11 +15,17 @@ import { MultiError, multiResults, rejectionError } from './results.ts';
 
 /**
  * The error of a failed procedure call, which changed nothing. The code is UNIMPLEMENTED if the leader does not have
- * the procedure, and SYSTEM_ERROR if the procedure threw, took too long or returned an invalid value.
+ * the procedure, SYSTEM_ERROR if the procedure threw, took too long or returned an invalid value, and REFUSED if it
+ * called `tx.refuse`.
  */
 export class ProcedureError extends ZabError {
+  /** With REFUSED: the application's own code, as passed to `tx.refuse`. */
+  declare readonly reason?: string;
+  /** With REFUSED: the details that were passed to `tx.refuse`, after a JSON round trip. */
+  declare readonly details?: unknown;
+
   constructor(
-    code: 'UNIMPLEMENTED' | 'SYSTEM_ERROR',
+    code: 'UNIMPLEMENTED' | 'SYSTEM_ERROR' | 'REFUSED',
     /** The name of the procedure. */
     readonly procedure: string,
     problem: string,
@@ -76,7 +82,12 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
   const parts = results.slice(1);
   const at = parts.findIndex(({ err }) => err !== Err.ok);
   if (at === -1) return { results: multiResults(parts), result: answer.result };
-  const { problem, refused } = answer;
+  const { problem, refused, refusal } = answer;
+  if (problem !== undefined && refusal)
+    return Object.assign(new ProcedureError('REFUSED', name, problem), {
+      reason: refusal.reason,
+      details: refusal.details,
+    });
   if (problem !== undefined) {
     return new ProcedureError(parts[at].err === Err.unimplemented ? 'UNIMPLEMENTED' : 'SYSTEM_ERROR', name, problem);
   }

@@ -262,7 +262,9 @@ export class Outstanding {
 
   /** Restores the state at {@link beginMulti}. */
   rollBack(): void {
-    for (const { change, before } of this.#undo ?? []) {
+    // A procedure can stop its own node, which resets everything.
+    if (this.#undo === null) return;
+    for (const { change, before } of this.#undo) {
       if (before !== null) {
         this.setCreator(change, before.creator);
         change.copy(before);

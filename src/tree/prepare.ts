@@ -30,7 +30,7 @@ import { Outstanding, type PendingZnode } from './outstanding.ts';
 import { CONFIG_PATH, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
 import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
-import type { ProcedureRunner } from './procedure-runner.ts';
+import type { ProcedureRunner, Write } from './procedure-runner.ts';
 import { ProposedUsage } from './proposed-usage.ts';
 import {
   AVERSION,
@@ -139,6 +139,8 @@ export class Preparer {
   #zxid: Long;
   #time = 0;
   #err = 0;
+  /** Whether the parts of the current multi have been rolled back. */
+  #hasPartFailed = false;
 
   constructor(tree: ZnodeTree, options: PrepareOptions = {}) {
     this.#tree = tree;
@@ -490,32 +492,52 @@ export class Preparer {
 
   #parts(ops: readonly MultiOp[]): TxnBody[] {
     const txns: TxnBody[] = [];
-    let failed = false;
-    this.#out.beginMulti();
-    for (const op of ops) {
-      this.#err = failed ? Err.runtimeInconsistency : 0;
-      const body = failed ? null : this.#multiPart(op);
-      if (body === null && !failed) {
-        failed = true;
-        this.#out.rollBack();
-        this.#usage?.rollBack(this.#zxid);
-      }
-      txns.push(body ?? { type: Op.error, err: this.#err });
-    }
+    this.#beginParts();
+    for (const op of ops) txns.push(this.#nextPart(op));
     this.#out.endMulti();
     return txns;
   }
 
-  /** A procedure's response, followed by the operations that it requests. */
+  #beginParts(): void {
+    this.#hasPartFailed = false;
+    this.#out.beginMulti();
+  }
+
+  #nextPart(op: MultiOp): TxnBody {
+    if (this.#hasPartFailed) return { type: Op.error, err: Err.runtimeInconsistency };
+    const body = this.#multiPart(op);
+    if (body === null) this.#discardParts();
+    return body ?? { type: Op.error, err: this.#err };
+  }
+
+  #discardParts(): void {
+    if (this.#hasPartFailed) return;
+    this.#hasPartFailed = true;
+    this.#out.rollBack();
+    this.#usage?.rollBack(this.#zxid);
+  }
+
+  /** A procedure's response, followed by its writes and the operations that it returns. */
   #call(call: ProcedureCall, procedures: ProcedureRunner): TxnBody[] {
     if (!this.#sessionOk()) return [{ type: Op.error, err: Err.sessionExpired }];
     const requester = { session: this.#session, identities: this.#auth, time: this.#time };
-    const outcome = procedures.run(call, requester, this.#pending);
-    if ('err' in outcome) return [responseTxn(JSON.stringify(outcome.failure)), { type: Op.error, err: outcome.err }];
-    const txns = this.#parts(outcome.ops);
+    const ops: MultiOp[] = [];
+    const txns: TxnBody[] = [];
+    const write: Write = (op) => {
+      const txn = this.#nextPart(op);
+      ops.push(op);
+      txns.push(txn);
+      return txn.type === Op.error ? txn.err : (txn as CreateTxn).path;
+    };
+    this.#beginParts();
+    const outcome = procedures.run(call, requester, this.#pending, write);
+    if ('err' in outcome) this.#discardParts();
+    else for (const op of outcome.ops) write(op);
+    this.#out.endMulti();
+    if ('err' in outcome) return [responseTxn(outcome.answer), { type: Op.error, err: outcome.err }];
     const at = txns.findIndex(({ type }) => type === Op.error);
     if (at === -1) return [responseTxn(outcome.answer), ...txns];
-    const { path, op } = outcome.ops[at];
+    const { path, op } = ops[at];
     const isCreate = op !== Op.delete && op !== Op.setData && op !== Op.check;
     return [responseTxn(JSON.stringify({ refused: { path, isCreate } })), ...txns];
   }

@@ -23,11 +23,19 @@ export interface ProcedureCall {
   readonly defaultAcl: readonly Acl[];
 }
 
+/** A procedure's own decision against a call. */
+export interface Refusal {
+  readonly reason: string;
+  readonly details?: unknown;
+}
+
 /** What the caller receives in addition to the results of the operations. */
 export interface ProcedureResponse {
   readonly result?: unknown;
   /** Why the procedure was not run or failed, as a clause about it. */
   readonly problem?: string;
+  /** It comes with a `problem`, for the clients of releases that do not know this field. */
+  readonly refusal?: Refusal;
   /** The operation or the read that was refused. */
   readonly refused?: { readonly path: string; readonly isCreate: boolean; readonly isRead?: boolean };
 }
@@ -83,3 +91,7 @@ export function parseResponse(path: string): ProcedureResponse | null {
     return null;
   }
 }
+
+/** Whether the first result of a multi is the response of a procedure that refused its call. */
+export const isRefusal = (path: string | null): boolean =>
+  isResponsePath(path) && parseResponse(path)?.refusal !== undefined;

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Id, MultiOp } from '../model/records.ts';
 import type { PendingTree } from './pending-tree.ts';
-import type { ProcedureCall, ProcedureResponse } from './procedure-call.ts';
+import type { ProcedureCall } from './procedure-call.ts';
 
 /** Who requests a transaction, and when. */
 export interface Requester {
@@ -12,15 +12,18 @@ export interface Requester {
 }
 
 /**
- * The operations that a procedure requests, with the {@link ProcedureResponse} as JSON. Or the error number of its
- * failure, with the response that gives the reason.
+ * The operations that follow a procedure's writes, or the error number with which its writes are discarded. `answer` is
+ * the response as JSON.
  */
 export type ProcedureOutcome =
   | { readonly ops: readonly MultiOp[]; readonly answer: string }
-  | { readonly err: number; readonly failure: ProcedureResponse };
+  | { readonly err: number; readonly answer: string };
+
+/** Prepares the next part of the call's transaction. Returns the path of its znode, or the error number. */
+export type Write = (op: MultiOp) => string | number;
 
 /** The procedures of a leader. */
 export interface ProcedureRunner {
-  /** Must not throw. `tree` is valid until it returns. */
-  run(call: ProcedureCall, requester: Requester, tree: PendingTree): ProcedureOutcome;
+  /** Must not throw. `tree` and `write` are valid until it returns. After a write has failed, so has the call. */
+  run(call: ProcedureCall, requester: Requester, tree: PendingTree, write: Write): ProcedureOutcome;
 }

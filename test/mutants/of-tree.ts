@@ -35,7 +35,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'a failed multi affects later requests',
     why: 'the effects of its first parts must be rolled back',
     file: prepare,
-    find: '        this.#out.rollBack();\n',
+    find: '    this.#out.rollBack();\n',
     replace: '',
     seeds: 10,
   },

@@ -7,6 +7,7 @@ import * as map from './rules/map.ts';
 import * as mirror from './rules/mirror.ts';
 import * as procedures from './rules/procedures.ts';
 import * as queues from './rules/queues.ts';
+import * as sessions from './rules/sessions.ts';
 import * as shares from './rules/shares.ts';
 import * as values from './rules/values.ts';
 
@@ -16,7 +17,7 @@ import * as values from './rules/values.ts';
  */
 
 const seeds = Number(process.env.SEEDS ?? 4);
-const rooms = { barriers, common, groups, locks, map, mirror, procedures, queues, shares, values };
+const rooms = { barriers, common, groups, locks, map, mirror, procedures, queues, sessions, shares, values };
 
 describe.each(Object.entries(rooms))('%s', (_room, rules) => {
   it.each(Object.entries(rules))('%s', { timeout: 30_000 * seeds }, async (_name, rule) => {

@@ -61,11 +61,15 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
     'it returned a promise, but must be synchronous',
   ],
   [
-    'returns nothing',
-    returner(undefined),
-    'it returned undefined instead of a list of operations or { operations, result }',
+    'returns null',
+    returner(null),
+    'it returned null instead of { result }, a list of operations or { operations, result }',
   ],
-  ['returns a text', returner('done'), 'it returned "done" instead of a list of operations or { operations, result }'],
+  [
+    'returns a text',
+    returner('done'),
+    'it returned "done" instead of { result }, a list of operations or { operations, result }',
+  ],
   ['returns other things than operations', returner([5]), /an operation must be an object, not 5$/],
   [
     'returns an unknown operation',
@@ -165,7 +169,7 @@ it('refuses requests from within a procedure, and the procedure with them', () =
   });
   expect(procedures.refuses()).toBe(false);
   expect((call() as ZabError).message).toBe(
-    `${fails}it used its node or a session, but may only read the tree that it is given`,
+    `${fails}it used its node or a session, but may only use its first argument`,
   );
   expect(asked).toEqual([true]);
   expect(procedures.refuses()).toBe(false);

@@ -17,6 +17,7 @@ import {
   type ProcedureResult,
   type ProcedureTree,
   type Session,
+  type Transaction,
 } from '../../src/index.ts';
 import { type KeptSession, keepSession, Lock } from '../../src/recipes/index.ts';
 import { createTestEnsemble } from '../../src/testing/index.ts';
@@ -188,4 +189,32 @@ export function mocks(session: Session): Session {
   return Object.assign(session, {
     call: async (_: 'add', args?: { a: number }) => ({ results: [], result: args as never }),
   } satisfies Partial<Session>);
+}
+
+const transactions = {
+  count: (tx: Transaction, path: string) => {
+    if (tx.exists(path) === undefined) tx.refuse('MISSING');
+    return { result: tx.getChildren(path) ?? [] };
+  },
+  clear: (tx: Transaction, path: string) => {
+    tx.deleteTree(path);
+  },
+  maybe: (tx: Transaction) => (tx.delete('/a') ? { result: new Date() } : undefined),
+};
+
+export async function bothForms(options: EnsembleNodeOptions, node: EnsembleNode, old: Procedure): Promise<void> {
+  const all = { ...procedures, ...transactions };
+  const { session } = createEnsembleNode<typeof all>({ ...options, procedures: all });
+  expectTypeOf((await session.call('count', '/a')).result).toEqualTypeOf<string[]>();
+  expectTypeOf((await session.call('clear', '/a')).result).toEqualTypeOf<undefined>();
+  expectTypeOf((await session.call('maybe')).result).toEqualTypeOf<string | undefined>();
+  expectTypeOf((await session.call('add', { a: 1 })).result).toEqualTypeOf<number>();
+  session satisfies Session<typeof all>;
+  createEnsembleNode({ ...options, procedures: { old, inline: (tx) => ({ result: tx.set('/a', '').created }) } });
+  // A procedure that only reads can still be tested on any tree.
+  old(node.tree, undefined, {} as never) satisfies object;
+  // @ts-expect-error: a procedure is synchronous
+  createEnsembleNode({ ...options, procedures: { slow: async (tx: Transaction) => void tx.set('/a', '') } });
+  // @ts-expect-error: a result goes into `{ result }`
+  createEnsembleNode({ ...options, procedures: { bare: (_: Transaction) => 1 } });
 }

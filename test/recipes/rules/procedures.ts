@@ -1,4 +1,4 @@
-import { type MultiOperation, type Procedure, type ProcedureTree, ZabError } from 'zab-ensemble';
+import { type MultiOperation, type Procedure, type ProcedureTree, type Transaction, ZabError } from 'zab-ensemble';
 import type { Simulation } from 'zab-ensemble/testing';
 import { contest, type Rule } from '../contest.ts';
 
@@ -11,8 +11,8 @@ interface Transfer {
   readonly from: string;
   readonly to: string;
   readonly amount: number;
-  /** What is wrong with the call: the procedure throws, or returns an operation that is refused. */
-  readonly fault?: 'throws' | 'refused';
+  /** What is wrong with the call: the procedure throws, refuses, or has an operation that is rejected. */
+  readonly fault?: 'throws' | 'refused' | 'refuses' | 'hides';
 }
 
 const LOG = '/bank/log';
@@ -30,7 +30,7 @@ const numbersIn = (tree: Reads): number[] | undefined =>
     ?.map(Number)
     .sort((a, b) => a - b);
 
-const procedures: Record<string, Procedure> = {
+const procedures: Record<string, Procedure<Transaction>> = {
   /** Opens the bank, if nobody has. */
   open: (tree) => {
     if (tree.exists('/bank') !== undefined) return [];
@@ -50,6 +50,24 @@ const procedures: Record<string, Procedure> = {
     if (fault === 'throws') throw new Error('not today');
     if (fault === 'refused') operations.push({ type: 'delete', path: LOG });
     return { operations, result: number };
+  },
+  /** The same as a transaction. It reads its own writes. */
+  transferInPlace: (tx: Transaction, { id, from, to, amount, fault }: Transfer) => {
+    const number = (numbersIn(tx)!.at(-1) ?? 0) + 1;
+    const before = balanceIn(tx, from);
+    tx.set(from, String(Math.max(0, before - amount)));
+    tx.set(to, String(balanceIn(tx, to) + before - balanceIn(tx, from)));
+    tx.create(`${LOG}/${number}`, id);
+    for (const old of numbersIn(tx)!.slice(0, -KEPT)) tx.delete(`${LOG}/${old}`);
+    if (fault === 'throws') throw new Error('not today');
+    if (fault === 'refuses') tx.refuse('NOT_TODAY');
+    try {
+      if (fault === 'refused') tx.delete(LOG);
+      if (fault === 'hides') tx.refuse('NOT_TODAY');
+    } catch {
+      // Neither can be undone.
+    }
+    return { result: number };
   },
 };
 
@@ -105,7 +123,7 @@ class Ledger {
   }
 }
 
-const CODES = { throws: 'SYSTEM_ERROR', refused: 'NOT_EMPTY' } as const;
+const CODES = { throws: 'SYSTEM_ERROR', refused: 'NOT_EMPTY', refuses: 'REFUSED', hides: 'REFUSED' } as const;
 
 /**
  * Amounts are moved between accounts by a procedure. Their sum never changes, each acknowledged call
@@ -120,11 +138,13 @@ export const transfers: Rule = (options) =>
         const move = async (): Promise<void> => {
           const id = `${label}/${++calls}`;
           const [from, to] = chance.shuffle([...ACCOUNTS]);
-          const fault = chance.pick([undefined, undefined, undefined, 'throws', 'refused'] as const);
+          const name = chance.pick(['transfer', 'transferInPlace']);
+          const faults = (['throws', 'refused', 'refuses', 'hides'] as const).slice(0, name === 'transfer' ? 2 : 4);
+          const fault = chance.chance(0.6) ? undefined : chance.pick(faults);
           try {
             const session = await source.ready();
             await session.call('open');
-            const { result } = await session.call('transfer', {
+            const { result } = await session.call(name, {
               id,
               from,
               to,
