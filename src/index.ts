@@ -7,6 +7,7 @@
 export { default as Long } from 'long';
 export type { AuditEntry, AuditLog } from './api/audit.ts';
 export type { AuthProvider, ConnectedClient } from './api/auth-provider.ts';
+export type { ChangeSet, ChangesOptions, ZnodeChange } from './api/changes.ts';
 export type { NodeSession } from './api/kept-session.ts';
 export type { Members, MembersChange, ReconfigureOptions, ServerSpec } from './api/members.ts';
 export type { EnsembleNode, NodeEvents, Role } from './api/node.ts';
@@ -39,7 +40,6 @@ export type { TreeReader } from './api/tree.ts';
 export type { WatchEvent, Watcher, WatchKind, WatchOptions } from './api/watches.ts';
 export type { Backup } from './archive/backup.ts';
 export { type Moment, PastTree } from './archive/past-tree.ts';
-export type { ZnodeChange } from './archive/path-search.ts';
 export type { SaslLogin } from './auth/sasl-client.ts';
 export type { Credential } from './client/options.ts';
 export type { ZooCfgOptions } from './config/draft.ts';

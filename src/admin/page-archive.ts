@@ -1,7 +1,7 @@
 import type Long from 'long';
 import PQueue from 'p-queue';
+import type { ZnodeChange } from '../api/changes.ts';
 import type { Moment, PastTree } from '../archive/past-tree.ts';
-import type { ZnodeChange } from '../archive/path-search.ts';
 import type { Acl } from '../model/records.ts';
 import { compareZxid, zxidEquals } from '../model/zxid.ts';
 import { abortError } from '../session/calls.ts';

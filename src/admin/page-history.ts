@@ -1,4 +1,4 @@
-import type { ZnodeChange } from '../archive/path-search.ts';
+import type { ZnodeChange } from '../api/changes.ts';
 import { Perms } from '../model/codes.ts';
 import type { Acl } from '../model/records.ts';
 import type { Caller } from './caller.ts';

@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'eventemitter3';
 import type Long from 'long';
 import type { DataError } from '../model/errors.ts';
+import type { ChangeSet, ChangesOptions } from './changes.ts';
 import type { NodeSession } from './kept-session.ts';
 import type { Members, MembersChange, ReconfigureOptions, ServerSpec } from './members.ts';
 import type { CallOptions } from './operations.ts';
@@ -158,6 +159,15 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    * loop exits or the node stops.
    */
   watch(path: string, options?: WatchOptions): AsyncIterableIterator<WatchEvent>;
+  /**
+   * Returns the committed transactions that change `path` or its descendants: in order, whole, with their data, and each
+   * once. It starts after `since`, or with a consistent copy of the subtree, and then stays live. A consumer that is
+   * behind reads from the log and delays nobody. ACLs do not apply.
+   *
+   * It waits while the node is not serving, and ends when the signal aborts, the loop exits or the node stops. It throws
+   * HISTORY_LOST where it would have to skip a transaction, and NODE_STOPPED if the node fails or had stopped before.
+   */
+  changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeSet>;
   /** Returns the counters and gauges of this node by name, for monitoring. Counters accumulate from the start. */
   metrics(): Readonly<Record<string, number>>;
 }

@@ -1,4 +1,5 @@
 import Long from 'long';
+import type { ZnodeChange } from '../api/changes.ts';
 import type { Acl, SnapshotHead, ZnodeRecord } from '../model/records.ts';
 import { compareZxid, counterOf, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { badArgument, checkedPath } from '../session/arguments.ts';
@@ -13,7 +14,7 @@ import { decodeTxn } from '../wire/txn.ts';
 import { readCommitted } from './committed.ts';
 import { replayComplete } from './completeness.ts';
 import { type ArchiveOptions, type DataFiles, findFiles, precedingZxid } from './data-files.ts';
-import { PathSearch, type ZnodeChange } from './path-search.ts';
+import { PathSearch } from './path-search.ts';
 import { streamResults } from './run-steps.ts';
 
 export interface HistoryOptions extends ArchiveOptions {
@@ -71,7 +72,7 @@ function* read(
     if (base === undefined || compareZxid(snapshot.zxid, base) < 0) base = snapshot.zxid;
   }
   yield* replayComplete(files, base, Long.MAX_UNSIGNED_VALUE, (payload) => {
-    if (search.mayConcern(payload)) search.txn(decodeTxn(payload));
+    if (search.filter.mayConcern(payload)) search.txn(decodeTxn(payload));
   });
 }
 

@@ -1,5 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import type { PageArchive } from '../admin/page-archive.ts';
+import type { ZnodeChange } from '../api/changes.ts';
 import {
   type Backup,
   type BackupOptions as PortableBackupOptions,
@@ -9,7 +10,6 @@ import type { ArchiveOptions as PortableArchiveOptions } from '../archive/data-f
 import { type HistoryOptions as PortableHistoryOptions, history as portableHistory } from '../archive/history.ts';
 import { historyStartOf } from '../archive/history-start.ts';
 import { type Moment, type PastTree, openAt as portableOpenAt } from '../archive/past-tree.ts';
-import type { ZnodeChange } from '../archive/path-search.ts';
 import { restore as portableRestore } from '../archive/restore.ts';
 import { systemClock } from '../seams/system-clock.ts';
 import { badArgument } from '../session/arguments.ts';

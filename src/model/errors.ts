@@ -57,6 +57,7 @@ export type TlsFault =
  * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.
  * - `ABORTED`: the caller's AbortSignal aborted.
  * - `REFUSED`: a procedure refused the call. The error's `reason` is the application's own code.
+ * - `HISTORY_LOST`: a change stream cannot continue without a gap.
  * - `BAD_OPTIONS`: an option is invalid.
  * - `PORT_UNAVAILABLE`: a port could not be opened. `cause` is the system error.
  * - `DIRECTORY_LOCKED`: another server has the data directory open.
@@ -72,6 +73,7 @@ export type ErrorCode =
   | 'OVERLOADED'
   | 'ABORTED'
   | 'REFUSED'
+  | 'HISTORY_LOST'
   | 'BAD_OPTIONS'
   | 'PORT_UNAVAILABLE'
   | 'DIRECTORY_LOCKED'

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import type { ChangeSet, ChangesOptions } from '../api/changes.ts';
 import type { NodeSession } from '../api/kept-session.ts';
 import type { Members, MembersChange, ReconfigureOptions } from '../api/members.ts';
 import type { EnsembleNode, NodeEvents, Role } from '../api/node.ts';
@@ -33,6 +34,7 @@ import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
 import { detached } from '../util/detached.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
+import { ChangeStreams } from './changes/change-streams.ts';
 import { KeptNodeSession } from './node-session.ts';
 import { PortOpening } from './port-opening.ts';
 import { leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
@@ -82,6 +84,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #events = new TreeEvents();
   readonly #watches: Watches;
   readonly #nodeWatches: WatchOwner;
+  readonly #changes: ChangeStreams;
   readonly #sessions: Sessions;
   /** Serves network clients, if a client port is configured. */
   readonly #port: ClientPort;
@@ -134,6 +137,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#watches = new Watches(this.#events);
     this.#nodeWatches = new WatchOwner(this.#watches, this.listenerFailed);
     this.#engine = engine(this.#hooks());
+    this.#changes = new ChangeStreams({ node: this, replica: this.#engine, options, ended: () => this.#ended });
     const access = new Access(() => this.#engine.tree, options.skipAcl, options.auth);
     const authentication = new Authentication(options.auth, options.random);
     const ids = new SessionIds(options.id, options.clock, options.random, options.sessionIds);
@@ -341,6 +345,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');
     this.#rejectStart(cause ?? stoppedError('not-done', null));
     this.#nodeWatches.end();
+    this.#changes.end();
     this.#sessions.stop(cause);
     void this.#session?.end(stoppedError('not-done', cause));
     this.shutdownSequence.nodeEnded();
@@ -491,6 +496,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     return watchOf(this.#nodeWatches, path, listener, options);
   }
 
+  changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeSet> {
+    if (this.#ended !== null) throw stoppedError('not-done', this.#ended.cause, path);
+    return this.#changes.open(path, options);
+  }
+
   metrics(): Readonly<Record<string, number>> {
     return {
       ...this.#engine.metrics(),
@@ -515,6 +525,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       },
       applying: (header) => {
         this.#guests?.applying(header);
+        this.#changes.applying(header);
         // The port goes first, because one of its clients might be resuming an in-process session.
         const isLocalSession =
           (this.#servesClients && this.#port.sessions.applying(header)) || this.#sessions.applying(header);
@@ -555,7 +566,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       identified: (ensembleId) => {
         this.#ensembleId = ensembleId;
       },
-      dataError: (error) => this.emit('dataError', error),
+      dataError: (error) => {
+        // A digest mismatch, which is reported while serving, does not concern the log.
+        if (error.code === 'DIVERGED' && !this.#serving) this.#changes.diverged();
+        this.emit('dataError', error);
+      },
       fatal: (error) => this.#fail(error),
     };
   }
@@ -581,6 +596,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       this.#hasServed = true;
       // Any write that was in flight and survived has been applied by now.
       this.#options.audit?.clear();
+      this.#changes.resume();
       this.#nodeWatches.release();
       this.#tree.advanced();
       for (const holder of this.#holders) holder.resume();
@@ -606,6 +622,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
    */
   #applied(txn: Txn, result: TxnResult | null): void {
     this.#options.audit?.applied(txn, result);
+    this.#changes.applied(txn);
     this.#watches.flush();
     // While the replica catches up, events are buffered, and the zxid waiters wait too.
     if (this.#serving) this.#tree.advanced();

@@ -10,6 +10,7 @@ import type { SessionIds } from '../session/session-id.ts';
 import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
+import type { LogBatchDone, LogQuery } from './log-batches.ts';
 import type { RestoreDone, SavedState } from './restore.ts';
 import type { SizeRange } from './size-range.ts';
 
@@ -144,6 +145,8 @@ export interface ReplicaControl {
   /** The address at which the other servers reach this one. It need not be a member. */
   readonly self: ServerAddress;
   report(): ReplicaReport;
+  /** Reads committed transactions for a change stream. `done` can be called before this returns. */
+  readBatch(query: LogQuery, done: LogBatchDone): void;
   /**
    * Replaces the state of the entire ensemble, if this server leads. `done` is called once: when a quorum has the new
    * state, or with an error that gives the outcome.

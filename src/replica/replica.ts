@@ -25,6 +25,7 @@ import { Integrity } from './integrity.ts';
 import { LearnerMetrics } from './learner-metrics.ts';
 import { LinkHandler, type LinkOwner } from './link-handler.ts';
 import { defaultSlicing, LinkPacer, type Slicing } from './link-pacer.ts';
+import { type LogBatchDone, type LogQuery, readBatch } from './log-batches.ts';
 import type { ResolvedOptions } from './options.ts';
 import { PackedEntries } from './packed-entries.ts';
 import { Persistence } from './persistence.ts';
@@ -224,6 +225,14 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       restore.zxid = peer.replace(highest);
       if (restore.zxid !== null) this.#state.stageRestored(tree, restore.zxid);
     });
+  }
+
+  readBatch(query: LogQuery, done: LogBatchDone): void {
+    const serves = (): boolean => this.#serving && !this.isWithdrawing;
+    if (!serves()) return done(null);
+    readBatch(this.#history, this.#options.storage, query, (error, batch) =>
+      serves() ? done(error, batch) : done(null),
+    );
   }
 
   report(): ReplicaReport {

@@ -193,14 +193,24 @@ export interface Storage {
   saveSnapshot(source: SnapshotSource, done: Done): void;
   /**
    * Reads the durable entries after `after`, up to and including `upTo` or to the end of the log, for a lagging
-   * learner. Calls `sink` for each in order, with a new entry as for {@link RecoverySink.entry}. If `sink` returns
+   * learner or a change stream. Calls `sink` for each in order, with a new entry as for {@link RecoverySink.entry}. If `sink` returns
    * false, the call stops and succeeds.
    *
    * Fails if no entry in the log has the zxid `after` (a snapshot does not count), if the range has a gap, or if the
    * entries have more than `maxBytes` bytes in total. A learner that received entries with a gap would lose committed
    * writes (ZOOKEEPER-2846). After a failure, the caller discards what `sink` has received.
+   *
+   * With `orSnapshot`, `after` can also be the zxid of a snapshot that the log continues. If a store ignores that
+   * parameter, a change stream needs a new copy at such a position.
    */
-  readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean, done: Done): void;
+  readLog(
+    after: Long,
+    upTo: Long,
+    maxBytes: number,
+    sink: (entry: LogEntry) => boolean,
+    done: Done,
+    orSnapshot?: boolean,
+  ): void;
   /**
    * Deletes all but the newest `keep` snapshots, and the entries before the oldest remaining one. The entry with that
    * snapshot's zxid stays, so that {@link readLog} can start after it. A log in segments can keep the segment that

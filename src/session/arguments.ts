@@ -38,6 +38,7 @@ const USAGES = {
   reconfigure: 'reconfigure({ add: [server], remove: [3] }, { signal })',
   removeWatches: "removeWatches(path, 'any')",
   watch: 'watch(path, listener, { recursive: true })',
+  changes: 'changes(path, { since })',
   openSession: 'openSession({ timeout: 10_000 })',
   connect: "connect('host:2181', { timeout: 10_000 })",
 } as const;

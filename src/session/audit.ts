@@ -3,6 +3,7 @@ import type { AuditEntry, AuditLog } from '../api/audit.ts';
 import { Err, Op } from '../model/codes.ts';
 import type { Id, LeaderRequest, Request, SyncRequest, Txn, TxnHeader } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
+import { listedIn } from '../tree/closed-paths.ts';
 import { isRefusal } from '../tree/procedure-call.ts';
 import type { OpResult, TxnResult } from '../tree/tree.ts';
 import { Fifo } from '../util/fifo.ts';
@@ -89,7 +90,7 @@ export class Audit {
       for (const table of [this.#requests, this.#inProcess, this.#inDoubt]) table.delete(clientId);
       const operation = 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
       const [session, user] = [formatZxid(clientId), this.#server];
-      for (const znode of body.paths ?? []) this.#add({ session, user, operation, znode, result: 'success' });
+      for (const znode of listedIn(body.paths)) this.#add({ session, user, operation, znode, result: 'success' });
       return;
     }
     const table = this.#tableOf(header);

@@ -22,9 +22,9 @@ import {
   snapshotPath,
   temporaryPath,
 } from './layout.ts';
-import { readRange } from './log-files.ts';
+import { Bookmarks, readRange } from './log-range.ts';
 import { type LogOptions, LogWriter } from './log-writer.ts';
-import type { Store } from './openable-storage.ts';
+import type { Store, WantedRange } from './openable-storage.ts';
 import { type ConfiguredDirs, claimLog, openDirs, placeFiles, storeDirsOf } from './placement.ts';
 import { beginQuarantine, endQuarantine, pendingQuarantines, quarantineDirOf } from './quarantine.ts';
 import { planTruncation, purgeHistory, readHistory, repairHistory, truncateHistory } from './recovery.ts';
@@ -54,6 +54,7 @@ export class DataDirectory implements Store {
   #dirs: StoreDirs;
   readonly #log: LogWriter;
   readonly #watermark: WatermarkWriter;
+  readonly #bookmarks = new Bookmarks();
   readonly calls: StorageQueue;
   #unlocks: Steps<void>[] = [];
   /** Aborts the wait for a lock. */
@@ -214,8 +215,14 @@ export class DataDirectory implements Store {
     }
   }
 
-  *recover(sink: RecoverySink): Steps<Recovered> {
+  /** Precedes everything that can change or remove records of the log. */
+  *#leaveLog(): Steps<void> {
+    this.#bookmarks.clear();
     yield* this.#log.closeFile(true);
+  }
+
+  *recover(sink: RecoverySink): Steps<Recovered> {
+    yield* this.#leaveLog();
     const [disk, dirs, { marks }, { logger }] = [this.#disk, this.#dirs, this.#watermark, this.#options];
     yield* claimLog(disk, this.#configuredDirs, this.#newLogId());
     const identity = yield* readIdentity(disk, dirs.snapshots, marks);
@@ -256,7 +263,7 @@ export class DataDirectory implements Store {
   }
 
   *quarantine(reason: 'corrupt' | 'diverged'): Steps<string> {
-    yield* this.#log.closeFile(true);
+    yield* this.#leaveLog();
     // The operator did not create this file with this data loss in mind.
     yield* this.#disk.remove(initializePath(this.#dirs));
     const quarantine = yield* beginQuarantine(this.#disk, this.#dirs, reason);
@@ -268,7 +275,7 @@ export class DataDirectory implements Store {
   }
 
   *truncate(zxid: Long): Steps<void> {
-    yield* this.#log.closeFile(true);
+    yield* this.#leaveLog();
     const plan = yield* planTruncation(this.#disk, this.#dirs, zxid);
     if (compareZxid(zxid, this.#log.durable) < 0) {
       this.#options.logger('info', 'truncating the log', {
@@ -323,7 +330,7 @@ export class DataDirectory implements Store {
   }
 
   *installSnapshot(source: SnapshotSource): Steps<void> {
-    yield* this.#log.closeFile(true);
+    yield* this.#leaveLog();
     const temporary = yield* this.#write(source);
     // Watermarks up to the snapshot's zxid are valid for both the old history and the new one.
     const { ends } = this.#watermark.marks;
@@ -366,18 +373,11 @@ export class DataDirectory implements Store {
     return path;
   }
 
-  *readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean): Steps<void> {
+  *readLog(range: WantedRange, sink: (entry: LogEntry) => boolean): Steps<void> {
     const { path, position, durable } = this.#log;
-    const end = compareZxid(upTo, durable) > 0 ? durable : upTo;
-    yield* readRange(
-      this.#failFastDisk,
-      this.#dirs,
-      { path, position, ends: this.#watermark.marks.ends },
-      after,
-      end,
-      maxBytes,
-      sink,
-    );
+    const part = { path, position, ends: this.#watermark.marks.ends };
+    const wanted = { ...range, upTo: minZxid(range.upTo, durable) };
+    yield* readRange(this.#failFastDisk, this.#dirs, part, this.#bookmarks, wanted, sink);
   }
 
   purge(keep: number): Steps<void> {

@@ -203,12 +203,12 @@ export class Disk {
   }
 
   /**
-   * Reads `path` from its start to byte `end` into new buffers, until `take` returns false. While `take` processes one
+   * Reads `path` from byte `start` to byte `end` into new buffers, until `take` returns false. While `take` processes one
    * chunk, the next is being read.
    */
-  *readChunks(path: string, end: number, take: (chunk: Uint8Array) => boolean): Steps<void> {
+  *readChunks(path: string, end: number, take: (chunk: Uint8Array) => boolean, start = 0): Steps<void> {
     const file = yield* this.open(path, 'read');
-    const ahead = new ReadAhead(file, end);
+    const ahead = new ReadAhead(file, start, end);
     try {
       for (let chunk = yield* ahead.next(); chunk !== null; chunk = yield* ahead.next()) if (!take(chunk)) return;
     } finally {
@@ -225,14 +225,15 @@ export class Disk {
 class ReadAhead {
   readonly #file: DiskFile;
   readonly #end: number;
-  #at = 0;
+  #at: number;
   #length = Math.min(FIRST_READ_BYTES, THRESHOLDS.fileReadBytes);
   #chunk = allocBytes(0);
   #isReading = false;
   #done: (error: Error | null, count: number) => void = () => {};
 
-  constructor(file: DiskFile, end: number) {
+  constructor(file: DiskFile, start: number, end: number) {
     this.#file = file;
+    this.#at = start;
     this.#end = end;
     this.#begin();
   }

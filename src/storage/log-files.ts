@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { compareZxid, epochOf, followsInHistory, formatZxid, nextZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { compareZxid, epochOf, followsInHistory, formatZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { allocBytes } from '../util/bytes.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import {
@@ -10,29 +10,30 @@ import {
   RECORD_OVERHEAD,
   type RecordSink,
 } from '../wire/txnlog.ts';
-import { LogEntry } from '../zab/entry.ts';
 import { corrupt } from './checksums.ts';
 import type { Disk } from './disk.ts';
-import { firstLogFor, type LogFile, listLogs, listSnapshots, type StoreDirs } from './layout.ts';
+import { firstLogFor, type LogFile, listLogs, type StoreDirs } from './layout.ts';
 import type { Steps } from './steps.ts';
 
-/** Reads one file up to byte `limit`. Errors name the file. */
+/** Reads one file up to byte `limit`, from its start or from the record at offset `from`. Errors name the file. */
 export function* readLogFile(
   disk: Disk,
   file: LogFile,
   limit: number,
   sink: RecordSink,
+  from = 0,
 ): Steps<{ end: LogEnd; records: number }> {
-  const reader = new LogReader(sink);
+  const reader = new LogReader(sink, from);
   const size = Math.min(limit, yield* disk.size(file.path));
-  yield* disk.readChunks(file.path, size, (chunk) => {
+  const take = (chunk: Uint8Array): boolean => {
     reader.push(chunk);
     return reader.wantsMore;
-  });
+  };
+  yield* disk.readChunks(file.path, size, take, from);
   return { end: reader.end(), records: reader.records };
 }
 
-const corruptionError = (file: LogFile, end: LogEnd): Error =>
+export const corruptionError = (file: LogFile, end: LogEnd): Error =>
   corrupt(`${file.path}: corrupt at offset ${end.offset}: ${end.reason}`);
 
 /** A record found in a log. */
@@ -199,7 +200,7 @@ export function* replay(
   };
 }
 
-function gap(file: LogFile, offset: number, last: Long, next: Long): Error {
+export function gap(file: LogFile, offset: number, last: Long, next: Long): Error {
   const where = zxidEquals(last, ZXID_NONE) ? 'there is no snapshot and' : `after ${formatZxid(last)}`;
   return corrupt(`${file.path}: ${where} transactions are missing before ${formatZxid(next)} at offset ${offset}`);
 }
@@ -309,64 +310,4 @@ export function* findTruncation(disk: Disk, dirs: StoreDirs, base: Long, zxid: L
     }
   }
   return met ? { repairs: [], empty } : undefined;
-}
-
-/** The current log file and the size of its durable part. */
-export interface DurablePart {
-  readonly path: string | null;
-  readonly position: number;
-  /** The last zxid of each recent epoch. */
-  readonly ends: readonly Long[];
-}
-
-/**
- * Passes the entries after `after` up to `upTo` to `sink`: see Storage.readLog. ZooKeeper keeps its log when a leader
- * sends it a snapshot, which leaves a gap in the log before that snapshot. Between epochs, the zxids do not reveal such
- * a gap. So the log must contain the zxid of every snapshot in the range (ZOOKEEPER-2846), and the end of every epoch:
- * a file that recovery no longer reads might have been truncated or deleted.
- */
-export function* readRange(
-  disk: Disk,
-  dirs: StoreDirs,
-  durable: DurablePart,
-  after: Long,
-  upTo: Long,
-  maxBytes: number,
-  sink: (entry: LogEntry) => boolean,
-): Steps<void> {
-  const logs = yield* listLogs(disk, dirs.logs);
-  const snapshots = yield* listSnapshots(disk, dirs.snapshots);
-  const known = [...snapshots.map(({ zxid }) => zxid), ...durable.ends];
-  /** Whether the history is known to have a zxid between `from` and `to`. */
-  const passesOver = (from: Long, to: Long): boolean =>
-    known.some((zxid) => compareZxid(zxid, from) > 0 && compareZxid(zxid, to) < 0);
-  let last: Long | undefined;
-  let bytes = 0;
-  let isEnough = false;
-  let error: Error | undefined;
-  for (const file of logs.slice(firstLogFor(logs, after))) {
-    const limit = file.path === durable.path ? durable.position : Number.MAX_SAFE_INTEGER;
-    const { end } = yield* readLogFile(disk, file, limit, (zxid, payload, offset) => {
-      if (last === undefined) {
-        if (zxidEquals(zxid, after)) last = after;
-        return compareZxid(zxid, after) <= 0;
-      }
-      if (compareZxid(zxid, last) <= 0) return true;
-      if (compareZxid(zxid, upTo) > 0) return false;
-      if (!followsInHistory(last, zxid) || (zxid.high !== last.high && passesOver(last, zxid)))
-        error = gap(file, offset, last, zxid);
-      bytes += payload.length;
-      if (bytes > maxBytes) error = new Error(`readLog: more than ${maxBytes} bytes after ${formatZxid(after)}`);
-      if (error !== undefined) return false;
-      last = zxid;
-      isEnough = !sink(new LogEntry(zxid, payload)) || zxidEquals(zxid, upTo);
-      return !isEnough;
-    });
-    if (error !== undefined) throw error;
-    if (end.kind === 'corrupt' || end.kind === 'torn') throw corruptionError(file, end);
-    if (end.kind === 'stopped' || file.path === durable.path) break;
-  }
-  if (last === undefined) throw new Error(`readLog: ${formatZxid(after)} is not in the log`);
-  if (!isEnough && passesOver(last, nextZxid(upTo)))
-    throw new Error(`readLog: transactions are missing after ${formatZxid(last)}`);
 }

@@ -6,7 +6,7 @@ import type { Clock } from '../seams/clock.ts';
 import type { Done, Recovered, RecoverySink, Storage, StorageOptions } from '../seams/storage.ts';
 import { LogEntry } from '../zab/entry.ts';
 import { checkEpoch, type EpochName, type Epochs } from './epochs.ts';
-import { OpenableStorage, type Store } from './openable-storage.ts';
+import { OpenableStorage, type Store, type WantedRange } from './openable-storage.ts';
 import { type Steps, step } from './steps.ts';
 import { type Log, StorageQueue } from './storage-queue.ts';
 
@@ -182,14 +182,15 @@ class MemoryStore implements Store {
     return { zxid: source.zxid, head: source.head, nodes, digest: source.digest() };
   }
 
-  *readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean): Steps<void> {
-    const log = this.#stored.log;
+  *readLog({ after, upTo, maxBytes, orSnapshot }: WantedRange, sink: (entry: LogEntry) => boolean): Steps<void> {
+    const { log, snapshots } = this.#stored;
     const from = firstAfter(log, after);
-    if (from === 0 || !zxidEquals(log[from - 1].zxid, after))
+    const isEntry = from > 0 && zxidEquals(log[from - 1].zxid, after);
+    if (!isEntry && !(orSnapshot && snapshots.some(({ zxid }) => zxidEquals(zxid, after))))
       throw new Error(`readLog: ${formatZxid(after)} is not in the log`);
     let bytes = 0;
     for (let at = from; at < log.length && compareZxid(log[at].zxid, upTo) <= 0; at++) {
-      if (!followsInHistory(log[at - 1].zxid, log[at].zxid))
+      if (!followsInHistory(at === from ? after : log[at - 1].zxid, log[at].zxid))
         throw new Error(`readLog: transactions are missing before ${formatZxid(log[at].zxid)}`);
       bytes += log[at].bytes.length;
       if (bytes > maxBytes) throw new Error(`readLog: more than ${maxBytes} bytes after ${formatZxid(after)}`);

@@ -9,6 +9,14 @@ import type { Steps } from './steps.ts';
 import { storageError } from './storage-error.ts';
 import type { StorageQueue } from './storage-queue.ts';
 
+/** The arguments of {@link Storage.readLog}. */
+export interface WantedRange {
+  readonly after: Long;
+  readonly upTo: Long;
+  readonly maxBytes: number;
+  readonly orSnapshot: boolean | undefined;
+}
+
 /**
  * What a {@link Storage} does between `open` and `close`. A method is called only when it is allowed to run: all but
  * the early ones after a recovery, and those that change the history exclusively. The caller closes the snapshots that
@@ -29,7 +37,7 @@ export interface Store {
   installSnapshot(source: SnapshotSource): Steps<void>;
   /** The snapshot must not take effect before `logged` has completed. */
   saveSnapshot(source: SnapshotSource, logged: Steps<void>): Steps<void>;
-  readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean): Steps<void>;
+  readLog(range: WantedRange, sink: (entry: LogEntry) => boolean): Steps<void>;
   purge(keep: number): Steps<void>;
   /** Ends the calls with this reason and releases everything. */
   close(reason: Error, done: () => void): void;
@@ -187,9 +195,20 @@ export class OpenableStorage<S extends Store> implements Storage {
     });
   }
 
-  readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean, done: Done): void {
+  readLog(
+    after: Long,
+    upTo: Long,
+    maxBytes: number,
+    sink: (entry: LogEntry) => boolean,
+    done: Done,
+    orSnapshot?: boolean,
+  ): void {
     const store = this.opened(done);
-    store?.calls.job({ name: 'readLog', steps: () => store.readLog(after, upTo, maxBytes, sink), done });
+    store?.calls.job({
+      name: 'readLog',
+      steps: () => store.readLog({ after, upTo, maxBytes, orSnapshot }, sink),
+      done,
+    });
   }
 
   purge(keep: number, done: Done): void {

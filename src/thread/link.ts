@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { AuditEntry } from '../api/audit.ts';
 import type { EnsembleNode, Role } from '../api/node.ts';
 import type { Guidance, Verdict } from '../replica/guidance.ts';
+import type { LogBatch, LogQuery } from '../replica/log-batches.ts';
 import type { LogLevel } from '../seams/logger.ts';
 import type { Octets } from '../util/bytes.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
@@ -54,6 +55,8 @@ export type ToApplication =
   | { readonly kind: 'dataError'; readonly error: ErrorRecord }
   /** A client of the replica's port has taken over the session. */
   | { readonly kind: 'taken'; readonly sessionId: Long }
+  /** The response to `readBatch`. */
+  | { readonly kind: 'batch'; readonly id: number; readonly error: ErrorRecord | null; readonly batch?: LogBatch }
   | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>> }
   | { readonly kind: 'verdict'; readonly verdict: Verdict | null }
   | {
@@ -70,6 +73,7 @@ export type ToApplication =
 export type ToReplica =
   | PacketsMessage
   | { readonly kind: 'guide'; readonly guidance: Guidance }
+  | { readonly kind: 'readBatch'; readonly id: number; readonly query: LogQuery }
   | { readonly kind: 'start' }
   | { readonly kind: 'stop' }
   /** Acknowledges this many bytes of packets. */

@@ -8,10 +8,12 @@ import { zxidEquals } from '../model/zxid.ts';
 import type { Engine } from '../node/ensemble-node.ts';
 import { fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from '../replica/guidance.ts';
 import type { ReplicaHooks, ReplicaReport } from '../replica/hooks.ts';
+import type { LogBatch, LogBatchDone, LogQuery } from '../replica/log-batches.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { RequestWindow } from '../replica/request-window.ts';
 import type { RestoreDone, SavedState } from '../replica/restore.ts';
 import { SizeRange } from '../replica/size-range.ts';
+import { ExactSnapshot } from '../tree/exact-snapshot.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import { ZnodeTree } from '../tree/tree.ts';
 import { TreeLoader } from '../tree/tree-loader.ts';
@@ -68,6 +70,9 @@ export class RemoteReplica implements Engine, Guided {
   /** Syncs in flight. Those of one session complete in order. */
   readonly #syncs = new LongMap<Fifo<Request>>();
   readonly #window = new RequestWindow((message) => this.#packets.add(message));
+  /** Reads of the log in flight, by id. */
+  readonly #reads = new Map<number, LogBatchDone>();
+  #lastRead = 0;
   #metrics: Readonly<Record<string, number>> = {};
   #guidance: Guidance | undefined;
   #hasEnded = false;
@@ -126,6 +131,12 @@ export class RemoteReplica implements Engine, Guided {
 
   holds(sessionId: Long, timeout: number | null): void {
     if (!this.#hasEnded) this.#link?.post({ kind: 'holds', sessionId, timeout });
+  }
+
+  readBatch(query: LogQuery, done: LogBatchDone): void {
+    if (!this.serving) return done(null);
+    this.#reads.set(++this.#lastRead, done);
+    this.#link?.post({ kind: 'readBatch', id: this.#lastRead, query });
   }
 
   metrics(): Record<string, number> {
@@ -193,6 +204,8 @@ export class RemoteReplica implements Engine, Guided {
         return this.#hooks.dataError(errorOf(message.error) as DataError);
       case 'taken':
         return this.#hooks.taken(Long.fromValue(message.sessionId));
+      case 'batch':
+        return this.#batchRead(message.id, message.error && errorOf(message.error), message.batch);
       case 'metrics':
         this.#metrics = message.metrics;
         return this.#link?.post({ kind: 'metricsRead' });
@@ -208,6 +221,12 @@ export class RemoteReplica implements Engine, Guided {
       case 'ended':
         return this.#ended(message.error === null ? null : errorOf(message.error));
     }
+  }
+
+  #batchRead(id: number, error: Error | null, batch: LogBatch | undefined): void {
+    const done = this.#reads.get(id)!;
+    this.#reads.delete(id);
+    done(error, batch && { ...batch, last: Long.fromValue(batch.last) });
   }
 
   #onPackets({ bytes }: PacketsMessage): void {
@@ -251,6 +270,7 @@ export class RemoteReplica implements Engine, Guided {
       this.#incoming.apply(txn, false);
       return;
     }
+    ExactSnapshot.beforeApply(this.tree, txn);
     const result = this.tree.apply(txn, this.#hooks.applying(txn.header));
     this.#window.applied(txn.header);
     this.#hooks.applied(txn, result);

@@ -3,6 +3,7 @@ import { type Engine, LocalNode } from '../node/ensemble-node.ts';
 import type { Service } from '../node/service.ts';
 import type { Guided } from '../replica/guidance.ts';
 import type { HolderHost, ReplicaHooks } from '../replica/hooks.ts';
+import type { LogQuery } from '../replica/log-batches.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { TimerHandle } from '../seams/clock.ts';
 import { asError } from '../util/assert.ts';
@@ -93,6 +94,8 @@ export class ReplicaHost {
         this.#feed.read(message.bytes);
         this.#guests.hasRead();
         return;
+      case 'readBatch':
+        return this.#readBatch(message.id, message.query);
       case 'metricsRead':
         this.#areMetricsUnread = false;
         return;
@@ -127,6 +130,12 @@ export class ReplicaHost {
       if (message.type === Packet.REQUEST) this.#guests.submit(message.request);
       else if (message.type === Packet.REVALIDATE) this.#guests.revalidate(message.sessionId, message.timeout!);
     }
+  }
+
+  #readBatch(id: number, { path, after, upTo }: LogQuery): void {
+    this.#engine.readBatch({ path, after: Long.fromValue(after), upTo: Long.fromValue(upTo) }, (error, batch) =>
+      this.#feed.notify({ kind: 'batch', id, error: error && errorRecord(error), batch }),
+    );
   }
 
   /** A blocked application gets no metrics, so that they do not pile up. */

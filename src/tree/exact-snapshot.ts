@@ -30,11 +30,12 @@ export class ExactSnapshot implements SnapshotSource {
   readonly #digester = new NodeDigester();
   readonly #words = new Int32Array(STAT_WORDS);
 
-  constructor(tree: ZnodeTree) {
+  /** With `root`, it has that subtree, and also some other znodes that change while it is open. */
+  constructor(tree: ZnodeTree, root = '/') {
     this.zxid = tree.lastZxid;
     this.head = { sessions: [...tree.sessions.values()], acls: tree.acls.entries() };
     this.#tree = tree;
-    this.#walk = tree.table.walk(tree.table.find(''));
+    this.#walk = tree.table.walk(tree.table.find(inner(root)));
     this.#taken = new Uint8Array(tree.table.end);
     OPEN.set(tree, (OPEN.get(tree) ?? new Set<ExactSnapshot>()).add(this));
   }

@@ -22,9 +22,9 @@ import { assert } from '../util/assert.ts';
 import { allocBytes, octetsFromText, readUtf8, writeUtf8 } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';
 import { LongMap } from '../util/long-map.ts';
-import { THRESHOLDS } from '../util/thresholds.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
+import { listOf } from './closed-paths.ts';
 import { DIGEST_VERSION } from './digest.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
 import { CONFIG_PATH, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
@@ -453,22 +453,14 @@ export class Preparer {
     this.#sessionQueue.push(change);
   }
 
-  /**
-   * Lists the ephemeral znodes that the session will have. A list over the size limit is truncated, and every server
-   * deletes the unlisted ones as well. A transaction too large for a frame could not reach any server (ZOOKEEPER-3496,
-   * ZOOKEEPER-4306).
-   */
   #closeSession(): CloseSessionTxn {
     this.#setSession(false);
-    const paths: string[] = [];
-    let budget = Math.min(this.#maxData, THRESHOLDS.closeSessionBytes);
-    for (const path of this.#out.ephemerals(this.#session)) {
+    const paths = this.#out.ephemerals(this.#session);
+    for (const path of paths) {
       const change = this.#out.find(path);
       if (change !== null) this.#remove(change, this.#out.find(parentOf(path)));
-      budget -= 3 * path.length + 4;
-      if (budget >= 0) paths.push(path);
     }
-    return { type: Op.closeSession, paths };
+    return { type: Op.closeSession, paths: listOf(paths, this.#maxData) };
   }
 
   // ---- multi ----

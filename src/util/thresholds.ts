@@ -113,6 +113,17 @@ export const THRESHOLDS = {
   /** A sync that follows more writes of its session than this is sent only when they have been applied. */
   writesBeforeSync: 8,
 
+  // ---- change streams ----
+
+  /** A stream keeps this much of the transactions that its consumer has not taken. It reads older ones from the log. */
+  changeBufferBytes: 4 << 20,
+  /** It reads this much from the log at a time. */
+  changeBatchBytes: 1 << 20,
+  /** After this much it lets the event loop run: some hundred small transactions. */
+  changeTurnBytes: 128 * 1024,
+  /** After this many transactions in other subtrees it reports its position. */
+  changeProgressTxns: 1000,
+
   // ---- threads ----
 
   /**

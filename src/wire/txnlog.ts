@@ -92,7 +92,7 @@ export interface LogEnd {
 }
 
 /**
- * Reads a log file from its first byte, in chunks of any size. Only intact records reach the sink, and none after the
+ * Reads a log file in chunks of any size. Only intact records reach the sink, and none after the
  * first invalid one. The bytes from there on serve only to distinguish a torn write from corruption.
  */
 export class LogReader {
@@ -113,8 +113,11 @@ export class LogReader {
   /** In 'suspect': more data follows than one write could have left. */
   #beyond = false;
 
-  constructor(sink: RecordSink) {
+  /** With `from`, the first chunk starts with the record at that offset. */
+  constructor(sink: RecordSink, from = 0) {
     this.#sink = sink;
+    this.#offset = from;
+    if (from > 0) this.#state = 'records';
   }
 
   /** Intact records so far. */

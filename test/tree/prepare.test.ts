@@ -203,7 +203,7 @@ describe('a closing session', () => {
     const id = rig.open(1);
     for (let i = 0; i < 20; i++) rig.run(create(`/e${i}`, { flags: 1 }), id);
     const close = rig.propose({ op: -11 }, id);
-    expect((close.body as unknown as { paths: string[] }).paths).toHaveLength(4);
+    expect((close.body as unknown as { paths: string[] }).paths).toEqual(['/e0', '/e1', '/e2', '/e3', '/./unlisted']);
     expect(rig.propose(create('/e19')).body.type).toBe(1);
     rig.commit();
     expect(rig.tree.getChildren('/')).toEqual(['zookeeper', 'e19']);

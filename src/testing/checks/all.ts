@@ -12,9 +12,13 @@ import { EpochRules } from './epochs.ts';
 import { Leadership } from './leadership.ts';
 import { Ledger, type Report } from './ledger.ts';
 import { Progress } from './progress.ts';
+import type { Proposal } from './proposal.ts';
 import { ReplyOrder } from './reply-order.ts';
 import { SessionRules } from './sessions.ts';
 import { Synchronisations } from './synchronisations.ts';
+
+/** The committed history of each run, from its origin, for further checks in this library's tests. */
+export const COMMITTED = new WeakMap<Checks, readonly Proposal[]>();
 
 /**
  * All invariants of Zab and of the tree, checked at every event.
@@ -51,6 +55,7 @@ export class Checks extends ProbeFanOut {
       new SessionRules(ledger, deliveries),
     ]);
     this.#ledger = ledger;
+    COMMITTED.set(this, deliveries.committed);
   }
 
   /**

@@ -3,6 +3,7 @@ import type { WatchEvent } from '../../api/watches.ts';
 import { Op, Perms } from '../../model/codes.ts';
 import type { Acl, CreateTxn, Id, Stat, Txn, TxnBody } from '../../model/records.ts';
 import { ZXID_NONE, zxidEquals, zxidHex } from '../../model/zxid.ts';
+import { listedIn } from '../../tree/closed-paths.ts';
 import type { Octets } from '../../util/bytes.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { THRESHOLDS } from '../../util/thresholds.ts';
@@ -362,7 +363,7 @@ export class ReferenceTree {
     if (session !== undefined) session.closed ??= this.#position;
     const owned = this.#ephemerals.get(key) ?? new Set();
     const fits = [...owned].reduce((bytes, path) => bytes + 3 * path.length + 4, 0) <= THRESHOLDS.closeSessionBytes;
-    for (const path of paths ?? []) {
+    for (const path of listedIn(paths)) {
       if (owned.has(path)) this.#delete(path, txn);
       else this.#fault(txn, `the end of session 0x${key} deletes ${path}, which it does not own`);
     }

@@ -284,8 +284,16 @@ class TappedStorage implements Storage {
     };
     this.walk.begin(source, (walked) => this.inner.saveSnapshot(walked, this.#onSuccess(done, report)), done);
   }
-  readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean, done: Done): void {
+  readLog(
+    after: Long,
+    upTo: Long,
+    maxBytes: number,
+    sink: (entry: LogEntry) => boolean,
+    done: Done,
+    orSnapshot?: boolean,
+  ): void {
     const { id, probe } = this.tapped;
+    if (orSnapshot) return this.inner.readLog(after, upTo, maxBytes, sink, done, true);
     this.inner.readLog(after, upTo, maxBytes, sink, (error) => {
       probe.did(id, error === null ? 'logReadForLearner' : 'logNotReadForLearner');
       done(error);
