@@ -1,6 +1,7 @@
 import type { Mutant } from './mutant.ts';
 import { accidentMutants } from './of-accidents.ts';
 import { backpressureMutants } from './of-backpressure.ts';
+import { changeStreamMutants } from './of-change-streams.ts';
 import { fleetMutants } from './of-fleets.ts';
 import { memberMutants } from './of-members.ts';
 import { partitionMutants } from './of-partitions.ts';
@@ -28,6 +29,7 @@ export const mutants: readonly Mutant[] = [
   ...storageMutants,
   ...transportMutants,
   ...restoreMutants,
+  ...changeStreamMutants,
   ...fleetMutants,
   ...recipeMutants,
 ].sort((a, b) => b.seeds - a.seeds);

@@ -2,6 +2,7 @@ import type { RunOptions } from '../../src/testing/explore/run.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
 import { bursts } from './bursts.ts';
+import { changeStreams } from './change-streams.ts';
 import {
   busyCleaner,
   flappingClients,
@@ -88,6 +89,7 @@ export const PLANS = {
       faults: drawLonely,
     }),
   restores,
+  'change-streams': changeStreams,
   bursts,
   'link-order': (seed) => proof(seed, { linkOrder: true }),
   liveness,
