@@ -12,6 +12,7 @@ const EXAMPLES = [
   'service-discovery.ts',
   'queue.ts',
   'rate-limiter/main.ts',
+  'read-model/main.ts',
   'fleet/replace-all.ts',
   'custom-transport/main.ts',
   'simulation/main.ts',

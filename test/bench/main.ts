@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { bold, dim, red } from '../../examples/support/print.ts';
 import { big } from './big.ts';
 import { blocked } from './blocked.ts';
+import { changes } from './changes.ts';
 import { crowd } from './crowd.ts';
 import { distant } from './distant.ts';
 import { compare } from './earlier.ts';
@@ -50,6 +51,7 @@ const ROWS: readonly Row[] = [
   recipes,
   queue,
   map,
+  changes,
   measuring,
   testEnsemble,
 ];
