@@ -43,3 +43,19 @@ test.each(['aoa', 'oao'])('%s: the leader removes containers and TTL znodes, and
     await leader.start();
   }
 });
+
+test('Apache applies a closeSession whose list of ephemerals our leader has truncated and marked', async () => {
+  ensemble = await MixedEnsemble.make({ servers: 'oao', ours: { digest: true, maxRequestBytes: 4096 } });
+  await ensemble.startAll();
+  let leader = await ensemble.settled();
+  if (ensemble.apaches.some((member) => member === leader)) {
+    await leader.kill();
+    await ensemble.settled(ensemble.members.filter((member) => member !== leader));
+    await leader.start();
+    leader = await ensemble.settled();
+  }
+  const session = await connect(`127.0.0.1:${leader.clientPort}`, { timeout: 20_000 });
+  for (let i = 0; i < 30; i++) await session.create(`/ephemeral-${i}`.padEnd(100, 'x'), null, { mode: 'ephemeral' });
+  await session.close();
+  expect([...(await ensemble.equalTrees()).keys()].filter((path) => path.startsWith('/ephemeral-'))).toEqual([]);
+});
