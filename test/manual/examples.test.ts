@@ -13,6 +13,7 @@ const root = new URL('../../', import.meta.url);
 
 /** Sections whose block waits for ever. It counts as run when it has printed this. */
 const ENDLESS: Readonly<Record<string, RegExp>> = {
+  'docs/guides/build-a-service.md#a-read-model': /^new$/m,
   'docs/guides/sessions.md#watches': /^created \/config$/m,
   'docs/guides/recipes/shares.md#partitioner': /(?:^working on orders-\d[\s\S]*){4}/m,
   'docs/guides/recipes/shares.md#schedule': /^report for \d{4}-/m,
