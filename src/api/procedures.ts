@@ -30,8 +30,8 @@ export interface Transaction extends ProcedureTree {
   /** Deletes a znode and all its descendants, and returns whether it existed. */
   deleteTree(path: string): boolean;
   /**
-   * Ends the procedure and discards its writes. The call rejects with a `ProcedureError` that has the code REFUSED,
-   * this `reason` (1 to 100 letters, digits, `_`, `-` or `.`) and these `details` after a JSON round trip.
+   * Ends the procedure and discards its writes. The call rejects with a `ProcedureError` that has the code
+   * EXPLICIT_REFUSAL, this `reason` (1 to 100 letters, digits, `_`, `-` or `.`) and these `details`, sent as JSON.
    */
   refuse(reason: string, details?: unknown): never;
 }

@@ -56,8 +56,8 @@ export type TlsFault =
  * - `NODE_STOPPED`: `stop()` was called, or the replica failed.
  * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.
  * - `ABORTED`: the caller's AbortSignal aborted.
- * - `REFUSED`: a procedure refused the call. The error's `reason` is the application's own code.
  * - `HISTORY_LOST`: a change stream cannot continue without a gap.
+ * - `EXPLICIT_REFUSAL`: a procedure refused the call. The error's `reason` is the application's own code.
  * - `BAD_OPTIONS`: an option is invalid.
  * - `PORT_UNAVAILABLE`: a port could not be opened. `cause` is the system error.
  * - `DIRECTORY_LOCKED`: another server has the data directory open.
@@ -72,8 +72,9 @@ export type ErrorCode =
   | 'NODE_STOPPED'
   | 'OVERLOADED'
   | 'ABORTED'
-  | 'REFUSED'
   | 'HISTORY_LOST'
+  // The pattern below covers it, so it does not widen the type that released programs switch over.
+  | 'EXPLICIT_REFUSAL'
   | 'BAD_OPTIONS'
   | 'PORT_UNAVAILABLE'
   | 'DIRECTORY_LOCKED'

@@ -15,17 +15,17 @@ import { MultiError, multiResults, rejectionError } from './results.ts';
 
 /**
  * The error of a failed procedure call, which changed nothing. The code is UNIMPLEMENTED if the leader does not have
- * the procedure, SYSTEM_ERROR if the procedure threw, took too long or returned an invalid value, and REFUSED if it
- * called `tx.refuse`.
+ * the procedure, SYSTEM_ERROR if the procedure threw, took too long or returned an invalid value, and EXPLICIT_REFUSAL
+ * if it called `tx.refuse`.
  */
 export class ProcedureError extends ZabError {
-  /** With REFUSED: the application's own code, as passed to `tx.refuse`. */
+  /** With EXPLICIT_REFUSAL: the application's own code, as passed to `tx.refuse`. */
   declare readonly reason?: string;
-  /** With REFUSED: the details that were passed to `tx.refuse`, after a JSON round trip. */
+  /** With EXPLICIT_REFUSAL: the details that were passed to `tx.refuse`, after a JSON round trip. */
   declare readonly details?: unknown;
 
   constructor(
-    code: 'UNIMPLEMENTED' | 'SYSTEM_ERROR' | 'REFUSED',
+    code: 'UNIMPLEMENTED' | 'SYSTEM_ERROR' | 'EXPLICIT_REFUSAL',
     /** The name of the procedure. */
     readonly procedure: string,
     problem: string,
@@ -84,7 +84,7 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
   if (at === -1) return { results: multiResults(parts), result: answer.result };
   const { problem, refused, refusal } = answer;
   if (problem !== undefined && refusal)
-    return Object.assign(new ProcedureError('REFUSED', name, problem), {
+    return Object.assign(new ProcedureError('EXPLICIT_REFUSAL', name, problem), {
       reason: refusal.reason,
       details: refusal.details,
     });

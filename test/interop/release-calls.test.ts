@@ -37,7 +37,7 @@ test('sets, writing procedures and refusals work through a server of 0.3.0', asy
   const sets = await Promise.all(['1', '2', '3'].map((data) => current.set('/a/b', data)));
   expect(sets.map(({ created }) => created)).toEqual([true, false, false]);
   expect((await oldLocal.call('claim', 'ada')).result).toBe('/names/ada');
-  await expect(current.call('claim', 'ada')).rejects.toMatchObject({ code: 'REFUSED', reason: 'TAKEN' });
+  await expect(current.call('claim', 'ada')).rejects.toMatchObject({ code: 'EXPLICIT_REFUSAL', reason: 'TAKEN' });
   for (const session of [oldRemote, oldLocal])
     await expect(session.call('claim', 'ada')).rejects.toMatchObject({
       code: 'SYSTEM_ERROR',

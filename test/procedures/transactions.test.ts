@@ -83,7 +83,7 @@ test.each(SEATS)('a refusal reaches the caller, writes nothing and is no failure
   }).catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(ProcedureError);
   expect(error).toMatchObject({
-    code: 'REFUSED',
+    code: 'EXPLICIT_REFUSAL',
     outcome: 'not-done',
     procedure: 'run',
     reason: 'SOLD_OUT',
@@ -111,7 +111,7 @@ test.each<[string, (tx: Transaction) => unknown, object]>([
   ['has details that are not JSON', (tx) => tx.refuse('NO', 1n), { code: 'SYSTEM_ERROR' }],
   ['has details that are too large', (tx) => tx.refuse('NO', 'x'.repeat(2 ** 20)), { code: 'SYSTEM_ERROR' }],
   ['writes too much', (tx) => caught(() => tx.set('/a/c', 'x'.repeat(2 ** 20))), { code: 'SYSTEM_ERROR' }],
-  ['catches its refusal', (tx) => caught(() => tx.refuse('NO')), { code: 'REFUSED', reason: 'NO' }],
+  ['catches its refusal', (tx) => caught(() => tx.refuse('NO')), { code: 'EXPLICIT_REFUSAL', reason: 'NO' }],
   ['catches a rejected write', (tx) => caught(() => tx.delete('/a')), { code: 'NOT_EMPTY', path: '/a' }],
   ['creates twice', (tx) => tx.create('/a/b'), { code: 'NODE_EXISTS', results: [null, null, expect.anything()] }],
   ['returns a failing operation', () => [{ type: 'delete', path: '/none' }], { code: 'NO_NODE', path: '/none' }],

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { type CallOptions, type EnsembleNode, OPEN_ACL, type Session, type ZabError } from '../../src/index.ts';
+import { type CallOptions, type EnsembleNode, OPEN_ACL, Op, type Session, type ZabError } from '../../src/index.ts';
 import type { Clock } from '../../src/seams/clock.ts';
 import { listenToAbort, unlistenToAbort } from '../../src/session/abort.ts';
 import { signalOf } from '../../src/session/deadline.ts';
@@ -40,7 +40,7 @@ const CALLS: Record<CallName, (session: Session, options: CallOptions) => Promis
 };
 
 async function ensemble(): Promise<{ sim: Simulation; node: EnsembleNode }> {
-  const sim = createSimulation({ seed: 3 });
+  const sim = createSimulation({ seed: 3, ensemble: { reconfigEnabled: true } });
   onTestFinished(() => sim.close());
   await sim.start();
   const nodes: EnsembleNode[] = [];
@@ -143,4 +143,15 @@ test('a deadline has a timer only while a call listens, and none beyond the limi
   expect([...timers]).toEqual([{ ms: 2 ** 31 - 1 }]);
   unlistenToAbort(signal, call);
   expect(timers.size).toBe(0);
+});
+
+test('a reconfiguration that times out after its request was lost has an unknown outcome', async () => {
+  const { sim, node } = await ensemble();
+  const leader = sim.leader!;
+  const removed = sim.servers.find((id) => id !== node.id && id !== leader)!;
+  const call = node.reconfigure({ remove: [removed] }, { timeout: 60_000 });
+  sim.addProbe({
+    applied: (server, { header }) => server === leader && header.type === Op.reconfig && sim.isolate(node.id),
+  });
+  await expect(sim.run(call, 120_000)).rejects.toMatchObject({ code: 'OPERATION_TIMEOUT', outcome: 'unknown' });
 });

@@ -123,7 +123,12 @@ class Ledger {
   }
 }
 
-const CODES = { throws: 'SYSTEM_ERROR', refused: 'NOT_EMPTY', refuses: 'REFUSED', hides: 'REFUSED' } as const;
+const CODES = {
+  throws: 'SYSTEM_ERROR',
+  refused: 'NOT_EMPTY',
+  refuses: 'EXPLICIT_REFUSAL',
+  hides: 'EXPLICIT_REFUSAL',
+} as const;
 
 /**
  * Amounts are moved between accounts by a procedure. Their sum never changes, each acknowledged call
