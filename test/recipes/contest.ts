@@ -124,6 +124,14 @@ export const KINDS = [
   'clockJump',
 ] as const;
 
+/** Gives the network clients a latency at which the others write several times per round trip. */
+export function distanceClients(sim: Simulation): void {
+  for (const { id } of sim.clients)
+    for (const server of sim.servers) sim.network.slow(server, id, { latency: { min: 10, max: 30 } });
+  // The end of a fault restores the links.
+  sim.clock.setTimer(250, () => distanceClients(sim));
+}
+
 /** Demands a condition that must hold at some moment after the faults, while the clients go on. */
 export type Eventually = (rule: string, condition: () => boolean) => void;
 

@@ -1,7 +1,7 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { json, SharedMap } from 'zab-ensemble/recipes';
 import type { ExploreOptions, Simulation } from 'zab-ensemble/testing';
-import { type Client, type Contender, contest, KINDS, type Rule } from '../contest.ts';
+import { type Client, type Contender, contest, distanceClients, KINDS, type Rule } from '../contest.ts';
 import { atOldServers, withoutEventZxids } from '../old-server.ts';
 
 type Tree = ReturnType<Simulation['treeOf']>;
@@ -150,6 +150,7 @@ const withOptions =
     const begin = (sim: Simulation): Contender => {
       const history = new History(sim);
       let writes = 0;
+      if (sim.seed % 2 === 0) distanceClients(sim);
       return async (client) => {
         for (; ; await client.sleep(100)) {
           await using map = await open(client).catch((error: unknown) => {

@@ -1,7 +1,7 @@
 import { compareZxid, type Session, ZabError, type ZnodeData } from 'zab-ensemble';
 import { mirrorTree, type SubtreeReader, type TreeMirror } from 'zab-ensemble/recipes';
 import type { Chance, ExploreOptions, Simulation } from 'zab-ensemble/testing';
-import { type Contender, contest, type Rule } from '../contest.ts';
+import { type Contender, contest, distanceClients, type Rule } from '../contest.ts';
 import { atOldServers, withoutEventZxids } from '../old-server.ts';
 
 type Zxid = Session['id'];
@@ -93,6 +93,7 @@ const FAULTS: ExploreOptions['faults'] = {
 export const mirror: Rule = (options) => {
   const begin = (sim: Simulation): Contender => {
     const history = new History(sim);
+    if (sim.seed % 2 === 0) distanceClients(sim);
     return async ({ source, clock, sleep, chance, label, turn }) => {
       const isWhole = chance.chance(0.8);
       const from = chance.chance(0.2)
