@@ -25,7 +25,7 @@ const SETS = 4000;
 const LANES = 32;
 
 const [dataDir, count, source] = process.argv.slice(2);
-const keys = Array.from({ length: Number(count) }, (_, i) => `flag-${i}`);
+const keys = Array.from({ length: Number(count) }, (_, i) => `checkout.dark-mode.${i}`);
 const flagOf = (i: number): Flag => ({ percent: i % 100, owner: 'checkout' });
 /** Visits the keys in a scattered order. */
 const keyAt = (i: number): string => keys[(i * 7919) % keys.length];
@@ -48,8 +48,9 @@ const openMs = performance.now() - begun;
 const bytesPerKey = ((await liveBytes()) - before) / keys.length;
 if (shared.size !== keys.length) throw new Error(`the map has ${shared.size} keys`);
 
-// Two functions, so that each call site sees one type.
-const plain = new Map(shared);
+// The plain Map has the very strings that are looked up, which is its best case. Each map has its own loop, so that
+// each call site sees one type.
+const plain = new Map(keys.map((key) => [key, { ...shared.get(key)! }]));
 const order = Array.from({ length: READS }, (_, i) => keyAt(i));
 function readShared(): number {
   let sum = 0;

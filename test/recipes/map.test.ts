@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { digestId, type EnsembleNode, Perms, type Session } from 'zab-ensemble';
 import {
   bytes,
@@ -11,6 +11,7 @@ import {
   text,
 } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { THRESHOLDS } from '../../src/util/thresholds.ts';
 import { atOldServer, replaced, withoutEventZxids } from './old-server.ts';
 
 let sim: Simulation;
@@ -175,6 +176,8 @@ describe('keys', () => {
     '..': '%2E.',
     '.map': '%2Emap',
     'a.b': 'a.b',
+    ['__proto__']: '__proto__',
+    7: '7',
     '\0': '%00',
     größe: 'größe',
     '😀': '%F0%9F%98%80',
@@ -193,7 +196,8 @@ describe('keys', () => {
     await session.create(`${path}/a.b/below`, 'foreign');
     expect(entriesAt(path)).toEqual(expect.arrayContaining(Object.values(NAMES)));
     expect(Object.fromEntries(await open(await sim.connect(), path, text))).toEqual(NAMES);
-    expect(Object.fromEntries(map)).toEqual(NAMES);
+    expect(Object.keys(NAMES).map((key) => map.get(key))).toEqual(Object.values(NAMES));
+    expect([map.size, map.has('toString'), map.get(7 as never)]).toEqual([Object.keys(NAMES).length, false, undefined]);
     await map.close();
   });
 
@@ -407,6 +411,34 @@ it('continues in the next session of a kept session, and reports only what chang
   await sim.run(map.set('new', 1));
   expect([events[0], events.slice(1).sort()]).toEqual([false, ['gone', 'new', true]]);
 });
+
+it.each([{}, { threadLatency: [0.01, 0.1] as const }])(
+  'follows a replaced tree as one step with %j',
+  async (options) => {
+    const own = createSimulation({ seed: 3, ...options });
+    await own.start();
+    const [behind, ahead] = own.servers.filter((id) => id !== own.leader);
+    const [map, writer] = await own.run(
+      Promise.all([behind, ahead].map((id) => SharedMap.open(own.node(id), '/map', { codec: number }))),
+    );
+    await own.run(map.transaction((tx) => ['same', 'changed', 'gone'].map((key) => tx.set(key, 1))));
+    const seen: string[] = [];
+    map.on('change', ({ key }) => seen.push(`${key}: ${[...map].sort().join(' ')}`));
+    // The leader no longer has these transactions for the follower.
+    const { commitLogBytes, logSyncBytes } = THRESHOLDS;
+    onTestFinished(() => void Object.assign(THRESHOLDS, { commitLogBytes, logSyncBytes }));
+    Object.assign(THRESHOLDS, { commitLogBytes: 1, logSyncBytes: 1 });
+    own.isolate(behind);
+    await own.until(() => !map.isCurrent);
+    await own.run(Promise.all([writer.set('changed', 2), writer.delete('gone'), writer.set('new', 3)]));
+    const snapshots = (): number => own.node(own.leader!).metrics().snapshotsSent;
+    const before = snapshots();
+    own.heal();
+    await own.run(map.sync());
+    await own.until(() => snapshots() === before + 1);
+    expect(seen.sort()).toEqual(['changed', 'gone', 'new'].map((key) => `${key}: changed,2 new,3 same,1`));
+  },
+);
 
 it('stays readable after close and after its node has shut down, and refuses writes', async () => {
   const path = newPath();

@@ -45,6 +45,9 @@ interface Step {
 /** Znodes that are loaded in one turn of the event loop. */
 const LOAD_SLICE = 500;
 
+/** Excludes what might be an array index, which is slow as a property name. */
+const isIndexed = (key: string): boolean => typeof key === 'string' && (key.length > 10 || key.charCodeAt(0) > 0x39);
+
 const revisionOf = ({ mzxid, mtime, version }: Stat): Revision => ({ mzxid, mtime, version });
 
 /** The time distinguishes the equal zxids of a history that a restore has replaced. */
@@ -67,9 +70,14 @@ export class Contents<T> {
   incarnation: Long | undefined;
   /** The mirror's zxid at the last change. */
   zxid: Long = ZXID_NONE;
-  /** Whether a value has ever needed copies. Until then `values` can be read directly. */
+  /** Whether a value has ever needed copies. Until then stored values can be returned directly. */
   hasBinary = false;
   listener: ContentsListener<T> | undefined;
+  /**
+   * The same as `values`, for lookups. V8 interns property names and the strings that are looked up, and then compares
+   * addresses. A `Map` would compare the characters of the caller's string with ours, which takes twice as long.
+   */
+  readonly #index: Record<string, T | Binary<T>> = Object.create(null);
   readonly #mirror: TreeMirror;
   readonly #layout: Layout;
   readonly #codec: Codec<T, never>;
@@ -89,8 +97,12 @@ export class Contents<T> {
     });
   }
 
+  has(key: string): boolean {
+    return isIndexed(key) ? key in this.#index : this.values.has(key);
+  }
+
   get(key: string): T | undefined {
-    const stored = this.values.get(key);
+    const stored = isIndexed(key) ? this.#index[key] : this.values.get(key);
     return this.hasBinary ? readable(stored) : (stored as T | undefined);
   }
 
@@ -158,15 +170,17 @@ export class Contents<T> {
     if (znode === undefined) {
       if (this.unreadable.get(key)?.code === 'MARSHALLING_ERROR') this.unreadable.delete(key);
       this.revisions.delete(key);
-      values.delete(key);
+      this.#remove(key);
     } else {
       this.unreadable.delete(key);
       this.revisions.set(key, revisionOf(znode.stat));
       try {
-        values.set(key, decoded(this.#decoder, znode.data ?? new Uint8Array(), path));
+        const stored = decoded(this.#decoder, znode.data ?? new Uint8Array(), path);
+        if (isIndexed(key)) this.#index[key] = stored;
+        values.set(key, stored);
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
-        values.delete(key);
+        this.#remove(key);
         this.unreadable.set(key, error);
         if (listener !== undefined) notices.push(() => listener.unreadable(error, key));
       }
@@ -174,6 +188,11 @@ export class Contents<T> {
     if (listener === undefined || !(hadValue || values.has(key))) return;
     const change: MapChange<T> = { key, value: this.get(key), previous };
     notices.push(() => listener.changed(change));
+  }
+
+  #remove(key: string): void {
+    this.values.delete(key);
+    delete this.#index[key];
   }
 
   readonly #decoder: Pick<Codec<T | Binary<T>>, 'decode'> = {

@@ -1,4 +1,5 @@
 import { badArgument, show } from '../../session/arguments.ts';
+import { detached } from '../../util/bytes.ts';
 import { childPath } from '../own-znode.ts';
 
 /* The znodes of a map (docs/guides/recipes/map.md#znodes). All clients must agree on everything here. */
@@ -90,7 +91,7 @@ export class Layout {
 
   /** The key, if `path` is an entry. */
   entryAt(path: string): string | undefined {
-    return path.length > this.#entries.length ? keyOf(path.slice(this.#entries.length)) : undefined;
+    return path.length > this.#entries.length ? keyOf(detached(path.slice(this.#entries.length))) : undefined;
   }
 
   /** The key, if `path` is the expiry of one. */

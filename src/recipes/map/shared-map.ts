@@ -10,7 +10,7 @@ import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
 import { checkedOptions, warnOfIgnored } from '../options.ts';
-import { type Codec, checkedCodec, isThenable } from '../values/codecs.ts';
+import { type Codec, checkedCodec, isThenable, roundTrip } from '../values/codecs.ts';
 import { clockOf, until, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { readable } from './immutable.ts';
@@ -152,7 +152,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   /** Whether a key has a value. */
   has(key: string): boolean {
-    return this.#contents.values.has(key);
+    return this.#contents.has(key);
   }
 
   /** The number of keys that have a value. */
@@ -263,9 +263,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const body = (draft: Draft<T, Input>): T | undefined => {
       const value = this.#synchronous(change(draft.get(key)));
       if (value === undefined) return void draft.delete(key);
-      const { data } = putOf(this.#parts, key, value, undefined);
-      draft.put(key, { data, expiry: keepsExpiry ? this.#contents.deadlineOf(key)?.toString() : expiry });
-      return draft.get(key);
+      const stored = roundTrip(this.#parts.codec, value, this.#parts.layout.entryOf(key));
+      draft.put(key, { data: stored.data, expiry: keepsExpiry ? this.#contents.deadlineOf(key)?.toString() : expiry });
+      return stored.value;
     };
     return this.#submit({ key, queue: this.#parts.layout.queueOf(key), body }, options);
   }
