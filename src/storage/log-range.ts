@@ -61,6 +61,8 @@ export function* readRange(
   let bytes = 0;
   let isEnough = false;
   let error: Error | undefined;
+  /** A torn write at the end of a file. As in a recovery, it is harmless if the next zxid of the epoch follows. */
+  let torn: Error | undefined;
   for (const file of logs.slice(firstLogFor(logs, after))) {
     const limit = file.path === durable.path ? durable.position : Number.MAX_SAFE_INTEGER;
     const take: RecordSink = (zxid, payload, offset) => {
@@ -72,6 +74,8 @@ export function* readRange(
       if (compareZxid(zxid, upTo) > 0) return false;
       if (!followsInHistory(last, zxid) || (zxid.high !== last.high && passesOver(last, zxid)))
         error = gap(file, offset, last, zxid);
+      if (zxid.high !== last.high) error ??= torn;
+      torn = undefined;
       bytes += payload.length;
       if (bytes > maxBytes) error = new Error(`readLog: more than ${maxBytes} bytes after ${formatZxid(after)}`);
       if (error !== undefined) return false;
@@ -82,9 +86,11 @@ export function* readRange(
     };
     const { end } = yield* readLogFile(disk, file, limit, take, bookmarks.find(after, file));
     if (error !== undefined) throw error;
-    if (end.kind === 'corrupt' || end.kind === 'torn') throw corruptionError(file, end);
+    if (end.kind === 'corrupt') throw corruptionError(file, end);
+    if (end.kind === 'torn') torn = corruptionError(file, end);
     if (end.kind === 'stopped' || file.path === durable.path) break;
   }
+  if (torn !== undefined) throw torn;
   if (last === undefined) throw new Error(`readLog: ${formatZxid(after)} is not in the log`);
   if (!isEnough && passesOver(last, nextZxid(upTo)))
     throw new Error(`readLog: transactions are missing after ${formatZxid(last)}`);

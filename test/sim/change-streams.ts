@@ -188,6 +188,7 @@ class Streams {
     const reason = Object.entries({
       restore: later.some(({ isRestore }) => isRestore),
       'snapshot from the leader': last.zxid.lt(this.#installed.get(server)!),
+      'corrupt file': this.#sim.disk(server).counts.rot > 0,
       purge: last.zxid.lt(oldest),
       'truncated list of ephemerals': later.some(({ isUnlisted }) => isUnlisted),
     }).find(([, holds]) => holds)?.[0];

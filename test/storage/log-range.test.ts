@@ -43,3 +43,12 @@ it('a read continues where an earlier one has ended, without reading the start o
   expect(await read(makeZxid(1, 4), 2)).toEqual([5, 6]);
   await expect(read(makeZxid(1, 2), 2)).rejects.toThrow(/corrupt at offset 16/);
 });
+
+it('a read passes a torn write that the next file continues, as a recovery does', async () => {
+  const past = new Past();
+  const empty = past.snapshot();
+  for (let i = 1; i <= 4; i++) past.create(1, i, `/${i}`);
+  const [name, content] = past.log(0, 3);
+  const { read } = await opened([empty, [name, (content as Uint8Array).slice(0, -5)], past.log(2, 4)]);
+  expect(await read(ZXID_NONE, 9)).toEqual([1, 2, 3, 4]);
+});
