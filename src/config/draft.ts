@@ -1,5 +1,6 @@
 import type Long from 'long';
 import type { PortableNodeOptions } from '../api/node-options.ts';
+import type { Procedure } from '../api/procedures.ts';
 import type { AdminOptions, PrometheusOptions } from '../seams/http.ts';
 import type { QuorumSecurity } from '../seams/quorum-security.ts';
 import type { ClientSecurity, TlsOptions } from '../seams/tls.ts';
@@ -20,6 +21,8 @@ export interface ZooCfgOptions
     >,
     QuorumSecurity,
     ClientSecurity {
+  /** A configuration file never sets it. */
+  readonly procedures?: Readonly<Record<string, Procedure>>;
   /** The configuration version, from the suffix of the dynamic file name. */
   readonly configVersion?: Long;
   /** From `DigestAuthenticationProvider.digestAlg`. */

@@ -52,10 +52,22 @@ const isMadeHere = (type: ts.TypeNode | undefined): boolean =>
     ? type.types.every(isMadeHere)
     : ts.isTypeReferenceNode(type) && MADE_HERE.includes(type.typeName.getText()));
 
+const ANY = factory.createKeywordTypeNode(ts.SyntaxKind.AnyKeyword);
+
+/** A program can also pass such an object back as the result of an asynchronous callback. */
+function comparableParameterType(type: ts.TypeNode | undefined): ts.TypeNode | undefined {
+  if (isMadeHere(type)) return ANY;
+  if (type === undefined || !ts.isFunctionTypeNode(type) || !ts.isTypeReferenceNode(type.type)) return type;
+  const { typeName, typeArguments } = type.type;
+  if (typeName.getText() !== 'Promise' || !isMadeHere(typeArguments?.[0])) return type;
+  const result = factory.createTypeReferenceNode('Promise', [ANY]);
+  return factory.updateFunctionTypeNode(type, type.typeParameters, type.parameters, result);
+}
+
 /** The parameters of a function that programs call. */
 const comparableParameters = ({ parameters }: ts.SignatureDeclaration): ts.ParameterDeclaration[] =>
   parameters.map((one) => {
-    const type = isMadeHere(one.type) ? factory.createKeywordTypeNode(ts.SyntaxKind.AnyKeyword) : one.type;
+    const type = comparableParameterType(one.type);
     return factory.updateParameterDeclaration(
       one,
       one.modifiers,

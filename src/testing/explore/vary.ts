@@ -1,3 +1,4 @@
+import type { Procedure } from '../../api/procedures.ts';
 import type { SimulatedServer, SimulationOptions } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
 
@@ -5,7 +6,9 @@ import { Chance } from '../time/chance.ts';
  * Generates an ensemble and its environment from a seed: sizes, weights, limits and speeds. All choices are valid, and
  * many are unusual.
  */
-export function drawOptions(seed: number): SimulationOptions {
+export function drawOptions(
+  seed: number,
+): SimulationOptions & { readonly ensemble?: { readonly procedures?: Readonly<Record<string, Procedure>> } } {
   const chance = new Chance(seed, 'options');
   const tickTime = chance.pick([100, 200, 500]);
   // Small values in half of the runs, so that snapshots, log reads and new files happen often
