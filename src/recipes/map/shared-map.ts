@@ -89,8 +89,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const contents = new Contents(mirror, layout, codec);
     const parts = { layout, contents, codec };
     const writer = new Writer(source, parts, clock, async ({ lastZxid }, signal) => {
-      // A node reports a change before its session does.
       if (!isNode) await mirror.reached(lastZxid, { signal });
+      // A node reports a change before its session does, but only while it serves.
+      else if (!mirror.isCurrent) await mirror.ready({ signal });
       contents.apply();
     });
     this.#source = source;

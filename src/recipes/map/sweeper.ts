@@ -1,11 +1,12 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
+import { compareZxid } from '../../model/zxid.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { inSession } from '../in-session.ts';
 import { Heap } from '../queues/heap.ts';
 import { randomOf, retryOnConnectionLoss } from '../waits.ts';
-import type { Expiry } from './contents.ts';
+import type { Expiry, Revision } from './contents.ts';
 import type { Draft, MapParts } from './transaction.ts';
 import type { Writer } from './writer.ts';
 
@@ -23,6 +24,13 @@ interface Due {
   readonly name: string;
   readonly time: number;
 }
+
+/** The leader's time, as a write has revealed it. */
+type Now = Pick<Revision, 'mtime' | 'mzxid'>;
+
+/** A later write can have a deadline before `now`, if its leader has a slower clock. */
+const isDue = (expiry: Expiry | undefined, now: Now): boolean =>
+  expiry !== undefined && expiry.deadline <= now.mtime && compareZxid(expiry.mzxid, now.mzxid) < 0;
 
 export interface SweeperHost<T, Input> {
   readonly source: Session | KeptSession;
@@ -110,26 +118,26 @@ export class Sweeper<T, Input> {
     this.plan();
   }
 
-  #dueAt(now: number): string[] {
-    return this.#due.first(BATCH, ({ time }) => time <= now).map(({ name }) => name);
+  #dueAt(now: Now): string[] {
+    const { expiries } = this.#host.parts.contents;
+    const accept = ({ name, time }: Due): boolean => time <= now.mtime && isDue(expiries.get(name), now);
+    return this.#due.first(BATCH, accept).map(({ name }) => name);
   }
 
-  /** Resolves to the leader's time, which only a write reveals. */
-  async #askLeader(): Promise<number> {
+  async #askLeader(): Promise<Now> {
     const { source, parts, clock, closing: signal } = this.#host;
     const touch = (session: Session) =>
       retryOnConnectionLoss(session, signal, () => session.setData(parts.layout.internal, '', { signal }));
-    const { mtime } = await inSession(source, signal, touch, true);
-    this.#offset = mtime - clock.wall();
-    return mtime;
+    const now = await inSession(source, signal, touch, true);
+    this.#offset = now.mtime - clock.wall();
+    return now;
   }
 
-  async #delete(keys: readonly string[], now: number): Promise<void> {
+  async #delete(keys: readonly string[], now: Now): Promise<void> {
     const { parts, writer, closing } = this.#host;
     const body = (draft: Draft<T, Input>): void => {
       for (const key of keys) {
-        const expiry = parts.contents.expiries.get(key);
-        if (expiry === undefined || expiry.deadline > now) continue;
+        if (!isDue(parts.contents.expiries.get(key), now)) continue;
         // Without a deadline, a client that did not know of the expiry has replaced or deleted the entry.
         if (parts.contents.deadlineOf(key) === undefined) draft.dropExpiry(key);
         else draft.delete(key);
@@ -144,7 +152,8 @@ export class Sweeper<T, Input> {
       const half = keys.length >> 1;
       if (half > 0) for (const part of [keys.slice(0, half), keys.slice(half)]) await this.#delete(part, now);
       else {
-        if (parts.contents.expiries.has(keys[0])) this.#due.add({ name: keys[0], time: now + RETRY_PAUSE });
+        if (isDue(parts.contents.expiries.get(keys[0]), now))
+          this.#due.add({ name: keys[0], time: now.mtime + RETRY_PAUSE });
         this.#host.failed(error);
       }
     }

@@ -34,8 +34,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the key was due when the sweep began',
     rule: 'map',
     file: 'src/recipes/map/sweeper.ts',
-    find: '        if (expiry === undefined || expiry.deadline > now) continue;\n',
-    replace: '        if (expiry === undefined) continue;\n',
+    find: '        if (!isDue(parts.contents.expiries.get(key), now)) continue;\n',
+    replace: '        if (!parts.contents.expiries.has(key)) continue;\n',
     seeds: 30,
   },
   {

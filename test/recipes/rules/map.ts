@@ -31,7 +31,8 @@ class History {
   readonly #versions = new Map<string, string>();
   readonly #broken: string[] = [];
   #zxid: Session['id'] | undefined;
-  #deadline: number | undefined;
+  /** `latest` is the highest time of any leader since the write. */
+  #lease: { readonly id: string; readonly deadline: number; latest: number } | undefined;
 
   constructor(sim: Simulation) {
     sim.addProbe({
@@ -52,11 +53,14 @@ class History {
       if ((this.#versions.get(value.id) ?? version) !== version) this.#broken.push(`ExactlyOnce: ${value.id}`);
       this.#versions.set(value.id, version);
       if (!this.#firstWith.has(value.id)) this.#firstWith.set(value.id, this.#states.length);
-      if (key === LEASE) this.#deadline = znode.stat.mtime + (value.ttl ?? Number.POSITIVE_INFINITY);
+      if (key === LEASE && value.id !== this.#lease?.id)
+        this.#lease = { id: value.id, deadline: znode.stat.mtime + value.ttl!, latest: 0 };
     }
-    if (!entries.has(LEASE) && this.#deadline !== undefined) {
-      if (time < this.#deadline) this.#broken.push(`NeverEarly: deleted at ${time}, due at ${this.#deadline}`);
-      this.#deadline = undefined;
+    const lease = this.#lease;
+    if (lease !== undefined) lease.latest = Math.max(lease.latest, time);
+    if (lease !== undefined && !entries.has(LEASE)) {
+      if (lease.latest < lease.deadline) this.#broken.push(`NeverEarly: deleted at ${time}, due at ${lease.deadline}`);
+      this.#lease = undefined;
     }
     if (ACCOUNTS.reduce((sum, key) => sum + (entries.get(key)?.amount ?? 0), 0) !== 0)
       this.#broken.push(`Serializable: ${JSON.stringify([...entries])}`);
@@ -161,9 +165,7 @@ const withOptions =
         }
       };
     };
-    // Without clock jumps, after which a later transaction can have an earlier time.
-    const kinds = KINDS.filter((kind) => kind !== 'clockJump');
-    return contest(begin, { faults: { kinds, clients: 2, longest: 2500 }, ...more, ...options });
+    return contest(begin, { faults: { kinds: [...KINDS], clients: 2, longest: 2500 }, ...more, ...options });
   };
 
 /**
