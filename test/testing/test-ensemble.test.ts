@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { createConnection } from 'node:net';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { connect, formatZxid, type Session } from '../../src/index.ts';
-import { json, Lock, Queue } from '../../src/recipes/index.ts';
+import { json, keepSession, Lock, Queue } from '../../src/recipes/index.ts';
 import { createTestEnsemble, type TestEnsemble, type TestEnsembleOptions } from '../../src/testing/index.ts';
 
 const cleanups: (() => unknown)[] = [];
@@ -160,6 +160,16 @@ describe('expire', () => {
     expect(session.state).toBe('expired');
   });
 
+  test('expires the current session of node.session', async () => {
+    const ensemble = await start(1);
+    const { session } = ensemble.node(1);
+    await expect(ensemble.expire(session)).rejects.toMatchObject({ code: 'UNKNOWN_SESSION' });
+    const first = await session.ready();
+    await ensemble.expire(session);
+    expect(first.state).toBe('expired');
+    expect(await session.ready()).not.toBe(first);
+  });
+
   test('accepts an id in every form, and rejects anything else', async () => {
     const ensemble = await start(1);
     const forms = [(s: Session) => s.id, (s: Session) => s.id.toBigInt(), (s: Session) => formatZxid(s.id)];
@@ -168,7 +178,9 @@ describe('expire', () => {
       await ensemble.expire(form(session));
       expect(session.state).toBe('expired');
     }
-    for (const bad of [undefined, 'one', new Uint8Array(7), ensemble.node(1).session])
+    const kept = keepSession(() => ensemble.openSession());
+    cleanups.push(() => kept.close());
+    for (const bad of [undefined, 'one', new Uint8Array(7), kept])
       await expect(ensemble.expire(bad as string)).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
   });
 });
