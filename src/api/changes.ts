@@ -55,7 +55,7 @@ export interface ChangesOptions {
   readonly since?: LongInput | null;
   /**
    * If this replica does not have the transactions that come next, the stream continues with a new copy instead of
-   * throwing HISTORY_LOST.
+   * throwing EXPIRED_HISTORY.
    *
    * @default false
    */

@@ -165,7 +165,7 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    * behind reads from the log and delays nobody. ACLs do not apply.
    *
    * It waits while the node is not serving, and ends when the signal aborts, the loop exits or the node stops. It throws
-   * HISTORY_LOST where it would have to skip a transaction, and NODE_STOPPED if the node fails or had stopped before.
+   * EXPIRED_HISTORY where it would have to skip a transaction, and NODE_STOPPED if the node fails or has stopped.
    */
   changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeSet>;
   /** Returns the counters and gauges of this node by name, for monitoring. Counters accumulate from the start. */

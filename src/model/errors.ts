@@ -56,7 +56,7 @@ export type TlsFault =
  * - `NODE_STOPPED`: `stop()` was called, or the replica failed.
  * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.
  * - `ABORTED`: the caller's AbortSignal aborted.
- * - `HISTORY_LOST`: a change stream cannot continue without a gap.
+ * - `EXPIRED_HISTORY`: a change stream cannot continue without a gap.
  * - `EXPLICIT_REFUSAL`: a procedure refused the call. The error's `reason` is the application's own code.
  * - `BAD_OPTIONS`: an option is invalid.
  * - `PORT_UNAVAILABLE`: a port could not be opened. `cause` is the system error.
@@ -72,7 +72,7 @@ export type ErrorCode =
   | 'NODE_STOPPED'
   | 'OVERLOADED'
   | 'ABORTED'
-  | 'HISTORY_LOST'
+  | 'EXPIRED_HISTORY'
   // The pattern below covers it, so it does not widen the type that released programs switch over.
   | 'EXPLICIT_REFUSAL'
   | 'BAD_OPTIONS'

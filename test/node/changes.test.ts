@@ -111,7 +111,7 @@ describe.each([
     const { open, write, since } = await start({ ...options, ensemble: { snapCount: 10 } });
     await write(100);
     await expect(open({ since }).next()).rejects.toMatchObject({
-      code: 'HISTORY_LOST',
+      code: 'EXPIRED_HISTORY',
       path: '/a',
       message: expect.stringMatching(/after 0x1\w+ are not available.*is not in the log.*copyIfLost/),
     });
@@ -138,7 +138,9 @@ test('a stream can start at the snapshot with which its server has joined', asyn
   const since = sim.node(other).tree.lastZxid;
   await write(5);
   expect(await open({ since }, sim.node(other)).text()).toBe('dataChanged /a=0');
-  await expect(open({ since: since.sub(1) }, sim.node(other)).next()).rejects.toMatchObject({ code: 'HISTORY_LOST' });
+  await expect(open({ since: since.sub(1) }, sim.node(other)).next()).rejects.toMatchObject({
+    code: 'EXPIRED_HISTORY',
+  });
 });
 
 test('a member that lags behind a position waits for it', async () => {
@@ -165,10 +167,12 @@ test('a stream waits for transactions that its server has applied but not yet lo
 
 test('a position that this ensemble has never had is refused', async () => {
   const { node, open, since } = await start();
-  await expect(open({ since: since.add(1000) }).next()).rejects.toThrow(/HISTORY_LOST.*ends at 0x/);
+  await expect(open({ since: since.add(1000) }).next()).rejects.toThrow(/EXPIRED_HISTORY.*ends at 0x/);
   const { position } = await open().next();
   const foreign = position.replace(node.ensembleId!, '0123456789abcdef');
-  await expect(open({ since: foreign }).next()).rejects.toThrow(/HISTORY_LOST.*belongs to ensemble 0123456789abcdef/);
+  await expect(open({ since: foreign }).next()).rejects.toThrow(
+    /EXPIRED_HISTORY.*belongs to ensemble 0123456789abcdef/,
+  );
 });
 
 test('the position of a quiet subtree advances', async () => {
@@ -193,7 +197,7 @@ test('ephemerals that a closeSession does not list are delivered live, and never
   await sim.advance(100);
   await sim.run(() => session.close());
   expect(textOf((await sim.run(() => next)).value)).toBe('deleted /a/x, deleted /a/y, deleted /a/z');
-  await expect(open({ since }).next()).rejects.toThrow(/HISTORY_LOST.*does not list all ephemeral znodes/);
+  await expect(open({ since }).next()).rejects.toThrow(/EXPIRED_HISTORY.*does not list all ephemeral znodes/);
 });
 
 test('a list of ephemerals is not trusted if an earlier release might have truncated it', () => {

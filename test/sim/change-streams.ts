@@ -143,7 +143,7 @@ class Streams {
           this.#check(consumer, element);
         }
       } catch (error) {
-        if (!(error instanceof ZabError) || error.code !== 'HISTORY_LOST') throw error;
+        if (!(error instanceof ZabError) || error.code !== 'EXPIRED_HISTORY') throw error;
         this.#checkLoss(consumer);
       }
     }

@@ -157,7 +157,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
 
   /** Starts again with a copy, if the error and the options allow that. */
   #recover(error: unknown): Step {
-    if (!this.#options.copyIfLost || !(error instanceof ZabError) || error.code !== 'HISTORY_LOST') throw error;
+    if (!this.#options.copyIfLost || !(error instanceof ZabError) || error.code !== 'EXPIRED_HISTORY') throw error;
     const { logger, id } = this.#host.options;
     logger('info', `a change stream continues with a copy: ${error.message}`, { server: id });
     this.#replay = null;
@@ -277,7 +277,13 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
   #lost(reason: string, cause?: Error): ZabError {
     const what = `the changes of ${this.#path} after ${formatZxid(this.#cursor)} are not available, because ${reason}`;
     const advice = this.#options.copyIfLost ? '' : '. Start again with a copy: omit since, or set copyIfLost';
-    return new ZabError('HISTORY_LOST', `HISTORY_LOST: ${what}${advice}`, 'not-done', this.#path, cause && { cause });
+    return new ZabError(
+      'EXPIRED_HISTORY',
+      `EXPIRED_HISTORY: ${what}${advice}`,
+      'not-done',
+      this.#path,
+      cause && { cause },
+    );
   }
 
   // ---- waits ----
