@@ -1,5 +1,5 @@
 import { connect, createEnsembleNode } from 'zab-ensemble';
-import { json, SharedMap } from 'zab-ensemble/recipes';
+import { json, keepSession, SharedMap } from 'zab-ensemble/recipes';
 import { freePorts } from '../../examples/support/ports.ts';
 import { liveBytes } from './live-memory.ts';
 import { spread } from './stats.ts';
@@ -39,7 +39,10 @@ for (let at = 0; at < keys.length; at += 1000) {
     batch.map((key, i) => ({ type: 'create', path: `/flags/${key}`, data: JSON.stringify(flagOf(i)) })),
   );
 }
-const session = source === 'session' ? await connect(`127.0.0.1:${clientPort}`) : undefined;
+// On a busy machine the read loops can block the event loop for longer than a session lasts.
+const address = `127.0.0.1:${clientPort}`;
+const session = source === 'session' ? keepSession((signal) => connect(address, { signal })) : undefined;
+await session?.ready();
 
 const before = await liveBytes();
 const begun = performance.now();
@@ -85,6 +88,7 @@ async function microsPerSet(): Promise<number> {
   const { user, system } = process.cpuUsage(start);
   return (user + system) / SETS;
 }
+await shared.sync();
 await microsPerSet();
 
 const figures: MapFigures = {
