@@ -119,7 +119,7 @@ export const storageMutants: readonly Mutant[] = [
     why: 'everything after the zxid is removed',
     file: logs,
     find: '      if (compareZxid(found, zxid) > 0) {\n',
-    replace: '      if (compareZxid(found, nextZxid(zxid)) > 0) {\n',
+    replace: '      if (compareZxid(found, zxid.add(1)) > 0) {\n',
     seeds: 10,
     plan: 'truncations',
   },
