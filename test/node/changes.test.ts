@@ -230,6 +230,7 @@ test.each([
   ['/a', { since: 5 }],
   ['/a', { since: '' }],
   ['/a', { since: '0x1@x' }],
+  ['/a', { position: '0x100000001' }],
   ['/a', { copyIfLost: 'yes' }],
   ['/a', { signal: {} }],
   ['/a', '0x100000001'],
