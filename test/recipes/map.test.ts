@@ -390,6 +390,83 @@ describe('expiry', () => {
   });
 });
 
+describe('pending writes', () => {
+  it('are refused past the limit, and rejected by close', async () => {
+    const map = await open(sim.node(1), newPath(), text);
+    const writes = Array.from({ length: 100_001 }, (_, i) => map.set(`${i}`, '').catch((error: unknown) => error));
+    expect(await sim.run(writes[100_000])).toMatchObject({ code: 'OVERLOADED', outcome: 'not-done' });
+    await map.close();
+    expect((await sim.run(Promise.all(writes)))[99_999]).toMatchObject({ code: 'ABORTED', outcome: 'not-done' });
+  });
+
+  it('are limited in size', async () => {
+    const map = await open(sim.node(1), newPath(), text);
+    const value = 'x'.repeat(2 ** 19);
+    const writes = Array.from({ length: 1025 }, () => map.set('k', value).catch((error: unknown) => error));
+    expect(await sim.run(writes[1024])).toMatchObject({ code: 'OVERLOADED' });
+    await map.close();
+  });
+
+  it('start only when there is a slot, and can be cancelled until then', async () => {
+    const map = await open(sim.node(1), newPath(), number);
+    let [running, most] = [0, 0];
+    const started = new Set<number>();
+    const write = (i: number) =>
+      map.update(`${i}`, () => {
+        if (!started.has(i)) most = Math.max(most, ++running);
+        started.add(i);
+        return i;
+      });
+    const writes = Array.from({ length: 300 }, (_, i) => write(i).then(() => running--));
+    const cancel = new AbortController();
+    const cancelled = [map.set('x', 1, { signal: cancel.signal }), map.set('x', 2, { timeout: 0 })];
+    const last = map.update('x', (x = 10) => x + 1);
+    cancel.abort();
+    expect(await sim.run(Promise.allSettled(cancelled))).toMatchObject([
+      { reason: { code: 'ABORTED', outcome: 'not-done' } },
+      { reason: { code: 'OPERATION_TIMEOUT', outcome: 'not-done' } },
+    ]);
+    await sim.run(Promise.all(writes));
+    expect([await sim.run(last), map.size]).toEqual([11, 301]);
+    expect(most).toBeLessThan(140);
+  });
+
+  it('for one key do not delay other keys', async () => {
+    const map = await open(sim.node(1), newPath(), number);
+    const busy = Array.from({ length: 200 }, (_, i) => map.set('busy', i));
+    await sim.run(map.set('other', 1));
+    expect(map.get('busy') ?? 0).toBeLessThan(10);
+    await sim.run(Promise.all(busy));
+    expect(map.get('busy')).toBe(199);
+  });
+});
+
+it('writes and expires keys after node.session was closed', async () => {
+  const map = await open(sim.node(1), newPath(), number);
+  await sim.run(map.set('brief', 1, { ttl: 500 }));
+  await sim.run(sim.node(1).session.close());
+  await sim.advance(2000);
+  expect(map.size).toBe(0);
+  await sim.run(sim.node(1).session.close());
+  await sim.run(map.set('k', 1).then(() => map.sync()));
+  expect(map.get('k')).toBe(1);
+});
+
+it('passes the errors of listeners to its node', async () => {
+  const node = sim.node(1);
+  const errors: string[] = [];
+  node.on('listenerError', (_, listener) => errors.push(listener));
+  onTestFinished(() => void node.off('listenerError'));
+  for (const source of [node, node.session, await sim.openSession(1)]) {
+    const map = await open(source, newPath(), number);
+    map.on('change', () => {
+      throw new Error('a bug');
+    });
+    await sim.run(map.set('k', 1));
+  }
+  expect(errors).toEqual(Array(3).fill('event change'));
+});
+
 it('reports an entry that the session may not read, also to a writer', async () => {
   const path = newPath();
   await session.createPath(`${path}/secret`, '1', {

@@ -4,14 +4,15 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
-import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { GuardedEmitter, type ListenerErrors, logListenerErrors, silent } from '../../session/listeners.ts';
 import { inSession } from '../in-session.ts';
 import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
 import { checkedOptions, warnOfIgnored } from '../options.ts';
 import { type Codec, checkedCodec, isThenable, roundTrip } from '../values/codecs.ts';
-import { clockOf, until, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { checkedWait, clockOf, until, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { Backlog } from './backlog.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { readable } from './immutable.ts';
 import { checkKey, Layout } from './layout.ts';
@@ -46,8 +47,8 @@ export interface SharedMapEvents<T> {
   /** Expired keys could not be deleted, for example for lack of permission. It will be retried. */
   failed: [error: unknown];
   /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
-   * the console.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
+   * `listenerError` of the node or session that the map was opened on.
    */
   listenerError: [error: unknown, listener: string];
 }
@@ -57,35 +58,38 @@ export interface SharedMapEvents<T> {
  * and local, and never show part of a transaction. Values are frozen, because all readers share them.
  *
  * A write is applied exactly once, and resolves when this map shows it. If it is cancelled in flight, or the session
- * ends before the reply, it rejects with the outcome `unknown`.
+ * ends before the reply, it rejects with the outcome `unknown`. Past 100,000 pending writes, or 512 MiB of their
+ * values, it rejects with OVERLOADED.
  *
  * `T` is the type that is read, and `Input` the type that is written: see {@link Codec}.
  */
 export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> implements AsyncDisposable {
   /** The parent of the entries. It need not exist. */
   readonly path: string;
-  readonly #source: Session | KeptSession;
+  readonly #source: () => Session | KeptSession;
   readonly #mirror: TreeMirror;
   readonly #parts: MapParts<T, Input>;
   readonly #contents: Contents<T>;
   readonly #writer: Writer<T, Input>;
+  readonly #backlog: Backlog;
   readonly #sweeper: Sweeper<T, Input>;
   readonly #subject: WaitSubject;
   readonly #closing = new AbortController();
 
   private constructor(from: EnsembleNode | Session | KeptSession, path: string, options: SharedMapOptions<T, Input>) {
-    super(logListenerErrors(silent));
+    super((from as { readonly listenerFailed?: ListenerErrors }).listenerFailed ?? logListenerErrors(silent));
     this.path = checkedPath(path) || '/';
     const codec = checkedCodec(options.codec);
     const isNode = 'tree' in from;
-    const source = isNode ? from.session : from;
-    const { clock = clockOf(source) } = options;
+    // A node replaces its session if the application closes it.
+    const source = (): Session | KeptSession => (isNode ? from.session : from);
+    const { clock = clockOf(source()) } = options;
     const closing = this.#closing.signal;
     const layout = new Layout(this.path);
     const omits = (at: string): boolean => layout.isTransient(at);
     const mirror = isNode
       ? new NodeMirror(from, this.path, clock)
-      : new CopiedMirror(source, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits });
+      : new CopiedMirror(from, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits });
     const contents = new Contents(mirror, layout, codec);
     const parts = { layout, contents, codec };
     const writer = new Writer(source, parts, clock, async ({ lastZxid }, signal) => {
@@ -99,7 +103,15 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     this.#parts = parts;
     this.#contents = contents;
     this.#writer = writer;
-    this.#subject = { clock, source, path: this.path, interrupt: closing };
+    this.#backlog = new Backlog(this.path);
+    this.#subject = {
+      clock,
+      get source() {
+        return source();
+      },
+      path: this.path,
+      interrupt: closing,
+    };
     const isCurrent = (): boolean => mirror.isCurrent;
     const failed = (error: unknown): void => void this.emit('failed', error);
     this.#sweeper = new Sweeper({ source, parts, writer, clock, closing, isCurrent, failed });
@@ -207,7 +219,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Resolves when the map shows every write that any client completed before the call. */
   sync(options?: WaitOptions): Promise<void> {
     return withWaitOptions(this.#subject, options, ({ signal }) =>
-      inSession(this.#source, signal, (session) => this.#writer.sync(session, signal), true),
+      inSession(this.#source(), signal, (session) => this.#writer.sync(session, signal), true),
     );
   }
 
@@ -216,7 +228,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Creates or replaces an entry. A key is any string of up to 1024 UTF-16 code units. */
   async set(key: string, value: Input, options?: MapWriteOptions): Promise<void> {
     const put = putOf(this.#parts, key, value, options);
-    await this.#submit({ key, body: (draft) => draft.put(key, put) }, options);
+    await this.#submit({ key, body: (draft) => draft.put(key, put) }, options, put.data?.length);
   }
 
   /** Deletes an entry, and resolves to whether it existed. */
@@ -238,7 +250,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       draft.put(key, put);
       return true;
     };
-    return this.#submit({ key, body }, options);
+    return this.#submit({ key, body }, options, put.data?.length);
   }
 
   /**
@@ -294,8 +306,21 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     return this.close();
   }
 
-  #submit<Result>(write: Write<T, Input, Result>, options: WaitOptions | undefined): Promise<Result> {
-    return withWaitOptions(this.#subject, options, ({ signal }) => this.#writer.submit(write, signal));
+  async #submit<Result>(write: Write<T, Input, Result>, options: WaitOptions | undefined, bytes = 0): Promise<Result> {
+    const { signal, timeout } = checkedWait(options, this.path);
+    const place = this.#backlog.join(write.key, bytes);
+    try {
+      // A wait is expensive, so a write that its caller cannot cancel gets one only when it runs.
+      const defersWait = place.admitted !== undefined && !signal && timeout === undefined;
+      if (defersWait) await place.admitted;
+      this.#closing.signal.throwIfAborted();
+      return await withWaitOptions(this.#subject, { signal, timeout }, async (wait) => {
+        if (place.admitted !== undefined && !defersWait) await until(wait.signal, place.admitted);
+        return this.#writer.submit(write, wait.signal);
+      });
+    } finally {
+      this.#backlog.leave(place);
+    }
   }
 
   #checkFunction(value: unknown): void {

@@ -33,7 +33,7 @@ const isDue = (expiry: Expiry | undefined, now: Now): boolean =>
   expiry !== undefined && expiry.deadline <= now.mtime && compareZxid(expiry.mzxid, now.mzxid) < 0;
 
 export interface SweeperHost<T, Input> {
-  readonly source: Session | KeptSession;
+  readonly source: () => Session | KeptSession;
   readonly parts: MapParts<T, Input>;
   readonly writer: Writer<T, Input>;
   readonly clock: Clock;
@@ -91,7 +91,7 @@ export class Sweeper<T, Input> {
     this.#timer = null;
     this.#planned = this.#due.top?.time;
     if (this.#planned === undefined || this.#isSweeping || closing.aborted || !this.#host.isCurrent()) return;
-    const wait = this.#planned + randomOf(source).below(SPREAD) - this.#leaderTime;
+    const wait = this.#planned + randomOf(source()).below(SPREAD) - this.#leaderTime;
     const pause = this.#pausedUntil - clock.now();
     this.#timer = clock.setTimer(Math.max(0, pause, Math.min(wait, LONGEST_WAIT)), () => {
       this.#timer = null;
@@ -128,7 +128,7 @@ export class Sweeper<T, Input> {
     const { source, parts, clock, closing: signal } = this.#host;
     const touch = (session: Session) =>
       retryOnConnectionLoss(session, signal, () => session.setData(parts.layout.internal, '', { signal }));
-    const now = await inSession(source, signal, touch, true);
+    const now = await inSession(source(), signal, touch, true);
     this.#offset = now.mtime - clock.wall();
     return now;
   }

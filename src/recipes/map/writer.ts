@@ -7,12 +7,12 @@ import { MultiError } from '../../session/results.ts';
 import { CONFLICT, compareAndSet } from '../compare-and-set.ts';
 import { ExactlyOnce, type Incarnation } from '../exactly-once.ts';
 import { inSession } from '../in-session.ts';
-import { retryOnConnectionLoss, until } from '../waits.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
 import { Draft, type MapParts } from './transaction.ts';
 
 /** One call that changes a map. */
 export interface Write<T, Input, Result> {
-  /** Orders the call after the earlier ones for this key. */
+  /** Undefined for a transaction. */
   readonly key?: string;
   /** Where the call waits for its turn after a conflict. Without it, the call is retried immediately. */
   readonly queue?: string;
@@ -33,32 +33,16 @@ interface Attempt<Result> {
 
 /** Applies writes exactly once. Each is prepared from the local state, with checks that fail if that is outdated. */
 export class Writer<T, Input> {
-  readonly #source: Session | KeptSession;
+  readonly #source: () => Session | KeptSession;
   readonly #parts: MapParts<T, Input>;
   readonly #clock: Clock;
   readonly #catchUp: CatchUp;
-  /** Resolves when the last call for a key has settled. */
-  readonly #tails = new Map<string, Promise<unknown>>();
 
-  constructor(source: Session | KeptSession, parts: MapParts<T, Input>, clock: Clock, catchUp: CatchUp) {
+  constructor(source: () => Session | KeptSession, parts: MapParts<T, Input>, clock: Clock, catchUp: CatchUp) {
     this.#source = source;
     this.#parts = parts;
     this.#clock = clock;
     this.#catchUp = catchUp;
-  }
-
-  /** Resolves when the map shows the write. */
-  submit<Result>(write: Write<T, Input, Result>, signal: AbortSignal): Promise<Result> {
-    const { key } = write;
-    const run = (): Promise<Result> => this.#run(write, signal);
-    if (key === undefined) return run();
-    const earlier = this.#tails.get(key);
-    const result = earlier === undefined ? run() : until(signal, earlier).then(run);
-    const tail: Promise<unknown> = Promise.allSettled([earlier, result]).then(
-      () => this.#tails.get(key) === tail && this.#tails.delete(key),
-    );
-    this.#tails.set(key, tail);
-    return result;
   }
 
   /** Resolves when the map shows everything that was committed before the call. */
@@ -67,9 +51,10 @@ export class Writer<T, Input> {
     await this.#catchUp(session, signal);
   }
 
-  async #run<Result>(write: Write<T, Input, Result>, signal: AbortSignal): Promise<Result> {
+  /** Resolves when the map shows the write. */
+  async submit<Result>(write: Write<T, Input, Result>, signal: AbortSignal): Promise<Result> {
     const [session, attempt] = await inSession(
-      this.#source,
+      this.#source(),
       signal,
       async (current) => [current, await this.#commit(current, write, signal)] as const,
     );
