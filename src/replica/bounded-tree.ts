@@ -20,6 +20,8 @@ export interface Bounds {
   readonly clock: Clock;
   /** On the monotonic clock, ms. */
   readonly until: number;
+  /** Reports a use after the procedure has returned. */
+  readonly usedLate: () => void;
 }
 
 /**
@@ -95,6 +97,7 @@ export class BoundedTree implements ProcedureTree {
     const left = [top === '' ? '/' : top];
     for (let path = left.pop(); path !== undefined; path = left.pop()) {
       yield path;
+      if (this.isLate()) return;
       this.countReads(1);
       for (const name of this.#namesIn(path)) left.push(`${inner(path)}/${name}`);
     }
@@ -111,6 +114,7 @@ export class BoundedTree implements ProcedureTree {
    * BAD_ARGUMENTS for an invalid path.
    */
   #finds(path: string, perm: number): boolean {
+    if (this.isLate()) return false;
     this.countReads(1);
     const acl = this.#tree.aclOf(path);
     if (acl === undefined) {
@@ -127,9 +131,17 @@ export class BoundedTree implements ProcedureTree {
     return this.#bounds.access.permitsBy(acl, perm, this.#bounds.identities);
   }
 
-  /** Throws if the procedure has returned or exceeded a limit. */
+  /**
+   * Whether the procedure has returned, in which case the caller must do nothing. An exception would be uncaught in a
+   * timer or callback, and end the process or the replica's thread.
+   */
+  protected isLate(): boolean {
+    if (this.#hasReturned) this.#bounds.usedLate();
+    return this.#hasReturned;
+  }
+
+  /** Throws if the procedure has exceeded a limit. */
   protected countReads(count: number): void {
-    if (this.#hasReturned) throw new Error('a procedure can read its tree only until it returns');
     this.#reads += count;
     if (this.#reads > MAX_READS) this.problem ??= `it read more than ${MAX_READS} znodes`;
     else if (this.#bounds.clock.now() > this.#bounds.until) this.problem ??= 'it exceeded its time limit';

@@ -44,6 +44,7 @@ export class ProcedureTransaction extends BoundedTree implements Transaction {
   }
 
   set(path: string, data: DataInput, options?: CreateOptions): { created: boolean } {
+    if (this.isLate()) return { created: false };
     const create = setRequest(path, data, options, this.#writer.defaultAcl);
     const created = !this.#has(path);
     if (created) this.#create(create);
@@ -52,10 +53,12 @@ export class ProcedureTransaction extends BoundedTree implements Transaction {
   }
 
   create(path: string, data?: DataInput, options?: CreateOptions): { path: string } {
+    if (this.isLate()) return { path };
     return { path: this.#create(createRequest(path, data, options, Op.create, this.#writer.defaultAcl)) };
   }
 
   delete(path: string): boolean {
+    if (this.isLate()) return false;
     const request = deleteRequest(path, undefined);
     if (!this.#has(path)) return false;
     this.#write(request);
@@ -63,6 +66,7 @@ export class ProcedureTransaction extends BoundedTree implements Transaction {
   }
 
   deleteTree(path: string): boolean {
+    if (this.isLate()) return false;
     if (checkedTarget(path) === '/') throw badArgument('the root cannot be deleted', path);
     if (!this.#has(path)) return false;
     const paths = [path];
@@ -72,6 +76,7 @@ export class ProcedureTransaction extends BoundedTree implements Transaction {
   }
 
   refuse(reason: string, details?: unknown): never {
+    if (this.isLate()) return undefined as never;
     this.#checkOpen();
     if (!isProcedureName(reason))
       throw badArgument(`the reason of a refusal must have 1 to 100 letters, digits, _, - or ., not ${show(reason)}`);

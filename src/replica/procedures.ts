@@ -4,11 +4,13 @@ import { Err, Op } from '../model/codes.ts';
 import { copyOfLong } from '../model/zxid.ts';
 import { Access } from '../session/access.ts';
 import { show } from '../session/arguments.ts';
+import { silent } from '../session/listeners.ts';
 import { checkSize, multiOps } from '../session/operations.ts';
 import type { PendingTree } from '../tree/pending-tree.ts';
 import { type ProcedureCall, type ProcedureResponse, responsePart } from '../tree/procedure-call.ts';
 import type { ProcedureOutcome, ProcedureRunner, Write } from '../tree/procedure-runner.ts';
 import { octetsToText } from '../util/bytes.ts';
+import { emitHostWarning } from '../util/host-warning.ts';
 import { type JsonLimits, parseLimitedJson } from '../util/json.ts';
 import type { ResolvedOptions } from './options.ts';
 import { ProcedureTransaction } from './procedure-transaction.ts';
@@ -23,6 +25,8 @@ const ARGUMENT_LIMITS: JsonLimits = { depth: 1000, containers: 50_000, keys: 50_
 /** Runs the application's procedures while this server leads. Whatever a procedure does, only its own call fails. */
 export class Procedures implements ProcedureRunner {
   readonly #options: ResolvedOptions;
+  /** The procedures whose late use has been reported. */
+  readonly #reported = new Set<string>();
   #isRunning = false;
   #hasSentRequest = false;
 
@@ -61,7 +65,8 @@ export class Procedures implements ProcedureRunner {
     const args: unknown = call.args === null ? undefined : parseLimitedJson(octetsToText(call.args), ARGUMENT_LIMITS);
     const startedAt = clock.now();
     const access = new Access(() => pending.applied, skipAcl || procedureReads === 'all', auth);
-    const bounds = { access, identities: caller.identities, clock, until: startedAt + MAX_TIME };
+    const usedLate = (): void => this.#usedLate(call.name);
+    const bounds = { access, identities: caller.identities, clock, until: startedAt + MAX_TIME, usedLate };
     const tx = new ProcedureTransaction(pending, bounds, { write, defaultAcl: call.defaultAcl, maxRequestBytes });
     let value: unknown;
     try {
@@ -90,6 +95,18 @@ export class Procedures implements ProcedureRunner {
     checkSize({ op: Op.multi, ops: [responsePart(outcome.answer), ...parts] }, '', maxRequestBytes);
     if (this.#hasSentRequest) throw new Error('it used its node or a session, but may only use its first argument');
     return outcome;
+  }
+
+  /** Fails the procedure that is running, if there is one. Otherwise no call is left to fail, so it is reported. */
+  #usedLate(name: string): void {
+    const rule = `procedure ${name} can use its transaction only until it returns`;
+    if (this.#isRunning) throw new Error(rule);
+    if (this.#reported.has(name)) return;
+    this.#reported.add(name);
+    const { logger, id } = this.#options;
+    const message = `${rule}: a later use was ignored, and has read and written nothing`;
+    if (logger === silent) emitHostWarning(message);
+    else logger('error', message, { server: id });
   }
 
   #warn(name: string, taken: number): void {

@@ -148,7 +148,15 @@ test('a transaction cannot be used after its procedure has returned', async () =
   const { call, expectUnwritten } = await ensemble();
   let kept!: Transaction;
   await call((tx) => void (kept = tx));
-  expect(() => kept.set('/late', '')).toThrow('only until it returns');
+  // An exception in a timer would end the process.
+  const late = [
+    kept.set('/late', ''),
+    kept.create('/late'),
+    kept.delete('/a'),
+    kept.deleteTree('/a'),
+    kept.refuse('NO'),
+  ];
+  expect(late).toEqual([{ created: false }, { path: '/late' }, false, false, undefined]);
   await expect(call(() => void kept.create('/late'))).rejects.toMatchObject({ code: 'SYSTEM_ERROR' });
   await expectUnwritten('/late');
 });

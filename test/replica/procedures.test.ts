@@ -1,4 +1,4 @@
-import { expect, it, test } from 'vitest';
+import { expect, it, onTestFinished, test, vi } from 'vitest';
 import { memoryStorage, type Procedure, READ_ACL, systemClock, type ZabError } from '../../src/index.ts';
 import { resolveOptions } from '../../src/replica/options.ts';
 import { Procedures } from '../../src/replica/procedures.ts';
@@ -12,7 +12,10 @@ let now = 0;
 const log: string[] = [];
 
 /** A leader with one procedure, and what a call of it ends with. */
-function leaderWith(procedure: Procedure): { rig: Rig; procedures: Procedures; call: (args?: unknown) => unknown } {
+function leaderWith(
+  procedure: Procedure,
+  logs = true,
+): { rig: Rig; procedures: Procedures; call: (args?: unknown) => unknown } {
   log.length = 0;
   const procedures = new Procedures(
     resolveOptions({
@@ -22,7 +25,7 @@ function leaderWith(procedure: Procedure): { rig: Rig; procedures: Procedures; c
       storage: memoryStorage(),
       clock: { ...systemClock(), now: () => now },
       random: { below: () => 0 },
-      logger: (level, text) => void log.push(`${level} ${text}`),
+      logger: logs ? (level, text) => void log.push(`${level} ${text}`) : undefined,
       procedures: { test: procedure },
     }),
   );
@@ -158,7 +161,20 @@ it('exposes the tree only to the running procedure', () => {
     return [{ type: 'setData', path: '/a', data: tree.getData('/a')!.text() }];
   });
   expect(call()).toMatchObject({ results: [{ type: 'setData' }] });
-  expect(() => kept?.exists('/a')).toThrow('only until it returns');
+  expect([kept?.exists('/a'), kept?.getChildren('/'), [...kept!.walk('/')]]).toEqual([undefined, undefined, []]);
+  expect(log).toEqual([expect.stringMatching(/^error procedure test can use its transaction only until it returns/)]);
+});
+
+it('warns of a late use if there is no logger', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  let late!: () => unknown;
+  leaderWith((tree) => {
+    late = () => tree.exists('/a');
+    return [];
+  }, false).call();
+  late();
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('procedure test can use its transaction'), 'ZabWarning']]);
 });
 
 it('refuses requests from within a procedure, and the procedure with them', () => {
