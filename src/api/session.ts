@@ -147,6 +147,8 @@ export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, 
    * atomic, and concurrent calls all succeed. `mode` (which cannot be sequential), `ttl` and `acl` apply only if the
    * znode is created. Requires WRITE permission on the znode, or CREATE permission on the parent if it is missing.
    *
+   * An existing ephemeral znode keeps its owner. To take one over, use the recipe `Registration`.
+   *
    * Later calls of the session wait until it has settled. Consecutive sets that wait can share one transaction.
    */
   set(path: string, data: DataInput, options?: CreateOptions & CallOptions): Promise<{ created: boolean }>;
