@@ -42,4 +42,6 @@ export function warnOfIgnored(
 /** Throws BAD_ARGUMENTS unless a recipe's first argument is a session or a kept session. */
 export function checkSession(source: { readonly on: unknown }): void {
   if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+  if ('tree' in source && 'openSession' in source)
+    throw badArgument('the first argument must be a session, not a node: pass node.session');
 }

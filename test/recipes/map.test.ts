@@ -8,6 +8,7 @@ import {
   type MapChange,
   type MapTransaction,
   SharedMap,
+  SharedValue,
   text,
 } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
@@ -465,6 +466,91 @@ it('passes the errors of listeners to its node', async () => {
     await sim.run(map.set('k', 1));
   }
   expect(errors).toEqual(Array(3).fill('event change'));
+});
+
+describe('codecs', () => {
+  const schemaOf = <T>(decode: (value: never) => T) => ({
+    '~standard': { version: 1 as const, validate: (value: unknown) => ({ value: decode(value as never) }) },
+  });
+
+  it.each<[string, Codec<unknown>]>([
+    ['an assertion', json(() => {})],
+    ['a predicate', json((value) => typeof value === 'number')],
+    ['a decode without a result', { encode: String, decode: () => {} }],
+  ])('cannot replace a value by the result of %s', async (_, codec) => {
+    const path = newPath();
+    await session.createPath(`${path}/old`, '41');
+    const map = await open(sim.node(2), path, codec);
+    expect([map.has('old'), map.unreadable.get('old')?.code]).toEqual([false, 'MARSHALLING_ERROR']);
+    await rejection(map.update('old', () => 1)).toMatchObject({ code: 'MARSHALLING_ERROR' });
+    await rejection(map.set('new', 1)).toThrow(/^BAD_ARGUMENTS.*must return the value/);
+  });
+
+  it('can check booleans', async () => {
+    const map = await open(sim.node(1), newPath(), json(Boolean));
+    await sim.run(map.set('k', false));
+    expect(map.get('k')).toBe(false);
+  });
+
+  it('are not schemas', async () => {
+    const codec = { ...schemaOf(Number), encode: String, decode: Number };
+    await expect(open(sim.node(1), newPath(), codec)).rejects.toThrow('pass json(schema)');
+    const rejecting = { ...codec, decode: (): number => JSON.parse('') };
+    const value = () => new SharedValue(session, newPath(), { codec: rejecting, initial: 1 }).set(1);
+    await rejection((async () => value())()).toThrow('pass json(schema)');
+  });
+
+  it('lose no unknown field in an update, and restore none that they know', async () => {
+    type Value = { a?: number; inner: { b: number } };
+    const path = newPath();
+    const stored = () => JSON.parse(sim.node(2).tree.getData(`${path}/k`)!.text());
+    await session.createPath(`${path}/k`, '{"a":1,"x":[2],"inner":{"b":1,"y":3}}');
+    const strip = ({ a, formerA, inner }: Value & { formerA?: number }): Value => ({
+      a: a ?? formerA,
+      inner: { b: inner.b },
+    });
+    const map = await open(sim.node(2), path, json(schemaOf(strip)) as Codec<Value>);
+    await sim.run(map.update('k', () => ({ inner: { b: 2 } })));
+    expect(stored()).toEqual({ x: [2], inner: { b: 2, y: 3 } });
+    await session.setData(`${path}/k`, '{"formerA":1,"inner":{"b":1}}');
+    await sim.run(map.update('k', (old) => ({ inner: old!.inner })));
+    expect(stored()).toEqual({ inner: { b: 1 } });
+  });
+});
+
+describe('errors', () => {
+  it('name the entry of an oversized or denied write', async () => {
+    const map = await open(await sim.connect(), newPath(), text);
+    const naming = (code: string, path: string) => ({ code, path, message: expect.not.stringContaining('mark-') });
+    await rejection(map.set('big', 'x'.repeat(1.1e6))).toMatchObject(naming('BAD_ARGUMENTS', `${map.path}/big`));
+    const local = await open(sim.node(1), map.path, text);
+    await rejection(local.set('big', 'x'.repeat(1.1e6))).toMatchObject(naming('BAD_ARGUMENTS', `${map.path}/big`));
+    await session.setAcl(`${map.path}/.map`, [{ scheme: 'world', id: 'anyone', perms: Perms.READ }]);
+    const reader = await open(await sim.connect(), map.path, text);
+    await rejection(reader.set('k', '')).toMatchObject(naming('NO_AUTH', `${map.path}/k`));
+    await rejection(reader.transaction((tx) => tx.set('k', ''))).toMatchObject(naming('NO_AUTH', map.path));
+  });
+
+  it('state the limit of a ttl', async () => {
+    const map = await open(sim.node(1), newPath(), text);
+    await rejection(map.set('k', '', { ttl: 1e18 })).toThrow('exceeds the limit of 2^53 - 1');
+  });
+
+  it('explain that an entry has children, which costs the expiry of others nothing', async () => {
+    const own = await sim.openSession(1);
+    let sent = 0;
+    const multi: Session['multi'] = (...args) => {
+      sent++;
+      return own.multi(...args);
+    };
+    const map = await open(replaced(own, { multi }), newPath(), number);
+    await sim.run(map.transaction((tx) => [...'abcdefgh'].map((key) => tx.set(key, 1, { ttl: 2000 }))));
+    await session.create(`${map.path}/a/lock`);
+    await rejection(map.delete('a')).toThrow(`NOT_EMPTY ${map.path}/a: the entry cannot be deleted or expire`);
+    sent = 0;
+    await sim.until(() => map.size === 1);
+    expect(sent).toBe(1);
+  });
 });
 
 it('reports an entry that the session may not read, also to a writer', async () => {

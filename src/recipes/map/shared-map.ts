@@ -10,7 +10,7 @@ import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
 import { checkedOptions, warnOfIgnored } from '../options.ts';
-import { type Codec, checkedCodec, isThenable, roundTrip } from '../values/codecs.ts';
+import { type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
 import { checkedWait, clockOf, until, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { Backlog } from './backlog.ts';
 import { Contents, type MapChange } from './contents.ts';
@@ -26,6 +26,7 @@ import {
   putOf,
   versionOf,
 } from './transaction.ts';
+import { withUnknownFields } from './unknown-fields.ts';
 import { type Write, Writer } from './writer.ts';
 
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
@@ -79,7 +80,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   private constructor(from: EnsembleNode | Session | KeptSession, path: string, options: SharedMapOptions<T, Input>) {
     super((from as { readonly listenerFailed?: ListenerErrors }).listenerFailed ?? logListenerErrors(silent));
     this.path = checkedPath(path) || '/';
-    const codec = checkedCodec(options.codec);
+    const codec = definiteCodec(options.codec);
     const isNode = 'tree' in from;
     // A node replaces its session if the application closes it.
     const source = (): Session | KeptSession => (isNode ? from.session : from);
@@ -114,7 +115,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     };
     const isCurrent = (): boolean => mirror.isCurrent;
     const failed = (error: unknown): void => void this.emit('failed', error);
-    this.#sweeper = new Sweeper({ source, parts, writer, clock, closing, isCurrent, failed });
+    const hasChildren = (key: string): boolean => (mirror.getChildren(layout.entryOf(key))?.length ?? 0) > 0;
+    this.#sweeper = new Sweeper({ source, parts, writer, clock, closing, isCurrent, hasChildren, failed });
   }
 
   /**
@@ -231,7 +233,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     await this.#submit({ key, body: (draft) => draft.put(key, put) }, options, put.data?.length);
   }
 
-  /** Deletes an entry, and resolves to whether it existed. */
+  /** Deletes an entry, and resolves to whether it existed. Rejects with NOT_EMPTY if its znode has children. */
   async delete(key: string, options?: WaitOptions): Promise<boolean> {
     checkKey(key, this.path);
     return this.#submit({ key, body: (draft) => draft.discard(key) }, options);
@@ -256,7 +258,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /**
    * Atomically replaces a value with `change(value)`, and resolves to the result. `undefined` stands for a missing
    * entry, so returning it deletes the key. `change` must be synchronous. It is called again after a conflict, so it
-   * should have no side effects. Rejects with MARSHALLING_ERROR if the entry cannot be decoded.
+   * should have no side effects. Rejects with MARSHALLING_ERROR if the entry cannot be decoded. Fields that the schema
+   * strips are retained, except in arrays.
    */
   update(key: string, change: (value: T | undefined) => Input, options?: MapWriteOptions): Promise<T>;
   /** With a function that can delete the key. */
@@ -274,10 +277,13 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     this.#checkFunction(change);
     const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.ttl === undefined];
     const body = (draft: Draft<T, Input>): T | undefined => {
-      const value = this.#synchronous(change(draft.get(key)));
+      const seen = draft.get(key);
+      const value = this.#synchronous(change(seen));
       if (value === undefined) return void draft.delete(key);
-      const stored = roundTrip(this.#parts.codec, value, this.#parts.layout.entryOf(key));
-      draft.put(key, { data: stored.data, expiry: keepsExpiry ? this.#contents.deadlineOf(key)?.toString() : expiry });
+      const [{ codec }, path] = [this.#parts, this.#parts.layout.entryOf(key)];
+      const stored = roundTrip(codec, value, path);
+      const data = withUnknownFields(codec, () => this.#mirror.getData(path)?.data, seen, stored);
+      draft.put(key, { data, expiry: keepsExpiry ? this.#contents.deadlineOf(key)?.toString() : expiry });
       return stored.value;
     };
     return this.#submit({ key, queue: this.#parts.layout.queueOf(key), body }, options);

@@ -7,6 +7,7 @@ import { inSession } from '../in-session.ts';
 import { Heap } from '../queues/heap.ts';
 import { randomOf, retryOnConnectionLoss } from '../waits.ts';
 import type { Expiry, Revision } from './contents.ts';
+import { hasChildrenError } from './errors.ts';
 import type { Draft, MapParts } from './transaction.ts';
 import type { Writer } from './writer.ts';
 
@@ -39,6 +40,7 @@ export interface SweeperHost<T, Input> {
   readonly clock: Clock;
   readonly closing: AbortSignal;
   isCurrent(): boolean;
+  hasChildren(key: string): boolean;
   failed(error: unknown): void;
 }
 
@@ -106,7 +108,10 @@ export class Sweeper<T, Input> {
     try {
       if (this.#due.top !== undefined && this.#due.top.time <= estimate) {
         const now = await this.#askLeader();
-        for (let keys = this.#dueAt(now); keys.length > 0; keys = this.#dueAt(now)) await this.#delete(keys, now);
+        for (let keys = this.#dueAt(now); keys.length > 0; keys = this.#dueAt(now)) {
+          const deletable = keys.filter((key) => !this.#isBlocked(key, now));
+          if (deletable.length > 0) await this.#delete(deletable, now);
+        }
       }
     } catch (error) {
       // A lost session or an unknown outcome needs no pause: the map shows what remains to be deleted.
@@ -122,6 +127,20 @@ export class Sweeper<T, Input> {
     const { expiries } = this.#host.parts.contents;
     const accept = ({ name, time }: Due): boolean => time <= now.mtime && isDue(expiries.get(name), now);
     return this.#due.first(BATCH, accept).map(({ name }) => name);
+  }
+
+  /** Postpones an entry with children, which would fail the transaction that deletes the others. */
+  #isBlocked(key: string, now: Now): boolean {
+    const { contents, layout } = this.#host.parts;
+    if (contents.deadlineOf(key) === undefined || !this.#host.hasChildren(key)) return false;
+    this.#postpone(key, now, hasChildrenError(layout.entryOf(key)));
+    return true;
+  }
+
+  #postpone(key: string, now: Now, error: ZabError): void {
+    if (isDue(this.#host.parts.contents.expiries.get(key), now))
+      this.#due.add({ name: key, time: now.mtime + RETRY_PAUSE });
+    this.#host.failed(error);
   }
 
   async #askLeader(): Promise<Now> {
@@ -151,11 +170,7 @@ export class Sweeper<T, Input> {
       // The transaction is too large, or one entry cannot be deleted. That must not keep the others.
       const half = keys.length >> 1;
       if (half > 0) for (const part of [keys.slice(0, half), keys.slice(half)]) await this.#delete(part, now);
-      else {
-        if (isDue(parts.contents.expiries.get(keys[0]), now))
-          this.#due.add({ name: keys[0], time: now.mtime + RETRY_PAUSE });
-        this.#host.failed(error);
-      }
+      else this.#postpone(keys[0], now, error);
     }
   }
 }

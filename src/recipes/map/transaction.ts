@@ -55,8 +55,10 @@ export function expiryOf(options: MapWriteOptions | undefined, path: string): st
   refuseLookalikes(checked, LOOKALIKES, path);
   const { ttl = Number.POSITIVE_INFINITY } = checked;
   if (ttl === Number.POSITIVE_INFINITY) return undefined;
-  if (!(typeof ttl === 'number' && ttl > 0 && ttl <= Number.MAX_SAFE_INTEGER))
+  if (!(typeof ttl === 'number' && ttl > 0))
     throw badArgument(`the ttl must be a positive number of ms, not ${show(ttl)}`, path);
+  if (ttl > Number.MAX_SAFE_INTEGER)
+    throw badArgument(`a ttl of ${ttl} ms exceeds the limit of 2^53 - 1: pass Infinity for no expiry`, path);
   return `+${Math.ceil(ttl)}`;
 }
 

@@ -8,6 +8,7 @@ import { CONFLICT, compareAndSet } from '../compare-and-set.ts';
 import { ExactlyOnce, type Incarnation } from '../exactly-once.ts';
 import { inSession } from '../in-session.ts';
 import { retryOnConnectionLoss } from '../waits.ts';
+import { explained } from './errors.ts';
 import { Draft, type MapParts } from './transaction.ts';
 
 /** One call that changes a map. */
@@ -57,7 +58,9 @@ export class Writer<T, Input> {
       this.#source(),
       signal,
       async (current) => [current, await this.#commit(current, write, signal)] as const,
-    );
+    ).catch((error: unknown) => {
+      throw explained(error, this.#parts.layout, write.key);
+    });
     if (attempt.operations.length === 0) return attempt.result();
     try {
       await this.#catchUp(session, signal);

@@ -33,6 +33,8 @@ interface Traits {
   readonly isPlain?: boolean;
   /** `encode` without its check, for a caller that decodes the data anyway. */
   readonly serialize?: (value: unknown) => string;
+  /** What `decode` applies to the parsed JSON. */
+  readonly check?: (value: unknown) => unknown;
 }
 
 const TRAITS: unique symbol = Symbol.for('zab-ensemble.codec-traits');
@@ -73,7 +75,6 @@ export function json<T, Input = T>(schema: StandardSchema<T, Input>): SchemaCode
  */
 export function json<T>(check?: (value: unknown) => T): Codec<T>;
 export function json(validator?: StandardSchema<unknown> | ((value: unknown) => unknown)): Codec<unknown> {
-  const parse = (data: Uint8Array): unknown => JSON.parse(strict.decode(data));
   if (validator === undefined) return withTraits({ isPlain: true }, { encode: serialize, decode: parse });
   // ArkType's schemas are functions too.
   const isSchema = isStandardSchema(validator);
@@ -86,8 +87,10 @@ export function json(validator?: StandardSchema<unknown> | ((value: unknown) => 
     return written;
   };
   const decode = (data: Uint8Array): unknown => check(parse(data));
-  return withTraits({ serialize }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
+  return withTraits({ serialize, check }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
 }
+
+const parse = (data: Uint8Array): unknown => JSON.parse(strict.decode(data));
 
 function serialize(value: unknown): string {
   const written: string | undefined = JSON.stringify(value);
@@ -169,11 +172,42 @@ function viewOf(data: Uint8Array, size: number): DataView {
   return new DataView(data.buffer, data.byteOffset, size);
 }
 
+const BARE_SCHEMA = 'option codec is a schema: pass json(schema)';
+
 /** Returns `codec`, or throws BAD_ARGUMENTS if it is not a codec. */
 export function checkedCodec<T, Input>(codec: Codec<T, Input>): Codec<T, Input> {
   if (typeof codec?.encode === 'function' && typeof codec.decode === 'function') return codec;
+  if (isStandardSchema(codec)) throw badArgument(BARE_SCHEMA);
   throw badArgument(`option codec must be json(), text or another object with encode and decode, not ${show(codec)}`);
 }
+
+/**
+ * The codec for a recipe in which `undefined` stands for a missing value. It rejects that result, and the verdict of a
+ * predicate that was passed to `json` as a check. Other recipes accept both, as their releases did. They also accept
+ * a schema with `encode` and `decode`, as Zod's have, which works only if it converts bytes.
+ */
+export function definiteCodec<T, Input>(codec: Codec<T, Input>): Codec<T, Input> {
+  if (isStandardSchema(codec)) throw badArgument(BARE_SCHEMA);
+  const traits = traitsOf(checkedCodec(codec));
+  if (traits.isPlain) return codec;
+  const check = 'standardSchema' in codec ? undefined : traits.check;
+  const advice = 'it must return the value, and throw if that is invalid';
+  const checked = (parsed: unknown): T => {
+    const value = check!(parsed);
+    if (value === undefined || (typeof value === 'boolean' && value !== parsed))
+      throw new TypeError(`the check of json() returned ${value}: ${advice}`);
+    return value as T;
+  };
+  const decode = (data: Uint8Array): T => {
+    const value = check ? checked(parse(data)) : codec.decode(data);
+    if (value === undefined) throw new TypeError(`the codec decoded it as undefined: ${advice}`);
+    return value;
+  };
+  return withTraits(traits, { encode: (value) => codec.encode(value), decode });
+}
+
+/** Whether this is `json` with a schema or a check, which can omit fields of the data. */
+export const isCheckedJson = (codec: object): boolean => traitsOf(codec).check !== undefined;
 
 /** A private copy of the bytes that a reader receives. */
 export const bytesOf = (data: Uint8Array | string): Uint8Array =>
@@ -194,7 +228,7 @@ export function roundTrip<T, Input>(codec: Codec<T, Input>, value: Input, path: 
   try {
     return { value: ignoreRejection(codec.decode(bytesOf(data))), data };
   } catch (cause) {
-    throw unstorable(path, `readers would reject it: ${reasonOf(cause)}`, cause);
+    throw unstorable(path, `readers would reject it: ${reasonOf(cause, codec)}`, cause);
   }
 }
 
@@ -226,7 +260,7 @@ function unverified<Input>(codec: Codec<unknown, Input>, value: Input, path: str
       throw new TypeError(`the codec returned ${data === undefined ? data : 'a promise'} instead of data`);
     return copyOfData(data);
   } catch (cause) {
-    throw unstorable(path, reasonOf(cause), cause);
+    throw unstorable(path, reasonOf(cause, codec), cause);
   }
 }
 
@@ -246,9 +280,12 @@ export function decoded<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array, pa
   try {
     return codec.decode(data);
   } catch (cause) {
-    const what = `MARSHALLING_ERROR ${path}: the data cannot be read: ${reasonOf(cause)}`;
+    const what = `MARSHALLING_ERROR ${path}: the data cannot be read: ${reasonOf(cause, codec)}`;
     throw new ZabError('MARSHALLING_ERROR', what, 'not-done', path, { cause });
   }
 }
 
-const reasonOf = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause));
+function reasonOf(cause: unknown, codec: object): string {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return isStandardSchema(codec) ? `${reason} (${BARE_SCHEMA})` : reason;
+}

@@ -1,0 +1,52 @@
+import { bytesOf, type Codec, isCheckedJson, type Stored } from '../values/codecs.ts';
+
+/* Many schemas strip the fields that they do not know. An update must not lose those that a newer program wrote. */
+
+type Fields = Record<string, unknown>;
+
+const utf8 = new TextDecoder();
+
+const isRecord = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+
+/**
+ * The data of an update, with the fields of the `old` data that the codec omitted when it decoded that as `seen`. They
+ * are added only if they make no difference to this codec, so a field that it renames or interprets does not return.
+ */
+export function withUnknownFields<T>(
+  codec: Codec<T, never>,
+  old: () => Uint8Array | null | undefined,
+  seen: T | undefined,
+  { data, value }: Stored<T>,
+): Uint8Array | string {
+  if (!isCheckedJson(codec) || !isRecord(seen) || typeof data !== 'string') return data;
+  try {
+    const written: unknown = JSON.parse(data);
+    if (!copyUnknown(JSON.parse(utf8.decode(old() ?? undefined)), seen, written)) return data;
+    const merged = JSON.stringify(written);
+    return textOf(codec.decode(bytesOf(merged))) === textOf(value) ? merged : data;
+  } catch {
+    return data;
+  }
+}
+
+/** Returns whether it has added a field to `written`. The elements of arrays cannot be matched, so it skips them. */
+function copyUnknown(old: unknown, seen: unknown, written: unknown): boolean {
+  if (!isRecord(old) || !isRecord(seen) || !isRecord(written)) return false;
+  let hasCopied = false;
+  for (const [name, value] of Object.entries(old)) {
+    if (Object.hasOwn(seen, name)) hasCopied = copyUnknown(value, seen[name], written[name]) || hasCopied;
+    else if (!Object.hasOwn(written, name)) {
+      // An assignment to `__proto__` would not create a field.
+      Object.defineProperty(written, name, { value, enumerable: true });
+      hasCopied = true;
+    }
+  }
+  return hasCopied;
+}
+
+/** For comparing decoded values, which can contain what JSON lacks. */
+const textOf = (value: unknown): string =>
+  JSON.stringify(value, (_, part: unknown) =>
+    part instanceof Map || part instanceof Set ? [...part] : typeof part === 'bigint' ? `${part}n` : part,
+  );
