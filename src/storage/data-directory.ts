@@ -81,8 +81,10 @@ export class DataDirectory implements Store {
     this.#watermark = new WatermarkWriter(this.#disk, options.clock, (error) => this.#fatal(error));
     this.#log = new LogWriter(this.#disk, () => this.#dirs, options.clock, settings, {
       progress: () => this.calls.pump(),
-      reached: (ends) =>
-        this.#watermark.raise({ ends: ends.reduce<readonly Long[]>(endingAt, this.#watermark.marks.ends) }),
+      reached: (ends) => this.#watermark.reached(ends),
+      // A log on a device of its own must not wait for the other one.
+      writeAndReach: (file, batch, ends, done) =>
+        this.#dirs.logs === this.#dirs.snapshots && this.#watermark.writeAfter(file, batch, ends, done),
       failed: (error) => this.#fatal(error),
       flushed: options.flushed,
     });

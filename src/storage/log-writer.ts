@@ -1,6 +1,8 @@
 import Long from 'long';
 import { followsInHistory, formatZxid, ZXID_NONE } from '../model/zxid.ts';
+import type { FileWrite } from '../seams/chained-writes.ts';
 import type { Clock } from '../seams/clock.ts';
+import type { OpenFile } from '../seams/file-system.ts';
 import type { Done } from '../seams/storage.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
@@ -39,6 +41,8 @@ export interface LogWriterHost {
   progress(): void;
   /** These entries have become durable: the last of each epoch in a batch. Called before any `done`. */
   reached(ends: readonly Long[]): void;
+  /** Makes a durable write together with what `reached` does after it. Returns false if it has done neither. */
+  writeAndReach(file: OpenFile, batch: FileWrite, ends: readonly Long[], done: Done): boolean;
   /** A write has failed, and the writer has stopped permanently. */
   failed(error: Error): void;
   /** A batch is durable, after `ms` of writing. */
@@ -284,7 +288,10 @@ export class LogWriter implements Log {
       return;
     }
     const length = this.#withZeros(batch);
-    file.file.write(batch.buf, length, this.#position, this.#onWritten);
+    const write = { bytes: batch.buf, length, position: this.#position };
+    if (file.file.durableWrites && this.#host.writeAndReach(file.file, write, this.#flightEnds, this.#onWritten))
+      this.#flightEnds = [];
+    else file.file.write(batch.buf, length, this.#position, this.#onWritten);
   }
 
   /**

@@ -1,4 +1,7 @@
+import type Long from 'long';
+import type { ChainingFile, FileWrite } from '../seams/chained-writes.ts';
 import type { Clock } from '../seams/clock.ts';
+import type { FileDone, OpenFile } from '../seams/file-system.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { type Disk, DiskError, type DiskFile } from './disk.ts';
 import { WATERMARK_FILE } from './layout.ts';
@@ -6,6 +9,7 @@ import { release, run, type Steps, step } from './steps.ts';
 import {
   EMPTY_WATERMARK,
   encodeSlot,
+  endingAt,
   readWatermark,
   SLOT_BYTES,
   type Watermark,
@@ -72,6 +76,48 @@ export class WatermarkWriter {
     this.#scheduleSync();
   }
 
+  /** Records that the log has grown durably to these zxids: the last of each epoch in a batch. */
+  reached(ends: readonly Long[]): void {
+    this.raise({ ends: ends.reduce<readonly Long[]>(endingAt, this.#marks.ends) });
+  }
+
+  /**
+   * Makes a durable write to the log and then records {@link reached}, in one trip to the disk's thread. Returns false,
+   * and does nothing, if the file system cannot do that now.
+   */
+  writeAfter(log: OpenFile, batch: FileWrite, reached: readonly Long[], done: FileDone): boolean {
+    if (this.#file === null || !this.#disk.fsync || this.#error !== null) return false;
+    const { file, path } = this.#file;
+    const chain = (file as ChainingFile).chainAfter?.(log, batch.length);
+    if (chain === undefined) return false;
+    if (this.#isWriting) {
+      this.#waiting.push(() => {
+        if (!this.writeAfter(log, batch, reached, done)) done(this.#error ?? new Error('its thread has exited'));
+      });
+      return true;
+    }
+    const ends = reached.reduce<readonly Long[]>(endingAt, this.#marks.ends);
+    const sequence = this.#sequence + 1;
+    this.#isWriting = true;
+    chain(batch, this.#slotOf(sequence, { ...this.#marks, ends }), (logError, error) => {
+      this.#isWriting = false;
+      if (logError === null) {
+        this.#sequence = sequence;
+        this.#marks = { ...this.#marks, ends };
+        this.#hasChanged = true;
+        this.#scheduleSync();
+      } else this.fail(logError);
+      this.#continue(error === null ? null : new DiskError('write', path, error));
+      done(logError);
+    });
+    return true;
+  }
+
+  #slotOf(sequence: number, marks: WatermarkValues): FileWrite {
+    encodeSlot(this.#slot, sequence, marks);
+    return { bytes: this.#slot.buf, length: this.#slot.pos, position: (sequence % 2) * SLOT_BYTES };
+  }
+
   /** Changes the values durably, in both slots. This is the only way to lower them. */
   *store(changes: Partial<WatermarkValues>): Steps<void> {
     this.#marks = { ...this.#marks, ...changes };
@@ -132,8 +178,8 @@ export class WatermarkWriter {
     const { file, path } = this.#file;
     const sequence = this.#sequence + 1;
     this.#due--;
-    encodeSlot(this.#slot, sequence, this.#marks);
-    file.write(this.#slot.buf, this.#slot.pos, (sequence % 2) * SLOT_BYTES, (error) => {
+    const { bytes, length, position } = this.#slotOf(sequence, this.#marks);
+    file.write(bytes, length, position, (error) => {
       this.#sequence = sequence;
       this.#isWriting = false;
       this.#continue(error === null ? null : new DiskError('write', path, error));

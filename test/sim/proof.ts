@@ -144,6 +144,7 @@ async function run(
   sim.addProbe(noGapAfterTrunc(sim));
   // A system without durable writes takes a write and a sync.
   if (new Chance(sim.seed, 'disks').chance(0.3)) for (const id of sim.servers) sim.disk(id).durableWrites = false;
+  for (const id of sim.servers) sim.disk(id).chainsWrites = new Chance(sim.seed, `chained writes ${id}`).chance(0.3);
   for (const id of (variation.places ?? drawPlaces)(sim)) sim.spawn(id, (program) => workload.boot(program));
   for (const client of sim.clients) client.spawn((program) => workload.bootClient(program));
   await Promise.all([sim.advance(control.duration), variation.script?.(sim, new Chance(sim.seed, 'script'), control)]);

@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import type { ChainingFile, WriteChain } from '../../seams/chained-writes.ts';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
 import { emitHostWarning } from '../../util/host-warning.ts';
 import { deleteFile, openFile, renameFile } from './busy-files.ts';
@@ -8,6 +9,7 @@ import { type FileAccess, FileModes } from './file-modes.ts';
 import { startIoThread } from './io-thread.ts';
 import { takeLock } from './process-lock.ts';
 import { syncDirectory } from './sync-directory.ts';
+import { WriteThread } from './write-thread.ts';
 
 /**
  * O_DSYNC where it makes each write durable. On macOS only F_FULLFSYNC does, which `fsync` uses
@@ -141,9 +143,11 @@ function mkdir(
   });
 }
 
-class NodeFile implements OpenFile {
+class NodeFile implements ChainingFile {
   readonly #calls: FileCalls;
   readonly #fd: number;
+  /** Exists once a chain was wanted. */
+  #thread: WriteThread | undefined;
 
   constructor(
     calls: FileCalls,
@@ -172,6 +176,8 @@ class NodeFile implements OpenFile {
   }
 
   write(bytes: Uint8Array, length: number, position: number, done: FileDone): void {
+    // A chain might have to wait for this write, which therefore must not queue behind a snapshot.
+    if (this.#thread?.takes(length)) return this.#thread.write([[this.#fd, { bytes, length, position }]], done);
     const next = (from: number): void => {
       this.#calls.write(this.#fd, bytes, from, length - from, position + from, (error, n) => {
         if (error) done(error);
@@ -180,6 +186,22 @@ class NodeFile implements OpenFile {
       });
     };
     next(0);
+  }
+
+  chainAfter(other: OpenFile, length: number): WriteChain | undefined {
+    if (!(#fd in other)) return undefined;
+    this.#thread ??= new WriteThread();
+    const thread = this.#thread;
+    thread.count();
+    if (!thread.takes(length)) return undefined;
+    return (first, second, done) =>
+      thread.write(
+        [
+          [other.#fd, first],
+          [this.#fd, second],
+        ],
+        (error, index) => (index === 0 ? done(error, null) : done(null, error)),
+      );
   }
 
   truncate(size: number, done: FileDone): void {
@@ -191,6 +213,8 @@ class NodeFile implements OpenFile {
   }
 
   close(done: FileDone): void {
-    this.#calls.close(this.#fd, normalized(done));
+    const close = (): void => this.#calls.close(this.#fd, normalized(done));
+    if (this.#thread === undefined) close();
+    else this.#thread.end(close);
   }
 }

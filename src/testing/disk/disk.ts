@@ -1,3 +1,4 @@
+import type { ChainingFile, WriteChain } from '../../seams/chained-writes.ts';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Trace } from '../time/trace.ts';
@@ -84,6 +85,8 @@ export class SimDisk implements FileSystem {
   latency: DiskLatency = { cached: [0.01, 0.05], durable: [0.1, 1] };
   /** Whether files can be opened so that each write is durable. */
   durableWrites = true;
+  /** Whether the log and the watermark are written in one call, as in a busy replica. */
+  chainsWrites = false;
   /** While true, creates and writes fail with ENOSPC. A write may have taken effect in part. */
   full = false;
   /** While true, syncs and durable writes report success but make nothing durable. */
@@ -389,7 +392,7 @@ export class SimDisk implements FileSystem {
     return this.#directories.has(directoryOf(path)) ? null : failure('ENOENT', `directory of ${path}`);
   }
 
-  #handle(path: string, file: DiskFile, durableWrites: boolean): OpenFile {
+  #handle(path: string, file: DiskFile, durableWrites: boolean): ChainingFile {
     this.openFiles++;
     const ends = this.#ends;
     const { life } = this.#host;
@@ -397,8 +400,9 @@ export class SimDisk implements FileSystem {
     const ifOpen = (act: () => void): void => {
       if (this.#ends === ends && this.#host.life === life) act();
     };
-    return {
+    const handle: ChainingFile = {
       durableWrites,
+      chainAfter: (other) => (this.chainsWrites ? chainOf(other, handle) : undefined),
       read: (into, at, length, position, done) =>
         ifOpen(() =>
           this.#look(
@@ -428,6 +432,7 @@ export class SimDisk implements FileSystem {
           this.#look(file, () => null, done);
         }),
     };
+    return handle;
   }
 
   #write(path: string, file: DiskFile, durableWrites: boolean, bytes: Uint8Array, position: number): Step {
@@ -557,3 +562,11 @@ export class SimDisk implements FileSystem {
     this.#look(null, take, done);
   }
 }
+
+const chainOf =
+  (one: OpenFile, other: OpenFile): WriteChain =>
+  (first, second, done) =>
+    one.write(first.bytes, first.length, first.position, (error) => {
+      if (error !== null) done(error, null);
+      else other.write(second.bytes, second.length, second.position, (secondError) => done(null, secondError));
+    });
