@@ -534,6 +534,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       applied: (txn, result) => this.#applied(txn, result),
       treeReplaced: (oldTree, newTree) => this.#treeReplaced(oldTree, newTree),
       comparesTrees: () => this.#hasServed && this.#watches.hasRecursive,
+      isListening: () => this.#watches.size > 0 || this.#changes.size > 0 || this.#tree.isAwaited,
       synced: (request) => {
         this.#watches.flush();
         if (this.#guests?.synced(request)) return;

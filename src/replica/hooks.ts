@@ -42,6 +42,8 @@ export interface ReplicaHooks {
   treeReplaced(oldTree: ZnodeTree, newTree: ZnodeTree): void;
   /** Whether a watch needs the full difference, so that a new tree is compared with the visible one while it loads. */
   comparesTrees(): boolean;
+  /** Whether a watch, a change stream or a wait for a zxid needs transactions without delay. */
+  isListening(): boolean;
   /** A sync has completed: this replica has applied all transactions that were committed before it was sent. */
   synced(request: Request): void;
   /** The leader has reported whether a session is alive. */

@@ -116,6 +116,11 @@ export class LocalTree extends TreeView implements TreeReader {
     });
   }
 
+  /** Whether something waits for a zxid. */
+  get isAwaited(): boolean {
+    return this.#waiters.size !== 0;
+  }
+
   /** Resolves the waits for transactions that the tree has now applied. */
   advanced(): void {
     if (this.#waiters.size !== 0) this.#waiters.advance(this.lastZxid);

@@ -78,6 +78,8 @@ export type ToReplica =
   | { readonly kind: 'stop' }
   /** Acknowledges this many bytes of packets. */
   | { readonly kind: 'read'; readonly bytes: number }
+  /** Whether the application reacts to transactions of other sessions, so that none should be held back. */
+  | { readonly kind: 'listens'; readonly isListening: boolean }
   /** Acknowledges a log or audit line. */
   | { readonly kind: 'lineRead' }
   /** Acknowledges the metrics, which shows that the application's event loop is running. */

@@ -16,13 +16,18 @@ export class PacketOutput {
     this.#send = send;
   }
 
-  /** Bytes that wait for the end of the turn. */
+  /** Bytes that have not been sent. */
   get waiting(): number {
     return this.#writer.pos;
   }
 
-  add(message: QuorumMessage): void {
+  /** Buffers a packet until the next `add` or `flush`. */
+  hold(message: QuorumMessage): void {
     encodeQuorumMessage(this.#writer, message);
+  }
+
+  add(message: QuorumMessage): void {
+    this.hold(message);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     Promise.resolve().then(() => {

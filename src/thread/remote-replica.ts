@@ -22,6 +22,7 @@ import type { Octets } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';
 import { Inbox } from '../util/inbox.ts';
 import { LongMap } from '../util/long-map.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { QuorumDecoder } from '../wire/quorum.ts';
 import { decodeTxn } from '../wire/txn.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
@@ -73,6 +74,10 @@ export class RemoteReplica implements Engine, Guided {
   /** Reads of the log in flight, by id. */
   readonly #reads = new Map<number, LogBatchDone>();
   #lastRead = 0;
+  /** Bytes of packets that were read and not yet acknowledged. */
+  #unacknowledged = 0;
+  /** `lapsing`: nothing has listened since the last metrics. A lock's watch comes and goes too often to report each. */
+  #listening: 'yes' | 'lapsing' | 'no' = 'no';
   #metrics: Readonly<Record<string, number>> = {};
   #guidance: Guidance | undefined;
   #hasEnded = false;
@@ -173,6 +178,8 @@ export class RemoteReplica implements Engine, Guided {
   }
 
   #received(message: ToApplication): void {
+    if (message.kind !== 'packets') this.#acknowledge();
+    this.#checkListeners(message.kind === 'metrics');
     switch (message.kind) {
       case 'packets':
         return this.#onPackets(message);
@@ -229,12 +236,27 @@ export class RemoteReplica implements Engine, Guided {
     done(error, batch && { ...batch, last: Long.fromValue(batch.last) });
   }
 
-  #onPackets({ bytes }: PacketsMessage): void {
+  #acknowledge(): void {
+    if (this.#unacknowledged > 0) this.#link?.post({ kind: 'read', bytes: this.#unacknowledged });
+    this.#unacknowledged = 0;
+  }
+
+  #checkListeners(isNewPeriod: boolean): void {
+    const wasListening = this.#listening !== 'no';
+    if (this.#hooks.isListening()) this.#listening = 'yes';
+    else if (isNewPeriod) this.#listening = this.#listening === 'yes' ? 'lapsing' : 'no';
+    const isListening = this.#listening !== 'no';
+    if (isListening !== wasListening) this.#link?.post({ kind: 'listens', isListening });
+  }
+
+  #onPackets({ bytes, generation }: PacketsMessage): void {
     const messages: QuorumMessage[] = [];
     this.#decoder.push(bytes, messages);
     for (const message of messages) this.#packet(message);
     this.#window.advance();
-    this.#link?.post({ kind: 'read', bytes: bytes.length });
+    this.#unacknowledged += bytes.length;
+    // The feed waits for acknowledgements only outside a generation.
+    if (generation === 0 || this.#unacknowledged >= THRESHOLDS.feedAckBytes) this.#acknowledge();
   }
 
   #packet(message: QuorumMessage): void {

@@ -45,6 +45,7 @@ export class ReplicaHost {
   readonly #hangTimeout: number;
   #metricsTimer: TimerHandle = null;
   #areMetricsUnread = false;
+  #isListening = false;
   /**
    * How long the application has not responded, in ms. It is counted in periods, so that a pause of the whole process
    * does not count.
@@ -73,6 +74,7 @@ export class ReplicaHost {
       return this.#guests;
     };
     this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, services, newGuests);
+    this.#feed.isAwaited = (sessionId) => this.#isListening || this.#guests.isLocal(sessionId);
     this.#node.portsChanged = () => this.#feed.notify({ kind: 'ports', ports: this.#node.ports });
     link.listen((message) => this.#received(message));
   }
@@ -96,6 +98,9 @@ export class ReplicaHost {
         return;
       case 'readBatch':
         return this.#readBatch(message.id, message.query);
+      case 'listens':
+        this.#isListening = message.isListening;
+        return this.#feed.flush();
       case 'metricsRead':
         this.#areMetricsUnread = false;
         return;
@@ -141,14 +146,14 @@ export class ReplicaHost {
   /** A blocked application gets no metrics, so that they do not pile up. */
   #postMetrics(): void {
     this.#checkForHang();
-    if (this.#feed.isRead && !this.#areMetricsUnread) {
+    if (!this.#areMetricsUnread) {
       this.#areMetricsUnread = true;
       this.#feed.notify({ kind: 'metrics', metrics: this.#node.metrics() });
     }
     this.#metricsTimer = this.#options.clock.setTimer(METRICS_PERIOD, () => this.#postMetrics());
   }
 
-  /** In each period the application has packets or metrics to acknowledge. */
+  /** In each period the application has metrics to acknowledge. */
   #checkForHang(): void {
     if (this.#silence > this.#hangTimeout && !this.#guests.isHung) {
       this.#guests.isHung = true;

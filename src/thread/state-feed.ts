@@ -3,7 +3,7 @@ import type { Role } from '../api/node.ts';
 import type { SnapshotSource, Txn } from '../model/records.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
 import type { ReplicaControl, ReplicaHooks } from '../replica/hooks.ts';
-import type { Clock } from '../seams/clock.ts';
+import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
@@ -14,6 +14,9 @@ import { Packet, type QuorumMessage } from '../zab/messages.ts';
 import { errorRecord } from './error-record.ts';
 import type { ToApplication } from './link.ts';
 import { PacketOutput } from './packet-output.ts';
+
+/** Transactions that the application does not wait for wake its thread at most once in this time, in ms. */
+const HOLD_TIME = 10;
 
 interface RoleState {
   readonly role: Role;
@@ -29,6 +32,8 @@ interface RoleState {
 export class StateFeed {
   /** Numbers the periods in which the replica serves the application. 0 while it does not. */
   generation = 0;
+  /** Whether the application waits for the transactions of a session. */
+  isAwaited: (sessionId: Long) => boolean = () => true;
   readonly #post: (message: ToApplication) => void;
   readonly #clock: Clock;
   readonly #maxUnread: number;
@@ -52,6 +57,9 @@ export class StateFeed {
   #reported: RoleState = this.#actual;
   #serving = false;
   #configVersion: Long = ZXID_NONE;
+  #sentAt = Number.NEGATIVE_INFINITY;
+  /** Set while transactions are held back. */
+  #holdTimer: TimerHandle | null = null;
 
   constructor(post: (message: ToApplication) => void, clock: Clock, maxUnread: number, control: () => ReplicaControl) {
     this.#post = post;
@@ -63,7 +71,19 @@ export class StateFeed {
 
   #send(bytes: Uint8Array): void {
     this.#sentBytes += bytes.length;
+    this.#sentAt = this.#clock.now();
+    this.#endHold();
     this.#post({ kind: 'packets', bytes, generation: this.generation });
+  }
+
+  #endHold(): void {
+    if (this.#holdTimer !== null) this.#clock.clearTimer(this.#holdTimer);
+    this.#holdTimer = null;
+  }
+
+  /** Sends the transactions that are held back. */
+  flush(): void {
+    this.#packets.flush();
   }
 
   /** The total bytes for the application, including those not sent yet. */
@@ -138,6 +158,7 @@ export class StateFeed {
     this.#serving = false;
     this.#dropTree();
     this.#packets.clear();
+    this.#endHold();
   }
 
   #update(): void {
@@ -176,7 +197,7 @@ export class StateFeed {
     encodeTxn(writer, txn);
     const inform: QuorumMessage = { type: Packet.INFORM, entry: new LogEntry(zxid, writer.view()) };
     if (this.#tree === 'shown') {
-      this.#packets.add(inform);
+      this.#inform(inform, txn.header.clientId);
     } else {
       encodeQuorumMessage(this.#backlogChunk(), inform);
       this.#backlogBytes += writer.pos;
@@ -187,6 +208,17 @@ export class StateFeed {
     if (waiting <= this.#maxUnread) return;
     this.#dropTree();
     this.#update();
+  }
+
+  #inform(inform: QuorumMessage, sessionId: Long): void {
+    if (this.isAwaited(sessionId) || this.#packets.waiting >= THRESHOLDS.feedHeldBytes)
+      return this.#packets.add(inform);
+    if (this.#holdTimer === null) {
+      const wait = this.#sentAt + HOLD_TIME - this.#clock.now();
+      if (wait <= 0) return this.#packets.add(inform);
+      this.#holdTimer = this.#clock.setTimer(wait, () => this.flush());
+    }
+    this.#packets.hold(inform);
   }
 
   #backlogChunk(): JuteWriter {

@@ -135,6 +135,10 @@ export const THRESHOLDS = {
   feedPieceBytes: 0x4000,
   /** A snapshot waits while the application has not read more bytes than this. */
   feedHighWater: 1 << 20,
+  /** Transactions that the application does not wait for are held back up to this size. */
+  feedHeldBytes: 32 * 1024,
+  /** The application reports what it has read after this much, or with its next reply to something else. */
+  feedAckBytes: 64 * 1024,
   /** An output buffer between threads that has grown beyond this is replaced. */
   feedKeptBytes: 256 * 1024,
 

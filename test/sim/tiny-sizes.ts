@@ -56,6 +56,8 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   feedSliceZnodes: [1, 3],
   feedPieceBytes: [1, 300],
   feedHighWater: [0, 1000],
+  feedHeldBytes: [0, 300],
+  feedAckBytes: [0, 300],
   feedKeptBytes: [0],
   portKeptBytes: [0],
   portIdleBytes: [0, 5000],

@@ -14,7 +14,7 @@ test('what an application may leave unread is counted from the end of its copy o
   const tree = new ZnodeTree();
   tree.apply(setRoot(1, 5000), false);
   const deferred: (() => void)[] = [];
-  const clock = { defer: (fn: () => void) => void deferred.push(fn) } as Partial<Clock> as Clock;
+  const clock = { now: () => 0, defer: (fn: () => void) => void deferred.push(fn) } as Partial<Clock> as Clock;
   const feed = new StateFeed(
     () => {},
     clock,

@@ -23,6 +23,10 @@ export class ChangeStreams {
     this.#host = host;
   }
 
+  get size(): number {
+    return this.#streams.size;
+  }
+
   open(path: string, options: ChangesOptions | undefined): AsyncIterableIterator<ChangeSet> {
     const root = outer(checkedPath(path));
     checkOptions('changes', options, path);
