@@ -1,6 +1,7 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { runInNewContext } from 'node:vm';
+import { brotliCompressSync, constants } from 'node:zlib';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
 
@@ -39,6 +40,15 @@ const licensed = (name: string, mainFile: RegExp): Plugin => ({
 
 const croner = licensed('croner', /[\\/]croner[\\/]dist[\\/]croner\.js$/);
 const snappy = licensed('snappyjs', /[\\/]snappyjs[\\/]index\.js$/);
+
+/** Its comments have emoji, and V8 keeps a script with any such character in two bytes per character. */
+const asciiQueue: Plugin = {
+  name: 'p-queue in ASCII',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /[\\/]p-queue[\\/]dist[\\/]index\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replaceAll(/\p{Extended_Pictographic}/gu, 'x'),
+    })),
+};
 
 /** The public entry points. */
 const PUBLISHED = {
@@ -154,16 +164,15 @@ async function buildWorkerScript(): Promise<void> {
   });
   // A thread inherits `--input-type=module`, so the script cannot rely on a global `require`. Early versions of
   // Node.js 20 crash if an evaluated script calls `import()` after a garbage collection, so a module makes that call.
-  embed(
-    'worker',
-    `"use strict";
+  const script = `"use strict";
 Promise.all([import("node:module"), import("data:text/javascript,export default (url) => import(url)")])
 .then(([{ createRequire }, { default: importModule }]) => {
 const require = createRequire(process.execPath);
 ${DISPOSE_SYMBOLS}
 ${code}});
-//# sourceURL=zab-ensemble-worker.js`,
-  );
+//# sourceURL=zab-ensemble-worker.js`;
+  // Every bundle of an application has this text, which would be more than half of it.
+  embed('worker', brotliCompressSync(script, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } }).toString('base64'));
 }
 
 /** Builds the declarations once. Those for CommonJS differ only in the extensions of their files and imports. */
@@ -187,7 +196,7 @@ const common: Options = {
 
 const library: Options = {
   ...common,
-  esbuildPlugins: [forgeLoader, packageFiles, croner, snappy, playerScript, runtimeImports],
+  esbuildPlugins: [forgeLoader, packageFiles, croner, snappy, asciiQueue, playerScript, runtimeImports],
   sourcemap: true,
   // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,

@@ -6,6 +6,6 @@
 // In a bundle, `module` has no file name or that of the bundle, whose directory belongs to the application.
 exports.libraryPath = /package-files\.cjs$/.test(module.filename) ? module.filename : undefined;
 
-exports.workerScript = () => require('./embedded/worker.cjs');
+exports.workerScript = (unpack) => unpack(require('./embedded/worker.cjs'));
 
 exports.pageText = (name) => require('./embedded/page.cjs')[name];

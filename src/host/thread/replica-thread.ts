@@ -1,6 +1,7 @@
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
+import { brotliDecompressSync } from 'node:zlib';
 import { ZabError } from '../../model/errors.ts';
 import type { SearchTarget } from '../../node/member-search.ts';
 import type { Warn } from '../../session/option-rules.ts';
@@ -78,9 +79,11 @@ export function startThread(name: string, start: ThreadStart, warn: Warn): Repli
   const file = installedFile('worker.js');
   const options: WorkerOptions = { workerData: start, name, eval: file === undefined };
   // For `new` with a computed path, Turbopack compiles every file of the package, and fails on the declarations.
-  const worker: Worker = Reflect.construct(Worker, [file ?? workerScript(), options]);
+  const worker: Worker = Reflect.construct(Worker, [file ?? workerScript(unpack), options]);
   return new WorkerLink(worker, warn);
 }
+
+const unpack = (packed: string): string => brotliDecompressSync(Buffer.from(packed, 'base64')).toString();
 
 class WorkerLink implements ReplicaLink {
   readonly #worker: Worker;
