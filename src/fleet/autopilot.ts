@@ -13,6 +13,8 @@ const PERIOD = 100;
 const CONFIRM_PERIOD = 10;
 /** The delay after a reconfiguration has failed, in ms. */
 const RETRY_DELAY = 200;
+/** The largest fleet that is supported (docs/operations/fleet.md#size). */
+const LARGEST_FLEET = 200;
 
 export interface AutopilotHost {
   /** The node in the replica's thread. */
@@ -35,6 +37,7 @@ export class Autopilot {
   #nextVoters: readonly number[] = [];
   /** The verdict, and the connections that were last pinged with it. */
   #announced = '';
+  #isOversized = false;
 
   constructor(host: AutopilotHost) {
     this.#host = host;
@@ -55,19 +58,25 @@ export class Autopilot {
       const members = node.members.servers;
       const copies = this.#history.update(survey, members, guidance);
       const view: FleetView = { ...guidance.autopilot, leaderId: node.id, members, copies };
+      this.#checkSize(survey.progress.length);
       const change = clock.now() < this.#changeAt ? null : nextChange(view);
       if (change !== null) void this.#apply(change);
       const verdict = { failuresTolerated: failuresTolerated(view), released: this.#released(view) };
       replica.publish(verdict);
       const before = this.#announced;
       this.#announced = JSON.stringify([verdict, survey.progress.map(({ id, connection }) => [id, connection < 0])]);
-      if (this.#announced !== before) this.#ping();
+      if (this.#announced !== before) replica.ping();
     }
   }
 
-  /** A sync makes the leader ping its learners at once. */
-  #ping(): void {
-    this.#host.node.sync().catch(() => {});
+  /** Further copies are still admitted, because refusing them would halt a rollout that adds before it removes. */
+  #checkSize(size: number): void {
+    const { node, logger } = this.#host;
+    const wasOversized = this.#isOversized;
+    this.#isOversized = size > LARGEST_FLEET;
+    if (wasOversized || !this.#isOversized) return;
+    const text = `the fleet has ${size} copies, but at most ${LARGEST_FLEET} are supported: let the others connect as clients`;
+    logger('warn', `autopilot: ${text}`, { server: node.id });
   }
 
   /** A copy that is shutting down must not stop while it might be about to lose its vote or to get one. */
@@ -114,7 +123,7 @@ export class Autopilot {
     const session = await node.openSession({ signal, transparentFailover: false });
     session.close().catch(() => session.detach().catch(() => {}));
     const writtenAt = replica.survey().now;
-    this.#ping();
+    replica.ping();
     for (const pause = new Wakeup(clock); ; await pause.wait(CONFIRM_PERIOD)) {
       signal.throwIfAborted();
       const timely = replica.survey().progress.filter(({ id, isTimely }) => isTimely && voters.includes(id));

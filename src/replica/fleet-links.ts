@@ -27,6 +27,8 @@ export interface FleetLinksHost {
   /** When the oldest write began that this server's disk has not completed; Infinity if there is none. */
   writingSince(): number;
   verdictChanged(): void;
+  /** Runs a step of the protocol. */
+  step(input: (peer: Peer) => void): void;
 }
 
 /** One end of a quorum link, from its first incoming ping. */
@@ -241,6 +243,10 @@ export class FleetLinks implements Surveyed {
 
   publish(verdict: Verdict): void {
     if (this.#isLeader && this.#peer.serving) this.#setVerdict(verdict);
+  }
+
+  ping(): void {
+    this.#host.step((peer) => peer.pingLearners());
   }
 
   survey(): Survey {

@@ -263,8 +263,10 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       now: () => Math.max(this.#peer.now, this.#time.now()),
       writingSince: () => this.#writes.pendingSince,
       verdictChanged: () => this.verdictChanged(),
+      step: (input) => this.#step(input),
     });
     this.#fleet.guidance = guidance;
+    this.#peer.isGuided = true;
     this.#transport.guide(guidance);
     this.#learnConfig();
   }

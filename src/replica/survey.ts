@@ -49,6 +49,8 @@ export interface Surveyed {
   survey(): Survey;
   /** Has no effect unless this server leads. The learners get it with their next ping. */
   publish(verdict: Verdict): void;
+  /** Pings every learner now, if this server leads. */
+  ping(): void;
 }
 
 /** The end of the leader's history at one time. Followers are sent what is logged, and observers what is committed. */

@@ -75,6 +75,10 @@ export const THRESHOLDS = {
   syncSliceZnodes: 500,
   /** Transactions in a slice of a synchronisation: about a millisecond of work. */
   syncSliceBytes: 0x10000,
+  /** The pause between two batches of INFORMs is this many ms for each observer. */
+  informPauseMs: 2,
+  /** A batch of this size does not wait for the end of the pause. */
+  informBatchBytes: 256 * 1024,
   /** The next slice waits while the link holds more bytes than this. */
   linkHighWater: 1 << 20,
   /** Entries that were read from the log are packed into blocks of this size. */

@@ -124,11 +124,12 @@ export class FastElection implements Election {
 
   /**
    * Links between all observers would be quadratic in number. An observer needs them only if the voters that it knows do
-   * not respond, because it might have missed their replacement.
+   * not respond, because it might have missed their replacement. A fleet finds that out by discovery.
    */
   get #needsObservers(): boolean {
-    const { config, reachability } = this.#ctx;
-    return config.quorum.isVoter(config.id) || config.quorum.ids.every((voter) => reachability.isSilent(voter));
+    const { config, reachability, isGuided } = this.#ctx;
+    if (config.quorum.isVoter(config.id)) return true;
+    return !isGuided && config.quorum.ids.every((voter) => reachability.isSilent(voter));
   }
 
   probe(): Decision | undefined {

@@ -20,6 +20,7 @@ import type { ZabContext } from './context.ts';
 import { configText, isSameVoter, serversIn } from './ensemble-config.ts';
 import type { LogEntry, LogRange } from './entry.ts';
 import type { Extension } from './extension.ts';
+import { InformBatches } from './inform-batches.ts';
 import { LeadershipConfirmation } from './leadership-confirmation.ts';
 import { type CommitMessage, LearnerHandle } from './learner-handle.ts';
 import { LearnerSync } from './learner-sync.ts';
@@ -47,6 +48,8 @@ interface Proposal {
   readonly entry: LogEntry;
   /** Sequence number of the leader's own disk write. */
   readonly seq: number;
+  /** The link of the learner that waits for it. */
+  readonly from: LinkToken | null;
   acks: VoterSet;
 }
 
@@ -77,6 +80,7 @@ export class Leader {
   /** By follower id, the last zxid that the leader has acknowledged. The follower might have committed up to there. */
   readonly #leaderAcked = new Map<number, Long>();
   readonly #confirmation: LeadershipConfirmation;
+  readonly #informs: InformBatches;
   readonly #admission: Admission;
   readonly #sync: LearnerSync;
   #phase: LeaderPhase = 'discovery';
@@ -110,6 +114,7 @@ export class Leader {
     this.#establishBy = ctx.now + ctx.config.initTime;
     this.#nextTick = ctx.now + ctx.config.tickTime / 2;
     this.#confirmation = new LeadershipConfirmation(ctx, this.#handles);
+    this.#informs = new InformBatches(ctx, this.#handles);
     this.#admission = new Admission(ctx, this, {
       confirmers: (handle) => this.#confirmers(handle),
       leaderAcked: this.#leaderAcked,
@@ -140,7 +145,7 @@ export class Leader {
   }
 
   get deadline(): number {
-    return this.#nextTick;
+    return Math.min(this.#nextTick, this.#informs.deadline);
   }
 
   start(): void {
@@ -353,6 +358,7 @@ export class Leader {
 
   tick(): void {
     const { now, config } = this.#ctx;
+    this.#informs.sendIfDue();
     if (now < this.#nextTick) return;
     this.#nextTick = now + config.tickTime / 2;
     for (const handle of this.#handles.values()) {
@@ -370,7 +376,11 @@ export class Leader {
     for (const h of this.#handles.values()) if (h.forwarding) alive |= h.bit;
     if (!config.quorum.isQuorum(alive)) return this.#ctx.restartElection('lost the quorum of followers');
     this.#commitIdentity();
-    this.#confirmation.heartbeat(this.#lastProposed);
+    this.pingAll();
+  }
+
+  pingAll(): void {
+    if (this.#phase === 'broadcast') this.#confirmation.heartbeat(this.#lastProposed, true);
   }
 
   // ---- discovery ----
@@ -597,7 +607,7 @@ export class Leader {
     assert(zxidEquals(entry.zxid, zxid), 'the prepared transaction does not have the next zxid');
     this.#lastProposed = zxid;
     history.append(entry);
-    this.#outstanding.push({ entry, seq: out.append(entry), acks: 0 });
+    this.#outstanding.push({ entry, seq: out.append(entry), from, acks: 0 });
     if (request.op === Op.reconfig) this.#proposed(entry);
     const message: QuorumMessage = { type: Packet.PROPOSAL, entry };
     for (const h of this.#handles.values()) if (h.isParticipant && h.forwarding) h.forward(message);
@@ -684,10 +694,11 @@ export class Leader {
       if (this.#ownAcked > 0) this.#ownAcked--;
       out.commit(history.commitNext());
       if (change === null || designatedLeader === null) {
-        this.#broadcastCommit({ type: Packet.COMMIT, zxid: entry.zxid }, { type: Packet.INFORM, entry });
+        this.#broadcastCommit(head, { type: Packet.COMMIT, zxid: entry.zxid }, { type: Packet.INFORM, entry });
         continue;
       }
       this.#broadcastCommit(
+        head,
         { type: Packet.COMMITANDACTIVATE, zxid: entry.zxid, designatedLeader },
         { type: Packet.INFORMANDACTIVATE, entry, designatedLeader },
       );
@@ -695,10 +706,17 @@ export class Leader {
       if (this.#phase !== 'broadcast') return;
     }
     this.#confirmation.completeSyncs();
+    this.#informs.sendIfDue();
   }
 
-  #broadcastCommit(commit: CommitMessage, inform: CommitMessage): void {
-    for (const h of this.#handles.values()) if (h.forwarding) h.forwardCommit(h.isParticipant ? commit : inform);
+  /** An observer gets its own transactions and reconfigurations at once, and the others with the next batch. */
+  #broadcastCommit({ entry, from }: Proposal, commit: CommitMessage, inform: CommitMessage): void {
+    let isDeferred = false;
+    for (const h of this.#handles.values()) {
+      if (!h.isParticipant && inform.type === Packet.INFORM && h.link !== from && h.defer(inform)) isDeferred = true;
+      else if (h.forwarding) h.forwardCommit(h.isParticipant ? commit : inform);
+    }
+    if (isDeferred) this.#informs.add(entry);
   }
 
   // ---- reconfiguration ----

@@ -41,12 +41,17 @@ export class LeadershipConfirmation {
     return this.#syncs.length;
   }
 
-  /** Starts a round of PINGs and returns its number. */
-  heartbeat(lastProposed: Long): number {
+  /**
+   * Starts a round of PINGs and returns its number. Observers confirm nothing, so a round that is not `forAll` includes
+   * only those that wait for a sync: a copy of a fleet syncs in order to be asked for its news.
+   */
+  heartbeat(lastProposed: Long, forAll = false): number {
     this.#lastProposed = lastProposed;
     this.#round++;
-    for (const h of this.#handles.values())
-      if (h.phase === 'active') h.ping(lastProposed, this.#round, this.#ctx.identity.committed);
+    for (const h of this.#handles.values()) {
+      if (h.phase === 'active' && (forAll || h.isParticipant || h.awaitsSync))
+        h.ping(lastProposed, this.#round, this.#ctx.identity.committed);
+    }
     return this.#round;
   }
 

@@ -85,6 +85,8 @@ export class LearnerHandle {
   /** COMMITs and INFORMs that wait for a SYNC response. */
   readonly #afterSync = new Fifo<CommitMessage>();
   #afterSyncBytes = 0;
+  /** INFORMs that wait for the next batch, or for any other message to this observer. */
+  readonly #deferred: CommitMessage[] = [];
   /** The confirmation round of each unanswered PING. */
   readonly #pingRounds = new Fifo<number>();
   /** This learner has confirmed the leader for all rounds up to this one. */
@@ -107,7 +109,7 @@ export class LearnerHandle {
 
   /** The number of queued messages. */
   get waitingPackets(): number {
-    return this.#afterSync.length + this.#heldCommits.length + (this.#backlog?.length ?? 0);
+    return this.#deferred.length + this.#afterSync.length + this.#heldCommits.length + (this.#backlog?.length ?? 0);
   }
 
   setVote(quorum: QuorumRules): void {
@@ -126,8 +128,23 @@ export class LearnerHandle {
 
   /** Sends a message, after any that are queued. */
   forward(message: QuorumMessage): void {
-    if (this.#backlog === null) return this.out.send(this.link, message);
-    this.#backlog.add(message);
+    if (this.#backlog !== null) return this.#backlog.add(message);
+    this.sendDeferred();
+    this.out.send(this.link, message);
+  }
+
+  /** Keeps an INFORM for {@link sendDeferred}. Returns false if it has to go through {@link forwardCommit}. */
+  defer(inform: CommitMessage): boolean {
+    if (this.phase !== 'active' || this.#backlog !== null || this.awaitsSync) return false;
+    this.#deferred.push(inform);
+    return true;
+  }
+
+  sendDeferred(): void {
+    const deferred = this.#deferred;
+    if (deferred.length === 0) return;
+    for (let i = 0; i < deferred.length; i++) this.out.send(this.link, deferred[i]);
+    deferred.length = 0;
   }
 
   forwardCommit(message: CommitMessage): void {
@@ -206,6 +223,8 @@ export class LearnerHandle {
 
   /** A PING also carries an identity that was committed after the learner's UPTODATE. */
   ping(zxid: Long, round: number, ensemble: string | undefined): void {
+    // An observer's answer shows whether it keeps up with the commits.
+    this.sendDeferred();
     this.#pingRounds.push(round);
     const ping = { type: Packet.PING, zxid, touches: null };
     this.out.send(

@@ -57,6 +57,7 @@ type PeerRole = { kind: 'looking'; election: Election } | { kind: 'stopped' } | 
  */
 export class Peer implements ZabContext {
   now = 0;
+  isGuided = false;
   readonly screen: VoteScreen = new VoteScreen(this);
   readonly reachability: Reachability = new Reachability(this);
   readonly #source: HistorySource = new HistorySource(this);
@@ -368,6 +369,11 @@ export class Peer implements ZabContext {
   /** While this server leads: all connected learners. */
   get learners(): ReadonlyMap<LinkToken, LearnerHandle> {
     return this.#role.kind === 'leading' ? this.#role.learners : NO_LEARNERS;
+  }
+
+  /** While this server leads: pings every learner outside the schedule. */
+  pingLearners(): void {
+    if (this.#role.kind === 'leading') this.#role.pingAll();
   }
 
   /** While this server leads: the number of unanswered syncs. */
@@ -693,7 +699,9 @@ export class Peer implements ZabContext {
 
   #sendHeartbeat(to: number, fields: Extension): void {
     const state = this.#settledNotification(to) ?? notification(this, to, PeerState.LOOKING, NO_VOTE, this.#round);
-    this.out.act({ kind: 'election', peer: to, message: { ...state, extension: { ...state.extension, ...fields } } });
+    // Nobody reads the configuration of a heartbeat, and its size would make the traffic quadratic.
+    const message = { ...state, config: '', extension: { ...state.extension, ...fields } };
+    this.out.act({ kind: 'election', peer: to, message });
   }
 
   #respondToVoteRequest(to: number, xid: number): void {

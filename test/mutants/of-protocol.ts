@@ -8,6 +8,14 @@ const withdrawal = 'src/zab/withdrawal.ts';
 /** Faults in votes, quorums, epochs and broadcast. */
 export const protocolMutants: readonly Mutant[] = [
   {
+    name: 'observer: a response overtakes the deferred commits',
+    why: 'an observer has every earlier commit before its own write or SYNC (docs/internals/protocol/quorum-port.md#observers)',
+    file: 'src/zab/learner-handle.ts',
+    find: 'this.sendDeferred();\n    this.out.send(this.link, message);',
+    replace: 'this.out.send(this.link, message);',
+    seeds: 60,
+  },
+  {
     name: 'acknowledge before fsync: everything',
     why: 'a message that depends on a disk write is sent once that write is durable (docs/internals/protocol/quorum-port.md#broadcast)',
     file: 'src/replica/durable-sends.ts',
@@ -51,8 +59,8 @@ export const protocolMutants: readonly Mutant[] = [
     name: 'the leader counts itself before its disk has it',
     why: 'the leader’s own write counts as its ACK, and only when it is durable',
     file: leader,
-    find: 'seq: out.append(entry), acks: 0 }',
-    replace: 'seq: out.append(entry), acks: this.#self }',
+    find: 'seq: out.append(entry), from, acks: 0 }',
+    replace: 'seq: out.append(entry), from, acks: this.#self }',
     seeds: 10,
   },
   {

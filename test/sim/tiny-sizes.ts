@@ -36,6 +36,8 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   logSyncBytes: [1, 2000],
   syncSliceZnodes: [1, 3],
   syncSliceBytes: [1, 500],
+  informPauseMs: [0, 10, 1000],
+  informBatchBytes: [1, 1000],
   linkHighWater: [0, 500],
   packedBlockBytes: [1, 300],
   copyBlockBytes: [256, 1024],
