@@ -27,7 +27,7 @@ import { DiscoveryPort } from './discovery-port.ts';
 import { Encryption } from './encryption.ts';
 import { Membership } from './membership.ts';
 import type { ResolvedFleet, Slot } from './options.ts';
-import { type Pace, type PollRole, paceOf } from './pace.ts';
+import { type FirstQueries, type Pace, type PollRole, paceOf } from './pace.ts';
 import { Peers, withGaps } from './peers.ts';
 import { voterIds } from './policy.ts';
 import { Resolver } from './resolver.ts';
@@ -248,7 +248,12 @@ class Copy {
 
   #paceAmong(members: readonly ServerSpec[]): Pace {
     const peers = this.#peers;
-    const pace = (role: PollRole, awaited: readonly Address[] = []): Pace => paceOf(role, peers.addressCount, awaited);
+    const pace = (role: PollRole, awaited: readonly Address[] = []): Pace =>
+      paceOf(role, peers.addressCount, {
+        first: this.#firstQueries(role),
+        awaited,
+        exempt: role === 'member' ? this.#exemptAmong(members) : [],
+      });
     const { id, ensemble, promised } = this.#record;
     if (ensemble === undefined) {
       const [lowest] = peers.round.peers.toSorted((a, b) => a.status.id - b.status.id);
@@ -269,6 +274,21 @@ class Copy {
     // The leader announces itself only to the copies that it knows.
     const leader = members.filter((server) => server.id === node.leaderId && !peers.get(server.id)?.status.leader);
     return pace('member', leader.map(addressOf));
+  }
+
+  #firstQueries(role: PollRole): FirstQueries {
+    const { ensemble, accepted } = this.#record;
+    if (role === 'leader' || this.#isTentative) return 'now';
+    if (ensemble !== undefined) return 'new';
+    // Which ensemble to join depends on all addresses.
+    const isJoining = this.#peers.all.some(({ status }) => status.ensemble && status.ensemble.id !== accepted?.plan.id);
+    if (isJoining || this.#host.ensembleId !== undefined) return 'now';
+    return role === 'lost' ? 'later' : 'gradually';
+  }
+
+  /** The leader watches the observers. If every member did, the number of queries would be quadratic. */
+  #exemptAmong(members: readonly ServerSpec[]): Address[] {
+    return this.#encryption.watchesMembers ? [] : members.filter(({ role }) => role === 'observer').map(addressOf);
   }
 
   #update(): void {

@@ -68,6 +68,11 @@ export class Encryption {
     return this.#plaintext === 'refused';
   }
 
+  /** Whether an upgrade or a rotation is in progress, which needs the status of every member. */
+  get watchesMembers(): boolean {
+    return !this.isSealed || this.#secretIds.length > 1;
+  }
+
   get state(): EncryptionState {
     return { secrets: this.#secretIds, plaintext: this.#plaintext };
   }

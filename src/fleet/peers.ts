@@ -12,6 +12,11 @@ const RETENTION = 30_000;
 const HOP_AGE = 1000;
 /** A query that fails after this many ms has met dropped packets rather than a closed port. */
 const SILENCE = 1000;
+/** Up to this many addresses are always queried at once. */
+const FEW_ADDRESSES = 8;
+/** The size of a group of gradual first queries, and how long one that hangs delays the next group, in ms. */
+const GROUP_SIZE = 4;
+const GROUP_WAIT = 500;
 const MAX_LOGGED_GAPS = 5;
 
 /** Another copy, as it last described itself. */
@@ -65,6 +70,8 @@ interface Entry {
     readonly startedAt: number;
     readonly endedAt: number;
   };
+  /** When an ordinary query was last omitted. The schedule continues, so that they are not all due together later. */
+  skippedAt?: number;
   /** The number of announcements when it was last sent this copy's status. */
   informedOf: number;
 }
@@ -85,6 +92,7 @@ export class Peers {
   #seq = 0;
   #announcements = 0;
   #addedAt: number;
+  #nextGroupAt = Number.NEGATIVE_INFINITY;
 
   constructor(host: PeersHost) {
     this.#host = host;
@@ -183,23 +191,55 @@ export class Peers {
     this.#forgetOld();
     const now = this.#host.clock.now();
     const awaited = new Set(pace.awaited.map(formatAddress));
+    const exempt = new Set(pace.exempt.map(formatAddress));
     const copies = new Set(this.all.map(({ address }) => formatAddress(address)));
-    let delay = pace.ordinary;
+    let delay = Math.min(pace.ordinary, this.#makeFirstQueries(pace));
     for (const [key, entry] of this.#entries) {
-      if (entry.isInFlight) continue;
-      const { last } = entry;
+      const { last, skippedAt } = entry;
+      if (entry.isInFlight || (last === undefined && skippedAt === undefined)) continue;
       const hasFailed = typeof last?.result === 'string';
       // Two copies that restart together see each other as tentative, so neither is a peer of the other yet.
       const isCopy = copies.has(key) || (typeof last?.result === 'object' && last.result.isTentative === true);
       const isOwed = isCopy && entry.informedOf < this.#announcements;
       const isSilent = hasFailed && last.endedAt - last.startedAt >= SILENCE;
       const isUrgent = isOwed || awaited.has(key) || (isSilent && pace.isLost);
-      const isDue = last === undefined || (isOwed && !hasFailed);
-      const left = isDue ? 0 : last.startedAt + (isUrgent ? pace.urgent : pace.ordinary) - now;
-      if (left <= 0) void this.#refresh(entry);
-      else delay = Math.min(delay, left);
+      const startedAt = last?.startedAt ?? Number.NEGATIVE_INFINITY;
+      const dueAt = isUrgent ? startedAt + pace.urgent : Math.max(startedAt, skippedAt ?? startedAt) + pace.ordinary;
+      const left = isOwed && !hasFailed ? 0 : dueAt - now;
+      if (left > 0) delay = Math.min(delay, left);
+      else if (!isUrgent && exempt.has(key)) entry.skippedAt = now;
+      else void this.#refresh(entry);
     }
     return delay;
+  }
+
+  /** Returns the ms until more of them can be made. */
+  #makeFirstQueries({ first }: Pace): number {
+    const { clock, slot, run, id } = this.#host;
+    const now = clock.now();
+    const entries = [...this.#entries.values()];
+    const untried = entries.filter(({ last, isInFlight }) => last === undefined && !isInFlight);
+    if (first === 'now' || first === 'new' || entries.length <= FEW_ADDRESSES) {
+      for (const entry of untried) if (first !== 'new' || entry.skippedAt === undefined) void this.#refresh(entry);
+      return Number.POSITIVE_INFINITY;
+    }
+    // The best evidence of its own address is that it reaches itself there.
+    const isLocated =
+      slot.host !== undefined ||
+      entries.some(({ last }) => typeof last?.result === 'object' && last.result.run === run);
+    if (first === 'later' && isLocated) {
+      for (const entry of untried) entry.skippedAt ??= now;
+      return Number.POSITIVE_INFINITY;
+    }
+    const own = untried.find(({ address }) => address.host === this.#ownHost && address.port === slot.port);
+    if (own !== undefined && !isLocated) void this.#refresh(untried.splice(untried.indexOf(own), 1)[0]);
+    if (entries.some(({ last, isInFlight }) => last === undefined && isInFlight) && now < this.#nextGroupAt)
+      return this.#nextGroupAt - now;
+    this.#nextGroupAt = now + GROUP_WAIT;
+    // Each copy begins elsewhere in the list.
+    for (let i = 0; i < Math.min(GROUP_SIZE, untried.length); i++)
+      void this.#refresh(untried[(id + i) % untried.length]);
+    return untried.length > GROUP_SIZE ? GROUP_WAIT : Number.POSITIVE_INFINITY;
   }
 
   /** Undefined for an address of this copy. */
