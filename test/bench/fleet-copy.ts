@@ -1,9 +1,11 @@
 import { createEnsembleNode, type EnsembleNode, type FleetOptions } from 'zab-ensemble';
-import { answerCalls } from '../../examples/support/processes.ts';
+import { Lock } from 'zab-ensemble/recipes';
+import { answerCalls, sharedNow } from '../../examples/support/processes.ts';
 
 /* One copy of the rows `fleet` and `secret`. */
 
 let node: EnsembleNode;
+let endTrace: () => number[];
 
 const handlers = {
   loaded: () => true,
@@ -17,6 +19,22 @@ const handlers = {
     return user + system;
   },
   sync: () => node.sync().then(() => true),
+  beginTrace() {
+    const times: number[] = [];
+    const unwatch = node.watch('/load', () => times.push(sharedNow()));
+    endTrace = () => {
+      unwatch();
+      return times;
+    };
+    return true;
+  },
+  /** Resolves with the time at which this copy has seen each write since `beginTrace`. */
+  endTrace: () => node.sync().then(endTrace),
+  async lock(count: number) {
+    const lock = new Lock(node.session, '/lock');
+    for (let i = 0; i < count; i++) await lock.run(() => {});
+    return true;
+  },
   /** Resolves with the time that it took, in ms. */
   async write({ count, inFlight, size = 100 }: { count: number; inFlight: number; size?: number }) {
     if (node.tree.exists('/load') === undefined) await node.session.create('/load');

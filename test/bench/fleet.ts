@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { freePortRanges } from '../../examples/support/ports.ts';
 import { Child, sharedNow } from '../../examples/support/processes.ts';
 import type { CopyHandlers } from './fleet-copy.ts';
-import { type Result, type Row, TURN, whole } from './report.ts';
-import { spread } from './stats.ts';
+import { type Result, type Row, TURN, tenths, whole } from './report.ts';
+import { Histogram, spread } from './stats.ts';
 
 const SIZES = [3, 10, 30];
 const LOADS = [
@@ -13,20 +14,28 @@ const LOADS = [
   { count: 20_000, inFlight: 100 },
 ];
 
+const LOCKS = 100;
+/** The longest period of anything that an idle copy does, in ms. */
+const IDLE_TIME = 20_000;
+
+type Fleet = Awaited<ReturnType<typeof startFleet>>;
+type Figure = readonly [what: string, unit: string, value: number];
+
 export const fleet: Row = {
   name: 'fleet',
   how:
     'Identical copies with three voters and empty directories call createEnsembleNode at the same time. A follower ' +
-    "then writes 100 bytes at a time, and the leader's CPU time is divided by the number of writes.",
+    "then writes 100 bytes at a time, and the leader's CPU time is divided by the number of writes. The lag is the " +
+    "time from the leader's watch event to an observer's. Idle figures are sums over all copies. Packets are those " +
+    'of the loopback interface, on Linux only, so nothing else should use it.',
   run: async ({ folder, quick }) => {
     const results: Result[] = [];
     for (const size of SIZES) {
-      const runs: number[][] = [];
+      const runs: Figure[][] = [];
       for (let run = 0; run < (quick ? 1 : 3); run++) runs.push(await measure(folder, size));
-      const names = ['until all serve', ...LOADS.map(({ inFlight }) => `leader CPU per write, ${inFlight} in flight`)];
-      for (const [i, name] of names.entries()) {
-        const value = spread(runs.map((figures) => figures[i]));
-        results.push({ what: `${size} copies: ${name}`, unit: i === 0 ? 'ms' : 'µs', value, show: whole });
+      for (const [i, [what, unit]] of runs[0].entries()) {
+        const value = spread(runs.map((figures) => figures[i][2]));
+        results.push({ what: `${size} copies: ${what}`, unit, value, show: value.median < 100 ? tenths : whole });
       }
     }
     return results;
@@ -67,10 +76,9 @@ async function* writesOfFleet(folder: string, turns: number): AsyncGenerator<Res
   }
 }
 
-/** The time to form in ms, and the leader's CPU time per write of each load in µs. */
-async function measure(folder: string, size: number): Promise<number[]> {
+async function measure(folder: string, size: number): Promise<Figure[]> {
   await using fleet = await startFleet(folder, size);
-  const { copies, leader, follower } = fleet;
+  const { copies, leader, follower, observers } = fleet;
   const run = async (load: (typeof LOADS)[number]): Promise<number> => {
     const before = await leader.call('cpu', undefined);
     await follower.call('write', load);
@@ -79,10 +87,47 @@ async function measure(folder: string, size: number): Promise<number[]> {
   };
   // Warms up the compiler.
   for (const load of LOADS) await run(load);
-  const figures = [fleet.formedIn];
-  for (const load of LOADS) figures.push(await run(load));
+  const figures: Figure[] = [['until all serve', 'ms', fleet.formedIn]];
+  for (const load of LOADS) figures.push([`leader CPU per write, ${load.inFlight} in flight`, 'µs', await run(load)]);
+  if (observers.length > 0) figures.push(...(await lag(fleet)), await lockHandOver(fleet));
+  figures.push(...(await idle(fleet)));
   if ((await leader.call('role', undefined)) !== 'leading') throw new Error('the leader has changed');
   return figures;
+}
+
+async function lag({ leader, follower, observers }: Fleet): Promise<Figure[]> {
+  const traced = [leader, ...observers];
+  await Promise.all(traced.map((copy) => copy.call('beginTrace', undefined)));
+  await follower.call('write', LOADS[0]);
+  const [committed, ...seen] = await Promise.all(traced.map((copy) => copy.call('endTrace', undefined)));
+  const lags = new Histogram();
+  for (const times of seen) for (const [i, time] of times.entries()) lags.add(time - committed[i]);
+  return [
+    ["an observer's lag, median", 'ms', lags.percentile(0.5)],
+    ["an observer's lag, 99th percentile", 'ms', lags.percentile(0.99)],
+  ];
+}
+
+async function lockHandOver({ observers }: Fleet): Promise<Figure> {
+  const rivals = observers.slice(0, 2);
+  const contend = (): Promise<unknown> => Promise.all(rivals.map((copy) => copy.call('lock', LOCKS)));
+  await contend();
+  const begin = sharedNow();
+  await contend();
+  return ['a lock that two observers contend for, per hold', 'ms', (sharedNow() - begin) / (rivals.length * LOCKS)];
+}
+
+async function idle({ copies }: Fleet): Promise<Figure[]> {
+  const sample = async (): Promise<Figure[]> => {
+    const times = await Promise.all(copies.map((copy) => copy.call('cpu', undefined)));
+    const cpu: Figure = ['idle CPU', 'ms/s', times.reduce((a, b) => a + b) / 1000];
+    const lo = /\blo: *(\d+) +(\d+)/.exec(await readFile('/proc/net/dev', 'utf8').catch(() => ''));
+    if (lo === null) return [cpu];
+    return [cpu, ['idle packets', 'per s', Number(lo[2])], ['idle traffic', 'kB/s', Number(lo[1]) / 1000]];
+  };
+  const before = await sample();
+  await sleep(IDLE_TIME);
+  return (await sample()).map(([what, unit, value], i) => [what, unit, (1000 * (value - before[i][2])) / IDLE_TIME]);
 }
 
 async function startFleet(folder: string, size: number) {
@@ -101,7 +146,8 @@ async function startFleet(folder: string, size: number) {
     const formedIn = sharedNow() - begin;
     const roles = await Promise.all(copies.map((copy) => copy.call('role', undefined)));
     const [leader, follower] = [copies[roles.indexOf('leading')], copies[roles.indexOf('following')]];
-    return { copies, leader, follower, formedIn, [Symbol.asyncDispose]: close };
+    const observers = copies.filter((_, i) => roles[i] === 'observing');
+    return { copies, leader, follower, observers, formedIn, [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
     throw error;
