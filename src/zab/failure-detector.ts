@@ -168,7 +168,7 @@ export class FailureDetector {
     const isWatched = this.#answersHeartbeats(leaderId);
     if (!isWatched || learner.lastHeard > this.#beatAt) this.#heard.set(leaderId, this.#beat);
     this.#beat++;
-    if (!isWatched) return;
+    if (!isWatched || this.#omitsHeartbeat(learner)) return;
     const suspects = this.#suspects;
     const others = suspects
       ? quorum.ids.filter((voter) => voter !== id && voter !== leaderId && this.#answersHeartbeats(voter))
@@ -178,6 +178,16 @@ export class FailureDetector {
       this.#send(to, { heartbeat: 'request', suspects, ...(to === leaderId && trafficOf(learner.link ?? undefined)) });
     }
     this.#leaveWithQuorum(learner);
+  }
+
+  /**
+   * The leader does not count on observers, and each heartbeat costs it a read and a write. So an observer whose quorum
+   * link is busy sends only one per timeout, which checks the other direction.
+   */
+  #omitsHeartbeat({ kind, serving, lastHeard }: Learner): boolean {
+    const { now, config } = this.#ctx;
+    const isBusy = now - lastHeard < (2 * config.leaderTimeout) / PROBES_PER_TIMEOUT;
+    return kind === 'observing' && serving && isBusy && this.#beat % PROBES_PER_TIMEOUT !== 0;
   }
 
   #learn(learner: Learner, from: number, n: Notification): void {

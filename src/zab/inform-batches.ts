@@ -7,6 +7,8 @@ import type { LinkToken } from './outbox.ts';
 
 /** The longest pause between two batches, in ticks. Session timeouts and health checks are multiples of a tick. */
 const MAX_PAUSE = 0.1;
+/** A batch with this share of the largest size shows heavy load, and its pause is longer by the factor. */
+const HEAVY_LOAD = { share: 1 / 16, factor: 4 };
 
 /**
  * Decides when observers get the INFORMs that they do not wait for (docs/internals/protocol/quorum-port.md#observers).
@@ -45,7 +47,9 @@ export class InformBatches {
       handle.sendDeferred();
       observers++;
     }
+    const isHeavy = this.#bytes >= HEAVY_LOAD.share * THRESHOLDS.informBatchBytes;
+    const pause = observers * THRESHOLDS.informPauseMs * (isHeavy ? HEAVY_LOAD.factor : 1);
     this.#bytes = 0;
-    this.#nextAt = now + Math.min(observers * THRESHOLDS.informPauseMs, MAX_PAUSE * config.tickTime);
+    this.#nextAt = now + Math.min(pause, MAX_PAUSE * config.tickTime);
   }
 }

@@ -50,6 +50,14 @@ it('pauses for at most a tenth of a tick', () => {
   expect(e.leader.deadline).toBe(e.ctx.now + longest);
 });
 
+it('pauses longer after a large batch', () => {
+  start(1);
+  for (let i = 0; i < 200; i++) commit();
+  expect(advance(2)).toHaveLength(200);
+  commit();
+  expect(e.leader.deadline).toBe(e.ctx.now + 8);
+});
+
 it('does not let a batch grow beyond its limit', () => {
   // An empty entry counts 100 bytes.
   const count = Math.ceil(THRESHOLDS.informBatchBytes / 100);
