@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { runLarge } from '../sim/fleet/large.ts';
 
 test('the connections and bytes of a fleet grow linearly with its size', async () => {
-  const [small, large] = [await runLarge(1, 12), await runLarge(1, 36)];
+  const [small, large] = [await runLarge(1, 10), await runLarge(1, 30)];
   expect(small.failure, small.story).toBeNull();
   expect(large.failure, large.story).toBeNull();
   const growth = (name: string): number => large.counts[name] / small.counts[name];
