@@ -103,18 +103,12 @@ const shape =
 /** Excludes the characters that would change the meaning of a configuration line. */
 export const isHost: Check = (value) => typeof value === 'string' && /^[\w.:%-]{1,255}$/.test(value);
 
-/** The last configuration that has passed. Nearly every status repeats it. */
-let validConfig: string | undefined;
-
 /** A copy stores the configuration that it finds, so one that no node can start with would fail every later start. */
 function isConfig(text: unknown): boolean {
-  if (text !== undefined && text === validConfig) return true;
   if (typeof text !== 'string' || text.length > MAX_CONFIG_LENGTH || versionOf(text) === undefined) return false;
   if (text.split('\n', MAX_CONFIG_LINES + 1).length > MAX_CONFIG_LINES) return false;
   try {
-    if (resolveServers(serversIn(text) ?? []).length > MAX_COPIES) return false;
-    validConfig = text;
-    return true;
+    return resolveServers(serversIn(text) ?? []).length <= MAX_COPIES;
   } catch {
     return false;
   }
