@@ -8,11 +8,11 @@ const withdrawal = 'src/zab/withdrawal.ts';
 /** Faults in votes, quorums, epochs and broadcast. */
 export const protocolMutants: readonly Mutant[] = [
   {
-    name: 'observer: a response overtakes the deferred commits',
-    why: 'an observer has every earlier commit before its own write or SYNC (docs/internals/protocol/quorum-port.md#observers)',
+    name: 'observer: a sync misses the deferred commits',
+    why: 'an observer has every earlier commit before SYNC (docs/internals/protocol/quorum-port.md#observers)',
     file: 'src/zab/learner-handle.ts',
-    find: 'this.sendDeferred();\n    this.out.send(this.link, message);',
-    replace: 'this.out.send(this.link, message);',
+    find: 'this.#syncs.push(lastProposed);',
+    replace: 'this.#syncs.push(lastProposed); this.#deferred.length = 0;',
     seeds: 60,
   },
   {
