@@ -25,11 +25,13 @@ import { silent } from './silent.ts';
 import { single } from './single.ts';
 import { testEnsemble } from './test-ensemble.ts';
 import { tls } from './tls.ts';
+import { versus } from './versus.ts';
 import { writes } from './writes.ts';
 
 const ROWS: readonly Row[] = [
   writes,
   single,
+  versus,
   distant,
   blocked,
   flood,
