@@ -352,6 +352,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#tree.stop(() => stoppedError('not-done', cause));
     this.#failSyncs(() => stoppedError('unknown', cause));
     this.#ready.fail(() => stoppedError('not-done', cause));
+    this.#port.isStopping = true;
     this.#setServing(false);
     const released = () => {
       this.#changeRole('stopped', undefined, this.#epoch);

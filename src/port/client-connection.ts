@@ -125,7 +125,12 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
 
   ended(): void {
     // Clients that send a four-letter word often close their writing side right after it.
-    if (this.#state !== 'ending') this.close('');
+    if (this.#state === 'ending') return;
+    // A client that gives up on a stalled server leaves no other trace.
+    const since = this.#requests.oldestSince;
+    if (since === undefined) return this.close('');
+    const waited = Math.round(this.#host.clock.now() - since);
+    this.close(`the client disconnected with requests pending: ${this.queued}, the oldest for ${waited} ms`);
   }
 
   closed(reason: string): void {
@@ -319,10 +324,9 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     if (this.#state !== 'opening') return;
     // The session has ended since it was offered. The client learns that from its next handshake.
     if (this.#confirm !== null) return this.close(`the session cannot be resumed: ${reason}`);
-    this.#host.log(
-      'info',
-      `Invalid session ${formatZxid(this.connectRequest!.sessionId)} for client ${shownAddress(this.remote)}: ${reason}`,
-    );
+    const { sessionId } = this.connectRequest!;
+    const text = `Invalid session ${formatZxid(sessionId)} for client ${shownAddress(this.remote)}: ${reason}`;
+    this.#host.closures.write('info', { remote: this.remote, sessionId }, reason, text);
     const { readOnly } = this.#host.sessions;
     this.#respond({ protocolVersion: 0, timeout: 0, sessionId: Long.UZERO, password: NO_PASSWORD, readOnly });
     this.finish();

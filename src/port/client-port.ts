@@ -1,19 +1,20 @@
 import type { ServerSpec } from '../api/members.ts';
-import { formatZxid } from '../model/zxid.ts';
 import type { HolderHost } from '../replica/hooks.ts';
 import type { PortAddress, ResolvedOptions, ResolvedPort } from '../replica/options.ts';
 import type { ReleaseWait } from '../replica/release-wait.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
+import type { LogLevel } from '../seams/logger.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import { type Authentication, laterSecretText } from '../session/authentication.ts';
 import type { TreeEvents } from '../session/tree-events.ts';
 import { isLoopback } from '../util/ip-address.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
-import { addressOf, shownAddress } from './address.ts';
+import { addressOf } from './address.ts';
 import type { Client, ConnectionHost } from './client.ts';
 import { ClientConnection } from './client-connection.ts';
 import { ClientReads } from './client-reads.ts';
-import { ClientSessions, type SessionsHost } from './client-sessions.ts';
+import { ClientSessions, type SessionsHost, STOPPING } from './client-sessions.ts';
+import { ClosureLog } from './closure-log.ts';
 import { ListeningPort } from './listening-port.ts';
 import { OutputPool } from './output.ts';
 import { PortReport, type ReportedPort } from './report.ts';
@@ -42,9 +43,12 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly sessions: ClientSessions;
   readonly reads: ClientReads;
   readonly clients = new Set<ClientConnection>();
+  readonly closures: ClosureLog;
   readonly maxFrame: number;
   /** The server is about to stop, so new clients are refused and move to another server immediately. */
   isLeaving = false;
+  /** The node has begun to stop, which is then why it no longer serves. */
+  isStopping = false;
   readonly #options: ResolvedOptions;
   readonly #port: ResolvedPort;
   readonly #replica: HolderHost;
@@ -76,6 +80,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.authentication = replica.authentication;
     this.#events = events;
     this.clock = options.clock;
+    this.closures = new ClosureLog(options.clock, (level, text) => this.log(level, text));
     this.stats = new PortStats(options.metrics);
     this.maxFrame = options.maxRequestBytes;
     this.turn = new Turn(options.clock, () => this.reads.update());
@@ -138,7 +143,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     if (this.#sweeper !== null) this.clock.clearTimer(this.#sweeper);
     this.#sweeper = null;
     this.sessions.end();
-    for (const client of [...this.clients]) client.close('the server is stopping');
+    this.closures.closeAll('info', [...this.clients], STOPPING);
     const ports = this.#ports;
     let open = ports.length;
     if (open === 0) return done();
@@ -150,16 +155,11 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   #accept(socket: ByteSocket): SocketHandler {
     const address = addressOf(socket.remote);
     const count = this.#counts.get(address) ?? 0;
-    const { maxClientCnxns, maxCnxns } = this.#port;
-    if (this.#isClosed || this.isLeaving || count >= maxClientCnxns || this.clients.size >= maxCnxns) {
+    const refusal = this.#refusal(address, count);
+    if (refusal !== null) {
       this.#refused++;
       this.stats.rejected++;
-      // ZooKeeper's wording, for operators who search for it.
-      const text =
-        count >= maxClientCnxns
-          ? `Too many connections from ${address} - max is ${maxClientCnxns} (maxClientCnxns)`
-          : `Too many connections - max is ${maxCnxns} (maxCnxns)`;
-      if (!this.#isClosed && !this.isLeaving && this.#refusals.admits(text, this.clock.now())) this.log('warn', text);
+      if (this.#refusals.admits(refusal.text, this.clock.now())) this.log(refusal.level, refusal.text);
       socket.destroy();
       return REFUSED;
     }
@@ -169,6 +169,23 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.clients.add(client);
     this.#logLaterSecret(client);
     return client;
+  }
+
+  /** Why no connection is accepted from an address that already has `count`. Null if one is. */
+  #refusal(address: string, count: number): { level: LogLevel; text: string } | null {
+    const { maxClientCnxns, maxCnxns } = this.#port;
+    if (this.#isClosed || this.isLeaving) {
+      const reason = this.#isClosed ? STOPPING : 'the server has left the ensemble';
+      return { level: 'info', text: `Refusing connections from ${address}: ${reason}` };
+    }
+    // ZooKeeper's wording, for operators who search for it.
+    if (count >= maxClientCnxns)
+      return {
+        level: 'warn',
+        text: `Too many connections from ${address} - max is ${maxClientCnxns} (maxClientCnxns)`,
+      };
+    if (this.clients.size < maxCnxns) return null;
+    return { level: 'warn', text: `Too many connections - max is ${maxCnxns} (maxCnxns), refusing ${address}` };
   }
 
   /** The line recurs while the client stays connected, so its absence shows that the secret can be removed. */
@@ -189,11 +206,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.reads.watches.removeAll(client);
     this.turn.scheduleEnd();
     this.sessions.connectionClosed(client);
-    if (reason === '') return;
-    const session = client.sessionId.isZero()
-      ? ' (no session established for client)'
-      : ` which had sessionid ${formatZxid(client.sessionId)}`;
-    this.log('info', `Closed socket connection for client ${shownAddress(client.remote)}${session}: ${reason}`);
+    this.closures.closed(client, reason);
   }
 
   #sweepLater(): void {
@@ -256,7 +269,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     return this.#options.auth.allowSaslFailedClients;
   }
 
-  log(level: 'info' | 'warn', text: string): void {
+  log(level: LogLevel, text: string): void {
     this.#options.logger(level, text, { server: this.#options.id });
   }
 }

@@ -13,6 +13,7 @@ import type { JuteReader } from '../wire/jute.ts';
 import { readRequestBody } from '../wire/requests.ts';
 import type { SessionTouch } from '../zab/messages.ts';
 import type { Client, OfferedSession, SessionService } from './client.ts';
+import type { ClosureLog } from './closure-log.ts';
 import { HeldHandshakes } from './held-handshakes.ts';
 import type { RequestLimiter } from './request-limiter.ts';
 import type { PortStats } from './stats.ts';
@@ -21,6 +22,7 @@ import type { Turn } from './turn.ts';
 /** The minimum time without a quorum before a server enters read-only mode, in ms, as in ZooKeeper. */
 const READ_ONLY_DELAY = 2000;
 const NO_BYTES = new Uint8Array(0);
+export const STOPPING = 'the server is stopping';
 const NOT_SERVING = 'ZooKeeperServer not running: there is no leader';
 const UNKNOWN_WITHOUT_QUORUM = 'it is unknown to this server, which has no quorum to validate it';
 
@@ -36,6 +38,8 @@ export interface SessionsHost {
   readonly stats: PortStats;
   readonly limiter: RequestLimiter;
   readonly clients: ReadonlySet<Client>;
+  readonly closures: ClosureLog;
+  readonly isStopping: boolean;
   /** The port enters or leaves read-only mode. */
   readOnlyChanged(readOnly: boolean): void;
 }
@@ -307,7 +311,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     this.#timeWithoutQuorum = 0;
     this.servingSince = this.#options.clock.now();
     if (this.readOnly) {
-      for (const client of [...this.#port.clients]) client.close('the quorum is restored');
+      this.#port.closures.closeAll('info', [...this.#port.clients], 'the quorum is restored');
       this.#setReadOnly(false);
     }
     for (const client of this.#held.takeAll()) this.connect(client, client.connectRequest!);
@@ -315,12 +319,16 @@ export class ClientSessions implements SessionHolder, SessionService {
 
   suspend(): void {
     this.#held.begin();
-    for (const client of [...this.#port.clients]) {
+    const { clients, closures, isStopping } = this.#port;
+    const lost: Client[] = [];
+    for (const client of clients) {
       // A client without a session has nothing to lose, so it waits for the next leader.
       const awaitsResponse = client.state === 'opening' && client.connectRequest !== null;
       const isNew = client.state === 'new' || (awaitsResponse && this.#held.hold(client));
-      if (!isNew) client.close('the server has lost its quorum');
+      if (!isNew) lost.push(client);
     }
+    if (isStopping) closures.closeAll('info', lost, STOPPING);
+    else closures.closeAll('warn', lost, 'the server has lost its quorum');
     this.#creating.clear();
     this.#resuming.clear();
     this.#syncs.clear();

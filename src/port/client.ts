@@ -6,6 +6,7 @@ import type { TxnResult } from '../tree/tree.ts';
 import type { ConnectRequest } from '../wire/client-connect.ts';
 import type { ReadRequest, SetWatchesRequest } from '../wire/client-requests.ts';
 import type { JuteReader, JuteWriter } from '../wire/jute.ts';
+import type { ClosureLog } from './closure-log.ts';
 import type { OutputPool } from './output.ts';
 import type { RequestLimiter } from './request-limiter.ts';
 import type { ConnectionStats, PortStats } from './stats.ts';
@@ -110,6 +111,7 @@ export interface ConnectionHost {
   readonly stats: PortStats;
   readonly sessions: SessionService;
   readonly reads: ReadService;
+  readonly closures: ClosureLog;
   /** The longest frame that is accepted (jute.maxbuffer), bytes. */
   readonly maxFrame: number;
   /** Handles a four-letter word, and passes the response to the client. */

@@ -74,6 +74,11 @@ export class RequestQueue {
     return this.#queue.length;
   }
 
+  /** When the oldest pending request arrived, in monotonic ms. */
+  get oldestSince(): number | undefined {
+    return this.#queue.peek()?.since;
+  }
+
   /** Drops all requests without replying. */
   clear(): void {
     while (this.#queue.length > 0) this.#shift();
@@ -96,6 +101,12 @@ export class RequestQueue {
     // log, which it can then not read (docs/internals/protocol/transactions.md).
     if (op === Op.check) return this.fixed(xid, Err.unimplemented);
     this.#header(xid, MINUS_ONE, Err.unimplemented);
+    this.#dismiss(`unknown operation ${op}`);
+  }
+
+  /** Closes the connection after the reply that tells the client why. */
+  #dismiss(reason: string): void {
+    this.#host.closures.closed(this.#client, reason);
     this.#client.finish();
   }
 
@@ -161,7 +172,7 @@ export class RequestQueue {
     const proven = this.#host.authentication.prove(scheme, credential, this.auth, this.#connection);
     if (proven === null) {
       this.#header(xid, Long.UZERO, Err.authFailed);
-      return this.#client.finish();
+      return this.#dismiss('authentication failed: an unknown scheme, rejected credentials or too many identities');
     }
     this.auth = proven;
     this.#client.authenticated(() => this.#header(xid, Long.UZERO, Err.ok));
@@ -170,10 +181,8 @@ export class RequestQueue {
   /** Rejects a request from a client that must authenticate first. */
   #rejectUnauthenticated(xid: number): void {
     const client = shownAddress(this.#client.remote);
-    this.#host.log(
-      'warn',
-      `client ${client} has not authenticated as ${this.#host.authentication.requiredBy} requires; closing the connection`,
-    );
+    const text = `client ${client} has not authenticated as ${this.#host.authentication.requiredBy} requires; closing the connection`;
+    this.#warn('not authenticated', text);
     this.#header(xid, Long.UZERO, Err.sessionClosedRequireSaslAuth);
     this.#client.finish();
   }
@@ -207,9 +216,14 @@ export class RequestQueue {
     const refusal = this.#host.authentication.requiresScheme('sasl')
       ? Err.sessionClosedRequireSaslAuth
       : Err.authFailed;
-    this.#host.log('warn', `SASL authentication failed for client ${shownAddress(this.#client.remote)}: ${reason}`);
+    this.#warn('SASL', `SASL authentication failed for client ${shownAddress(this.#client.remote)}: ${reason}`);
     this.#token(xid, canContinue ? Err.ok : refusal, null);
     if (!canContinue) this.#client.finish();
+  }
+
+  /** Throttled by address, because a client that cannot authenticate might retry with a new session each time. */
+  #warn(kind: string, text: string): void {
+    this.#host.closures.write('warn', { remote: this.#client.remote, sessionId: Long.UZERO }, kind, text);
   }
 
   #token(xid: number, err: number, token: Uint8Array | null): void {

@@ -137,7 +137,7 @@ const inPort: readonly Mutant[] = [
     name: 'port: clients are kept when the ensemble is lost',
     why: 'without a leader no request in flight is answered',
     file: sessions,
-    find: "      if (!isNew) client.close('the server has lost its quorum');\n",
+    find: '      if (!isNew) lost.push(client);\n',
     replace: '',
     seeds: 20,
     plan: 'moving-sessions',
