@@ -53,7 +53,7 @@ export const overtakenFollowers: Plan = changes(
   async (sim, chance, leader, [late, restarted, ...rest]) => {
     const node = sim.node(late);
     const before = votersOf(node).join();
-    // The round is shorter than syncLimit.
+    // The round is shorter than syncLimit, and nothing else ends the role: this plan has no leaderTimeout.
     const release = sim.always('RoleKeepsItsVoters', () => node.serving && votersOf(node).join() === before);
     sim.partition([leader], [late], { oneWay: true });
     const demoted = chance.pick([late, late, rest[0]]);
@@ -65,7 +65,7 @@ export const overtakenFollowers: Plan = changes(
     release();
     sim.heal();
   },
-  { simulation: { servers: 5 }, ensemble: { syncLimit: 10 } },
+  { simulation: { servers: 5 }, ensemble: { syncLimit: 10, leaderTimeout: 0 } },
 );
 
 /** The leader leaves in the change that makes another voter an observer. */
