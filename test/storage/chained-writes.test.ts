@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { nodeFileSystem } from '../../src/host/disk/file-system.ts';
+import { threadedFileSystem } from '../../src/host/disk/file-system.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
 import type { ChainingFile, FileWrite } from '../../src/seams/chained-writes.ts';
 import type { OpenMode } from '../../src/seams/file-system.ts';
@@ -73,8 +73,9 @@ describe('the write thread', () => {
 
   async function files() {
     const folder = await mkdtemp(join(tmpdir(), 'zab-chain-'));
+    const fs = threadedFileSystem();
     const open = async (name: string, mode: OpenMode): Promise<ChainingFile> =>
-      (await promisify(nodeFileSystem().open)(join(folder, name), mode))!;
+      (await promisify(fs.open)(join(folder, name), mode))!;
     const [log, mark] = [await open('log', 'createDurable'), await open('mark', 'create')];
     const readOnly = await open('log', 'read');
     const close = (file: ChainingFile) => new Promise((resolve) => file.close(resolve));

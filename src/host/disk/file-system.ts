@@ -189,7 +189,8 @@ class NodeFile implements ChainingFile {
   }
 
   chainAfter(other: OpenFile, length: number): WriteChain | undefined {
-    if (!(#fd in other)) return undefined;
+    // Two trips to libuv's pool cost no more than one to the thread.
+    if (this.#calls === fs || !(#fd in other)) return undefined;
     this.#thread ??= new WriteThread();
     const thread = this.#thread;
     thread.count();

@@ -46,8 +46,8 @@ interface SharedMemory {
 }
 
 /**
- * A thread that makes a write to the log and then one to the watermark. Two trips to a thread for each batch would cost
- * a busy replica a sixth of its CPU time. Without the thread everything works, only more slowly.
+ * A thread that makes a write to the log and then one to the watermark. It saves a busy replica thread two round trips
+ * of messages to its I/O threads for each batch. Without it everything works, only more slowly.
  */
 export class WriteThread {
   #thread: { readonly worker: Worker; readonly memory: SharedMemory } | null = null;
