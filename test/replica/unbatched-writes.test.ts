@@ -18,12 +18,18 @@ test('a write is expected to be unbatched when several before it were, and no ot
   expect(writes.areExpected(0)).toBe(false);
 });
 
-/** Reports the type of each message and whether it was urgent. */
+/** Reports the type of each message and whether it was urgent, or followed at once by an urgent one such as a PING. */
 function recording(transport: Transport, sent: (type: number, isUrgent: boolean) => void): Transport {
   const record = (link: QuorumLink): QuorumLink => {
     const send = link.send.bind(link);
+    const buffered: number[] = [];
+    const flush = (isUrgent: boolean): void => {
+      for (const type of buffered.splice(0)) sent(type, isUrgent);
+    };
     link.send = (message, isUrgent = false) => {
-      sent(message.type, isUrgent);
+      buffered.push(message.type);
+      if (isUrgent) flush(true);
+      else queueMicrotask(() => flush(false));
       send(message);
     };
     return link;
