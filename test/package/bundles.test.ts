@@ -69,7 +69,8 @@ test('the built code constructs no Worker from a computed path, for which Turbop
   const scripts = code
     .filter((text) => text.includes('node:worker_threads'))
     .flatMap((text) => [...text.matchAll(/new [\w.]*Worker\((\w+)/g)]);
-  expect(new Set(scripts.map(([, script]) => script))).toEqual(new Set(['PROGRAM']));
+  // The constant scripts of the I/O threads and of the write thread.
+  expect(new Set(scripts.map(([, script]) => script))).toEqual(new Set(['PROGRAM', 'PROGRAM2']));
 });
 
 test('without a bundler, the thread runs the installed worker.js', () => {
