@@ -233,6 +233,7 @@ test.each(MODES)('shutdown waits for a lost quorum only to release ephemeral zno
   for (const { id } of [other, third]) sim.restart(id);
   await sim.run(shutdown);
   await sim.settled();
+  await sim.node(other.id).sync();
   expect(sim.node(other.id).tree.getChildren('/s/leader') ?? []).toEqual([]);
 });
 
