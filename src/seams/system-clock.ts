@@ -1,4 +1,5 @@
-import { detached } from '../util/detached.ts';
+import { clearArray } from '../util/clear-array.ts';
+import { detached, detachedInternal } from '../util/detached.ts';
 import { afterTurn, clearTimeout, monotonicNow, setTimeout } from '../util/host-timers.ts';
 import type { Clock, TimerHandle } from './clock.ts';
 import type { Random } from './random.ts';
@@ -36,10 +37,10 @@ export function systemClock(): Clock {
       } else if (queue.length > 0) {
         wake();
       }
-      batch.length = 0;
+      clearArray(batch);
     }
   });
-  const wake = (): void => detached(schedule);
+  const wake = (): void => detachedInternal(schedule);
   return {
     now: monotonicNow,
     // Look up `Date` at each call, so that a test's fake date appears in its Stats.

@@ -2,6 +2,7 @@ import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import type { QuorumLink, QuorumLinkHandler } from '../seams/transport.ts';
 import { allocBytes } from '../util/bytes.ts';
+import { clearArray } from '../util/clear-array.ts';
 import { Inbox } from '../util/inbox.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
@@ -236,7 +237,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     if (batch.length > 0) {
       if (this.#pieces !== null) this.#followSynchronisation(batch);
       this.#handler?.messages(batch);
-      batch.length = 0;
+      clearArray(batch);
     }
     if (bad !== null) this.fail(`bad input: ${bad.message}`);
   }

@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { Acl } from '../model/records.ts';
 import { compareZxid } from '../model/zxid.ts';
 import type { Octets } from '../util/bytes.ts';
+import { clearArray } from '../util/clear-array.ts';
 import { LongMap } from '../util/long-map.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { CLOSED_ACL, isOpenList, worldPerms } from './acl.ts';
@@ -304,8 +305,8 @@ export class Outstanding {
       this.#recycle(change);
     }
     if (head === queue.length) {
-      queue.length = 0;
-      zxids.length = 0;
+      clearArray(queue);
+      clearArray(zxids);
       head = 0;
       this.#byParent = null;
     } else if (head > THRESHOLDS.queueSlack && head * 2 > queue.length) {

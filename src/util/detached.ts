@@ -64,6 +64,12 @@ export function detached<T>(fn: () => T): T {
   }
 }
 
+/** A cheaper {@link detached} for a function that calls no code of the application. */
+export function detachedInternal(fn: () => void): void {
+  if (empty === undefined || keptStorages.size > 0) detached(fn);
+  else empty.runInAsyncScope(fn);
+}
+
 /** Makes `fn` run in the current async context, wherever it is called from. */
 export function bound<Args extends unknown[], T>(fn: (...args: Args) => T): (...args: Args) => T {
   if (Resource === undefined) return fn;

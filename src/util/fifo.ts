@@ -1,57 +1,65 @@
 import { THRESHOLDS } from './thresholds.ts';
 
 /**
- * A queue on one array: push at the end, shift at the front, and access by distance from the front,
- * each in constant time.
+ * A queue on a ring buffer: push at the end, shift at the front, and access by distance from the front, each in
+ * constant time. It keeps its slots when it runs empty, which most queues do after every request.
  */
 export class Fifo<T> {
-  #items: (T | undefined)[] = [];
+  /** Their number is zero or a power of two. Unused ones are undefined. */
+  #slots: (T | undefined)[] = [];
   #head = 0;
+  #length = 0;
 
   get length(): number {
-    return this.#items.length - this.#head;
+    return this.#length;
   }
 
   push(item: T): void {
-    this.#items.push(item);
+    if (this.#length === this.#slots.length) this.#resize(Math.max(4, 2 * this.#length));
+    this.#slots[this.#slotOf(this.#length++)] = item;
   }
 
   /** The item at distance `index` from the front; the caller knows that it exists. */
   at(index: number): T {
-    return this.#items[this.#head + index] as T;
+    return this.#slots[this.#slotOf(index)] as T;
   }
 
   peek(): T | undefined {
-    return this.#items[this.#head];
+    return this.#length === 0 ? undefined : this.#slots[this.#head];
   }
 
   shift(): T | undefined {
-    const head = this.#head;
-    if (head === this.#items.length) return undefined;
-    const item = this.#items[head];
-    this.#items[head] = undefined;
-    this.#head = head + 1;
-    if (this.#head === this.#items.length) {
-      this.#items.length = 0;
-      this.#head = 0;
-    } else if (this.#head >= THRESHOLDS.queueSlack && this.#head * 2 >= this.#items.length) {
-      this.#items.splice(0, this.#head);
-      this.#head = 0;
-    }
+    if (this.#length === 0) return undefined;
+    const slots = this.#slots;
+    const item = slots[this.#head];
+    slots[this.#head] = undefined;
+    this.#head = this.#slotOf(1);
+    if (4 * --this.#length < slots.length && slots.length > THRESHOLDS.queueSlack) this.#resize(slots.length / 2);
     return item;
   }
 
   /** Drops everything from distance `index` on. */
   truncate(index: number): void {
-    this.#items.length = this.#head + index;
+    while (this.#length > index) this.#slots[this.#slotOf(--this.#length)] = undefined;
   }
 
   clear(): void {
-    this.#items.length = 0;
-    this.#head = 0;
+    this.#slots = [];
+    this.#head = this.#length = 0;
   }
 
   *[Symbol.iterator](): IterableIterator<T> {
-    for (let i = this.#head; i < this.#items.length; i++) yield this.#items[i] as T;
+    for (let i = 0; i < this.#length; i++) yield this.at(i);
+  }
+
+  #slotOf(index: number): number {
+    return (this.#head + index) & (this.#slots.length - 1);
+  }
+
+  #resize(size: number): void {
+    const slots = new Array<T | undefined>(size);
+    for (let i = 0; i < this.#length; i++) slots[i] = this.at(i);
+    this.#slots = slots;
+    this.#head = 0;
   }
 }

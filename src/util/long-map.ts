@@ -18,11 +18,11 @@ export class LongMap<V> {
   }
 
   get(key: Long): V | undefined {
-    return this.#withHigh(key.high)?.get(key.low);
+    return this.#size === 0 ? undefined : this.#withHigh(key.high)?.get(key.low);
   }
 
   has(key: Long): boolean {
-    return this.#withHigh(key.high)?.has(key.low) ?? false;
+    return this.#size > 0 && this.#withHigh(key.high)?.has(key.low) === true;
   }
 
   #withHigh(high: number): Map<number, V> | undefined {
