@@ -100,6 +100,7 @@ describe('the write thread', () => {
     expect(await write(log, text('next', 5), text('two', 3))).toEqual([null, null]);
     expect(await write(readOnly, text('never'), text('bad'))).toMatchObject([{ code: 'EBADF' }, null]);
     expect(content()).toEqual(['batchnext', 'onetwo']);
+    expect(await write(log, text('again'), text('six'))).toEqual([null, null]);
     expect(mark.chainAfter!(log, 1 << 20)).toBeUndefined();
     await close(mark);
   });

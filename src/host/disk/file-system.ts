@@ -177,7 +177,8 @@ class NodeFile implements ChainingFile {
 
   write(bytes: Uint8Array, length: number, position: number, done: FileDone): void {
     // A chain might have to wait for this write, which therefore must not queue behind a snapshot.
-    if (this.#thread?.takes(length)) return this.#thread.write([[this.#fd, { bytes, length, position }]], done);
+    if (this.#thread?.takes(length))
+      return this.#thread.write([{ fd: this.#fd, write: { bytes, length, position } }], done);
     const next = (from: number): void => {
       this.#calls.write(this.#fd, bytes, from, length - from, position + from, (error, n) => {
         if (error) done(error);
@@ -198,8 +199,8 @@ class NodeFile implements ChainingFile {
     return (first, second, done) =>
       thread.write(
         [
-          [other.#fd, first],
-          [this.#fd, second],
+          { fd: other.#fd, write: first },
+          { fd: this.#fd, write: second },
         ],
         (error, index) => (index === 0 ? done(error, null) : done(null, error)),
       );
