@@ -97,7 +97,10 @@ export function withDefaults<T extends Omit<EnsembleNodeOptions, DiscoveredOptio
     clock: options.clock ?? systemClock(),
     random: options.random ?? systemRandom(),
     sockets:
-      options.sockets ?? uncheckedSockets(clientPortUnification ? { listenTls: clientTls, portUnification: true } : {}),
+      options.sockets ??
+      uncheckedSockets(clientPortUnification ? { listenTls: clientTls, portUnification: true } : {}, {
+        reusesChunks: true,
+      }),
     secureSockets: clientTls && uncheckedSockets({ listenTls: clientTls }),
     environment: options.environment ?? hostEnvironment,
     processMeter: options.processMeter ?? hostProcessMeter(),

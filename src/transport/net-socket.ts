@@ -6,6 +6,7 @@ import { setImmediate } from '../util/host-timers.ts';
 /** The part of a `net.Socket` or `tls.TLSSocket` that is used, so that this file imports nothing of Node.js. */
 export interface NodeStream {
   readonly destroyed: boolean;
+  readonly writable: boolean;
   readonly writableLength: number;
   readonly localAddress?: string;
   readonly encrypted?: boolean;
@@ -20,6 +21,9 @@ export interface NodeStream {
   resume(): unknown;
   destroy(): unknown;
 }
+
+const RESOLVED = Promise.resolve(null);
+const NO_BYTES = new Uint8Array(0);
 
 /** A Node.js connection, with or without TLS. */
 export class NetSocket implements ByteSocket {
@@ -117,12 +121,14 @@ export class NetSocket implements ByteSocket {
 
   write(bytes: Uint8Array, taken?: () => void): void {
     if (this.#ended || this.#destroyed) return;
-    if (taken === undefined) {
-      this.#socket.write(bytes);
-    } else {
-      this.#writeCallbacks.push(taken);
-      this.#socket.write(bytes, this.#taken);
-    }
+    const socket = this.#socket;
+    if (taken === undefined) return void socket.write(bytes);
+    this.#writeCallbacks.push(taken);
+    if (this.isSecure || socket.writableLength > 0) return void socket.write(bytes, this.#taken);
+    // The kernel usually accepts the bytes at once. A callback would then cost a `nextTick`, and a microtask is cheaper.
+    socket.write(bytes);
+    if (socket.writableLength === 0 && socket.writable) RESOLVED.then(this.#taken);
+    else socket.write(NO_BYTES, this.#taken);
   }
 
   end(): void {

@@ -17,10 +17,10 @@ const lookup: LookupFunction = (host, options, callback) => {
   );
 };
 
-async function harness(): Promise<SocketsHarness> {
+async function harness(mode): Promise<SocketsHarness> {
   return {
-    near: nodeSockets({ lookup }),
-    far: nodeSockets(),
+    near: nodeSockets({ lookup }, mode),
+    far: nodeSockets({}, mode),
     address: '127.0.0.1',
     name: 'far.test',
     unknownName: 'nobody.test',
@@ -31,8 +31,8 @@ async function harness(): Promise<SocketsHarness> {
   };
 }
 
-describe('the sockets of Node', () => {
-  for (const { name, run } of socketsConformance(harness)) it(name, run);
+describe.each([{ reusesChunks: false }, { reusesChunks: true }])('the sockets of Node with %o', (mode) => {
+  for (const { name, run } of socketsConformance(() => harness(mode))) it(name, run);
 });
 
 describe('a lookup of the user', () => {

@@ -29,12 +29,15 @@ export function quorumSockets(
     return names.some(fits) ? undefined : new Error(`it matches neither ${names[0]} nor the host of any member`);
   };
   return {
-    sockets: nodeSockets({
-      ...options,
-      connectTls: sslQuorum && quorumTls ? withWarning(quorumTls) : undefined,
-      listenTls: quorumTls && withCheck(quorumTls, checkOf),
-      portUnification,
-    }),
+    sockets: nodeSockets(
+      {
+        ...options,
+        connectTls: sslQuorum && quorumTls ? withWarning(quorumTls) : undefined,
+        listenTls: quorumTls && withCheck(quorumTls, checkOf),
+        portUnification,
+      },
+      { reusesChunks: true },
+    ),
     setMembers(members) {
       hosts = members.map(({ host }) => host);
     },

@@ -1,5 +1,5 @@
 import { lookup as defaultLookup } from 'node:dns';
-import { type AddressInfo, createServer, isIP, Socket, type SocketConstructorOpts } from 'node:net';
+import { type AddressInfo, createServer, isIP, Socket } from 'node:net';
 import {
   type EncryptingSockets,
   type SecretSockets,
@@ -18,6 +18,7 @@ import type { ListenDone } from '../../transport/listen-addresses.ts';
 import { NetSocket } from '../../transport/net-socket.ts';
 import { detached } from '../../util/detached.ts';
 import { setImmediate } from '../../util/host-timers.ts';
+import { directSocket, withDirectReads } from './direct-reads.ts';
 import { listenOptions } from './listen-options.ts';
 
 /**
@@ -62,18 +63,22 @@ export interface NodeSocketsOptions {
  */
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 10_000 };
 
-/** Node.js TCP connections, with or without TLS. Throws BAD_OPTIONS for invalid TLS options. */
-export function nodeSockets(options: NodeSocketsOptions = {}): EncryptingSockets {
+/**
+ * Node.js TCP connections, with or without TLS. Throws BAD_OPTIONS for invalid TLS options. `reusesChunks` is for the
+ * library's own handlers: an application's might rely on chunks that stay valid.
+ */
+export function nodeSockets(options: NodeSocketsOptions = {}, { reusesChunks = false } = {}): EncryptingSockets {
   const { lookup: resolve = defaultLookup, connectTls, listenTls: certificates, portUnification = false } = options;
   const tls = connectTls === undefined ? null : new TlsClient(connectTls);
   const acceptsPlaintext = certificates === undefined || portUnification;
   const listening = (handshakes: Handshakes | undefined): Pick<Sockets, 'handshakes' | 'listen'> => ({
     handshakes,
-    listen: (host, port, accept, done, acceptFailed) => listen(host, port, handshakes, accept, done, acceptFailed),
+    listen: (host, port, accept, done, acceptFailed) =>
+      listen({ host, port, handshakes, reusesChunks }, accept, done, acceptFailed),
   });
   const sockets: Sockets = {
     ...listening(certificates === undefined ? undefined : new Handshakes({ certificates, acceptsPlaintext })),
-    connect: connecting(resolve, tls),
+    connect: connecting(resolve, tls, reusesChunks),
     lookup: (host, done) => lookup(host, resolve, done),
   };
   function encrypt(this: Sockets, { scope, secrets }: SharedSecrets): SecretSockets | undefined {
@@ -93,9 +98,9 @@ export function nodeSockets(options: NodeSocketsOptions = {}): EncryptingSockets
 type ClientTls = Pick<TlsClient, 'connect' | 'explain'>;
 
 const connecting =
-  (resolve: LookupFunction, tls: ClientTls | null): Sockets['connect'] =>
+  (resolve: LookupFunction, tls: ClientTls | null, reusesChunks = false): Sockets['connect'] =>
   (host, port, handler, name = host, source = undefined) => {
-    const socket = detached(() => dial({ host, port, localAddress: source }, resolve, tls, name));
+    const socket = detached(() => dial({ host, port, localAddress: source }, resolve, tls, name, reusesChunks));
     const dialled = new NetSocket(socket, `${host}:${port}`, tls?.explain);
     if (tls instanceof SecretClient) dialled.secretIndex = 0;
     dialled.setHandler(handler);
@@ -131,7 +136,13 @@ interface Route {
   readonly localAddress: string | undefined;
 }
 
-function dial(route: Route, lookup: LookupFunction, tls: ClientTls | null, name: string): Socket {
+function dial(
+  route: Route,
+  lookup: LookupFunction,
+  tls: ClientTls | null,
+  name: string,
+  reusesChunks: boolean,
+): Socket {
   const { host, localAddress } = route;
   try {
     // Node.js would treat an empty host as localhost.
@@ -140,8 +151,7 @@ function dial(route: Route, lookup: LookupFunction, tls: ClientTls | null, name:
     const family = localAddress === undefined ? { autoSelectFamily: true } : { family: isIP(localAddress) };
     const target = { ...SOCKET_OPTIONS, ...route, ...family, lookup: listing(lookup) };
     if (tls !== null) return tls.connect(target, name);
-    // The types of Node.js are incomplete here: a socket accepts the same options as a server.
-    return new Socket(SOCKET_OPTIONS as SocketConstructorOpts).connect(target);
+    return (reusesChunks ? directSocket(SOCKET_OPTIONS) : new Socket(SOCKET_OPTIONS)).connect(target);
   } catch (error) {
     // Node.js throws synchronously for an invalid port.
     const none = new Socket();
@@ -159,10 +169,15 @@ const listing =
       else done(null, [{ address: found, family: isIP(found) }]);
     });
 
+interface ListenTarget {
+  readonly host: string;
+  readonly port: number;
+  readonly handshakes: Handshakes | undefined;
+  readonly reusesChunks: boolean;
+}
+
 function listen(
-  host: string,
-  port: number,
-  handshakes: Handshakes | undefined,
+  { host, port, handshakes, reusesChunks }: ListenTarget,
   accept: (socket: ByteSocket) => SocketHandler,
   done: ListenDone,
   acceptFailed: (reason: string) => void,
@@ -176,8 +191,9 @@ function listen(
     refused: acceptFailed,
   };
   const server = createServer(SOCKET_OPTIONS, (socket) => {
-    if (handshakes === undefined) acceptor.accept(socket, { raw: socket });
-    else handshakes.begin(socket, acceptor);
+    if (handshakes !== undefined) return handshakes.begin(socket, acceptor);
+    const raw = reusesChunks ? withDirectReads(socket, SOCKET_OPTIONS) : socket;
+    acceptor.accept(raw, { raw });
   });
   server.once('error', done);
   try {

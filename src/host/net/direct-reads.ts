@@ -1,0 +1,37 @@
+import { Socket, type SocketConstructorOpts } from 'node:net';
+import { viewOf } from '../../util/bytes.ts';
+import { IS_NODE_JS } from '../runtime.ts';
+
+/*
+ * Plaintext sockets that read into one shared buffer. An ordinary read allocates a buffer and schedules a tick, which
+ * costs more than most requests. A chunk is valid only during its event, as `SocketHandler.data` specifies.
+ */
+
+const MEMORY = new ArrayBuffer(64 * 1024);
+const BUFFER = new Uint8Array(MEMORY);
+
+/** A new socket. The types of Node.js lack most options of its constructor. */
+export function directSocket(options: object): Socket {
+  if (!IS_NODE_JS) return new Socket(options);
+  const callback = (length: number): boolean => {
+    const chunk = viewOf(MEMORY, 0, length);
+    if (socket.readableFlowing && socket.readableLength === 0) socket.emit('data', chunk);
+    else socket.push(Buffer.from(chunk));
+    return socket.readableFlowing === true;
+  };
+  const socket = new Socket({ ...options, onread: { buffer: BUFFER, callback } } as SocketConstructorOpts);
+  return socket;
+}
+
+/**
+ * Moves a connection that was just accepted into such a socket, because a server has no option for it. Returns the
+ * socket itself if the runtime does not expose its handle.
+ */
+export function withDirectReads(accepted: Socket, options: object): Socket {
+  const owner = accepted as { _handle?: { useUserBuffer?: unknown } | null };
+  const handle = owner._handle;
+  if (!IS_NODE_JS || typeof handle?.useUserBuffer !== 'function') return accepted;
+  owner._handle = null;
+  accepted.destroy();
+  return directSocket({ ...options, handle });
+}
