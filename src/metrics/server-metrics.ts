@@ -153,7 +153,8 @@ class Namespaces {
     if (this.#last !== undefined && path.startsWith(this.#prefix)) return this.#last;
     const namespace = namespaceOf(path);
     const found = this.#all.of(namespace);
-    this.#prefix = `/${namespace}/`;
+    // A concatenation would be a tree of strings, which is slow to compare.
+    this.#prefix = ['', namespace, ''].join('/');
     this.#last = found;
     return found;
   }

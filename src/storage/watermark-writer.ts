@@ -9,7 +9,7 @@ import { release, run, type Steps, step } from './steps.ts';
 import {
   EMPTY_WATERMARK,
   encodeSlot,
-  endingAt,
+  reaching,
   readWatermark,
   SLOT_BYTES,
   type Watermark,
@@ -67,7 +67,11 @@ export class WatermarkWriter {
 
   /** Records what has become durable. Nothing waits for the write. */
   raise(changes: Partial<WatermarkValues>): void {
-    this.#marks = { ...this.#marks, ...changes };
+    this.#raiseTo({ ...this.#marks, ...changes });
+  }
+
+  #raiseTo(marks: WatermarkValues): void {
+    this.#marks = marks;
     this.#hasChanged = true;
     // Without fsync the watermark could reach the disk before the data, so it is written only at close.
     if (!this.#disk.fsync || this.#isStopped) return;
@@ -78,7 +82,7 @@ export class WatermarkWriter {
 
   /** Records that the log has grown durably to these zxids: the last of each epoch in a batch. */
   reached(ends: readonly Long[]): void {
-    this.raise({ ends: ends.reduce<readonly Long[]>(endingAt, this.#marks.ends) });
+    this.#raiseTo(reaching(this.#marks, ends));
   }
 
   /**
@@ -96,14 +100,13 @@ export class WatermarkWriter {
       });
       return true;
     }
-    const ends = reached.reduce<readonly Long[]>(endingAt, this.#marks.ends);
     const sequence = this.#sequence + 1;
     this.#isWriting = true;
-    chain(batch, this.#slotOf(sequence, { ...this.#marks, ends }), (logError, error) => {
+    chain(batch, this.#slotOf(sequence, reaching(this.#marks, reached)), (logError, error) => {
       this.#isWriting = false;
       if (logError === null) {
         this.#sequence = sequence;
-        this.#marks = { ...this.#marks, ends };
+        this.#marks = reaching(this.#marks, reached);
         this.#hasChanged = true;
         this.#scheduleSync();
       } else this.fail(logError);

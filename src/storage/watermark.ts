@@ -51,7 +51,16 @@ const HAS_CONFIG = 2;
 /** The ends of the epochs after the history has grown to `last`, or was truncated to it. */
 export function endingAt(ends: readonly Long[], last: Long): Long[] {
   if (last.isZero()) return [];
-  return [...ends.filter((end) => end.high >>> 0 < last.high >>> 0), last].slice(-MAX_ENDS);
+  const next = ends.filter((end) => end.high >>> 0 < last.high >>> 0);
+  if (next.push(last) > MAX_ENDS) next.splice(0, next.length - MAX_ENDS);
+  return next;
+}
+
+/** The values after the log has grown to these zxids. It runs for every batch, where a spread would be slow. */
+export function reaching(marks: WatermarkValues, reached: readonly Long[]): WatermarkValues {
+  const { acceptedEpoch, currentEpoch, committed, hasIdentity, config } = marks;
+  const ends = reached.reduce<readonly Long[]>(endingAt, marks.ends);
+  return { acceptedEpoch, currentEpoch, ends, committed, hasIdentity, config };
 }
 
 /** Replaces the content of `w` by one slot. */
@@ -62,7 +71,13 @@ export function encodeSlot(
 ): void {
   const flags = (hasIdentity ? HAS_IDENTITY : 0) | (config === undefined ? 0 : HAS_CONFIG);
   w.reset();
-  for (const value of [0, FORMAT, sequence, acceptedEpoch, currentEpoch, flags, config?.members ?? 0]) w.int(value | 0);
+  w.int(0);
+  w.int(FORMAT);
+  w.int(sequence);
+  w.int(acceptedEpoch);
+  w.int(currentEpoch);
+  w.int(flags);
+  w.int(config?.members ?? 0);
   w.long(config?.version ?? ZXID_NONE);
   w.int(ends.length);
   w.long(committed);

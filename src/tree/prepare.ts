@@ -297,7 +297,8 @@ export class Preparer {
     const { path, data } = record;
     const change = this.#findValid(path, Perms.WRITE);
     if (change === null) return null;
-    const more = (data?.length ?? 0) - (change.data?.length ?? 0);
+    // Only quotas need the old data, which is rarely in the processor's cache.
+    const more = this.#usage ? (data?.length ?? 0) - (change.data?.length ?? 0) : 0;
     if (this.#usage?.exceeded(change.path, more, 0)) return this.#fail(Err.quotaExceeded);
     if (!this.#versionOk(change.words[VERSION], record.version)) return null;
     this.#usage?.add(this.#zxid, change.path, more, 0);

@@ -126,9 +126,10 @@ export class Peer implements ZabContext {
   get deadline(): number {
     const role = this.#role;
     if (role.kind === 'stopped') return Number.POSITIVE_INFINITY;
+    const own = role.kind === 'looking' ? Math.min(role.election.deadline, this.#probeAt) : role.deadline;
+    if (this.#early.size + this.#handedOver.size === 0) return Math.min(own, this.#detector.deadline);
     const [early] = this.#early.values();
     const [handedOver = Number.POSITIVE_INFINITY] = this.#handedOver.values();
-    const own = role.kind === 'looking' ? Math.min(role.election.deadline, this.#probeAt) : role.deadline;
     return Math.min(own, early?.until ?? Number.POSITIVE_INFINITY, handedOver, this.#detector.deadline);
   }
 

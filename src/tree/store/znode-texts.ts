@@ -20,7 +20,9 @@ const PATH_MASK = (1 << DATA_SHIFT) - 1;
 export class ZnodeTexts {
   readonly #paths = new Column('');
   readonly #data = new Column<Octets | null>(null);
-  /** Free rows in the two columns, beyond those of the first slots. */
+  /** Every write needs the length of the old data, which is rarely in the processor's cache. */
+  readonly #lengths = new Column(0);
+  /** Free rows in the columns, beyond those of the first slots. */
   readonly #free: number[] = [];
   readonly #records = new Slabs();
 
@@ -39,11 +41,17 @@ export class ZnodeTexts {
     if (row === this.#paths.length) {
       this.#paths.push(path);
       this.#data.push(data);
+      this.#lengths.push(data?.length ?? 0);
     } else {
       this.#paths.set(row, path);
-      this.#data.set(row, data);
+      this.#setString(row, data);
     }
     return -row;
+  }
+
+  #setString(row: number, data: Octets | null): void {
+    this.#data.set(row, data);
+    this.#lengths.set(row, data?.length ?? 0);
   }
 
   /** Returns 0 if this cannot be a record. */
@@ -94,7 +102,7 @@ export class ZnodeTexts {
   remove(ref: number): void {
     if (ref > 0) return this.#records.free(ref);
     this.#paths.set(-ref, '');
-    this.#data.set(-ref, null);
+    this.#setString(-ref, null);
     if (-ref >= this.strings) this.#free.push(-ref);
   }
 
@@ -160,14 +168,13 @@ export class ZnodeTexts {
   /** The data length; 0 for null data. */
   dataLength(ref: number): number {
     if (ref > 0) return Math.max(0, (this.#head(ref) >>> DATA_SHIFT) - 1);
-    const data = this.#data.get(-ref);
-    return data === null ? 0 : data.length;
+    return this.#lengths.get(-ref);
   }
 
   /** Returns the reference for the znode in `slot`, which might have changed. */
   setData(slot: number, ref: number, data: Octets | null): number {
     if (ref <= 0) {
-      this.#data.set(-ref, data);
+      this.#setString(-ref, data);
       return ref;
     }
     const pathLength = this.#head(ref) & PATH_MASK;
