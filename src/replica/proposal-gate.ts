@@ -41,8 +41,9 @@ export class ProposalGate {
   readonly #clock: Clock;
   readonly #host: GateHost;
   readonly #sources = new Map<LinkToken, LearnerQueue>();
-  /** Time spent on requests since the last pause, ms. */
+  /** Time spent on requests since the last reset, ms. */
   #spent = 0;
+  #isResetScheduled = false;
   #isPaused = false;
 
   constructor(clock: Clock, host: GateHost) {
@@ -101,13 +102,16 @@ export class ProposalGate {
     const begin = this.#clock.now();
     this.#host.pass(message, from);
     this.#spent += this.#clock.now() - begin;
-    if (this.#spent < THRESHOLDS.proposalTurnMs || this.#isPaused) return;
-    this.#isPaused = true;
+    this.#isPaused = this.#spent >= THRESHOLDS.proposalTurnMs;
+    // An early reset keeps many short turns from adding up to a pause.
+    if (this.#spent < THRESHOLDS.proposalTurnMs / 2 || this.#isResetScheduled) return;
+    this.#isResetScheduled = true;
     this.#clock.defer(this.#resume);
   }
 
   readonly #resume = (): void => {
     this.#spent = 0;
+    this.#isResetScheduled = false;
     this.#isPaused = false;
     if (this.queue.length > 0) this.#host.wake();
   };

@@ -87,6 +87,15 @@ describe('ProposalGate', () => {
     expect(state.passed).toEqual(['1/1', '2/1']);
   });
 
+  it('does not add up short turns to a pause', () => {
+    const { state, add } = rig(1);
+    for (let cxid = 1; cxid <= 100; cxid++) {
+      add(request(1, cxid));
+      expect(state.passed).toHaveLength(cxid);
+      if (cxid % 3 === 0) state.deferred.shift()?.();
+    }
+  });
+
   it('passes the syncs of a link in their order, each after the writes of its session', () => {
     const { state, gate, add } = rig();
     const link = {};
