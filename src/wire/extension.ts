@@ -24,6 +24,7 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   transfer: isFlag,
   storesIdentity: isFlag,
   sessionOrder: isFlag,
+  cumulativeCommits: isFlag,
   epoch: isUint32,
   last: isText,
   previous: isText,

@@ -46,6 +46,8 @@ export interface Extension {
   readonly storesIdentity?: boolean;
   /** The learner needs responses in request order only within each session. */
   readonly sessionOrder?: boolean;
+  /** The learner needs only the last of several consecutive COMMITs. */
+  readonly cumulativeCommits?: boolean;
   /** The zxid before `last`, if it is known. */
   readonly previous?: string;
   /** The last zxid that it knows to be committed. */

@@ -3,7 +3,7 @@ import { compareZxid, counterOf, epochOf, makeZxid } from '../model/zxid.ts';
 import { assert } from '../util/assert.ts';
 import type { LogEntry } from './entry.ts';
 import { Learner } from './learner.ts';
-import { Packet } from './messages.ts';
+import { Packet, type QuorumMessage } from './messages.ts';
 
 /**
  * A voting learner. It acknowledges each proposal once it is durable and applies it at COMMIT. With `earlyCommit` it
@@ -19,6 +19,8 @@ export class Follower extends Learner {
   #durableSeq = 0;
   /** The last zxid that the leader has acknowledged and this server has not committed. */
   #leaderAcked: Long | null = null;
+  /** The ACK that the next one implies. Null under Apache ZooKeeper, which needs one for each proposal. */
+  #lastAck: QuorumMessage | null = null;
 
   protected override get takesLeaderAcks(): boolean {
     return this.ctx.config.earlyCommit;
@@ -29,7 +31,10 @@ export class Follower extends Learner {
     assert(this.acknowledging, 'follower acknowledged a proposal before NEWLEADER');
     assert(compareZxid(entry.zxid, history.lastLogged) <= 0, 'follower acknowledged an entry that is not logged');
     this.#loggedSeq = out.seq;
-    if (this.link !== null) out.sendDurable(this.link, { type: Packet.ACK, zxid: entry.zxid });
+    if (this.link === null) return;
+    const ack = { type: Packet.ACK, zxid: entry.zxid };
+    out.supersedeDurable(this.link, ack, this.#lastAck);
+    if (this.hasExtendedLeader) this.#lastAck = ack;
   }
 
   protected override leaderAcked(zxid: Long): void {

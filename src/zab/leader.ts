@@ -705,6 +705,7 @@ export class Leader {
       this.#activate(change.text, designatedLeader);
       if (this.#phase !== 'broadcast') return;
     }
+    for (const h of this.#handles.values()) if (h.isParticipant) h.sendDeferred();
     this.#confirmation.completeSyncs();
     this.#informs.sendIfDue();
   }
@@ -713,8 +714,11 @@ export class Leader {
   #broadcastCommit({ entry, from }: Proposal, commit: CommitMessage, inform: CommitMessage): void {
     let isDeferred = false;
     for (const h of this.#handles.values()) {
-      if (!h.isParticipant && inform.type === Packet.INFORM && h.link !== from && h.defer(inform)) isDeferred = true;
-      else if (h.forwarding) h.forwardCommit(h.isParticipant ? commit : inform);
+      if (!h.forwarding) continue;
+      if (h.isParticipant) {
+        if (!h.defer(commit)) h.forwardCommit(commit);
+      } else if (h.link !== from && h.defer(inform)) isDeferred = true;
+      else h.forwardCommit(inform);
     }
     if (isDeferred) this.#informs.add(entry);
   }

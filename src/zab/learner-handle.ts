@@ -1,5 +1,6 @@
 import type Long from 'long';
 import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
+import { clearArray } from '../util/clear-array.ts';
 import { Fifo } from '../util/fifo.ts';
 import { Backlog, sizeOf } from './backlog.ts';
 import type { LogEntry } from './entry.ts';
@@ -85,7 +86,7 @@ export class LearnerHandle {
   /** COMMITs and INFORMs that wait for a SYNC response. */
   readonly #afterSync = new Fifo<CommitMessage>();
   #afterSyncBytes = 0;
-  /** INFORMs that wait for the next batch, or for any other message to this observer. */
+  /** An observer's INFORMs or a follower's last COMMIT, which wait for the end of a batch or any other message. */
   readonly #deferred: CommitMessage[] = [];
   /** The confirmation round of each unanswered PING. */
   readonly #pingRounds = new Fifo<number>();
@@ -133,10 +134,12 @@ export class LearnerHandle {
     this.out.send(this.link, message);
   }
 
-  /** Keeps an INFORM for {@link sendDeferred}. Returns false if it has to go through {@link forwardCommit}. */
-  defer(inform: CommitMessage): boolean {
+  /** Keeps an INFORM or a COMMIT for {@link sendDeferred}. Returns false if it has to go through {@link forwardCommit}. */
+  defer(message: CommitMessage): boolean {
     if (this.phase !== 'active' || this.#backlog !== null || this.awaitsSync) return false;
-    this.#deferred.push(inform);
+    if (message.type === Packet.COMMIT && this.extension?.cumulativeCommits === true) this.#deferred.pop();
+    else if (message.type !== Packet.INFORM) return false;
+    this.#deferred.push(message);
     return true;
   }
 
@@ -144,7 +147,7 @@ export class LearnerHandle {
     const deferred = this.#deferred;
     if (deferred.length === 0) return;
     for (let i = 0; i < deferred.length; i++) this.out.send(this.link, deferred[i]);
-    deferred.length = 0;
+    clearArray(deferred);
   }
 
   forwardCommit(message: CommitMessage): void {

@@ -47,6 +47,7 @@ function describeHistory({ history, identity }: ZabContext): Extension {
     ...identity.announcement,
     storesIdentity: identity.isStorable,
     sessionOrder: true,
+    cumulativeCommits: true,
     empty: history.empty,
     epoch: history.reachedEpoch,
     last: zxidHex(lastLogged),
@@ -131,6 +132,11 @@ export abstract class Learner {
   /** Whether UPTODATE has arrived. */
   protected get isActive(): boolean {
     return this.#phase === 'active';
+  }
+
+  /** Whether the leader speaks this library's protocol extension. */
+  protected get hasExtendedLeader(): boolean {
+    return this.#extension !== undefined;
   }
 
   get epoch(): number {
@@ -568,11 +574,15 @@ export abstract class Learner {
     if (!this.#syncStarted || this.#inSnapshot) return this.fail('COMMIT before synchronisation');
     const last = this.#received === null ? this.ctx.history.lastLogged : this.#received.last;
     if (compareZxid(zxid, last) > 0) return this.fail(`COMMIT of ${formatZxid(zxid)}, which is not logged`);
+    const before = this.#commitPoint;
     if (compareZxid(zxid, this.#commitPoint) > 0) this.#commitPoint = zxid;
     if (this.#received !== null) this.#advance(this.#received);
     if (this.#phase !== 'active') return;
+    if (this.#hasCaughtUp || designatedLeader !== null)
+      return void this.#apply(Number.POSITIVE_INFINITY, designatedLeader);
     // While catching up, apply one entry for each new one, so that the backlog eventually drains.
-    this.#apply(this.#hasCaughtUp || designatedLeader !== null ? Number.POSITIVE_INFINITY : 1, designatedLeader);
+    let count = counterOf(zxid) - (epochOf(before) === epochOf(zxid) ? counterOf(before) : 0);
+    while (!this.#apply(1) && --count > 0);
   }
 
   /** A received snapshot is not visible yet, so committed entries are applied to it as they arrive. */

@@ -142,6 +142,13 @@ export class Outbox {
     this.durableSends.push({ seq: this.seq, link, message });
   }
 
+  /** Like {@link sendDurable}, but drops `implied` if that is the last such message and was queued in this step. */
+  supersedeDurable(link: LinkToken, message: QuorumMessage, implied: QuorumMessage | null): void {
+    const sends = this.durableSends;
+    if (sends.length > 0 && sends[sends.length - 1].message === implied) sends.pop();
+    this.sendDurable(link, message);
+  }
+
   commit(entry: LogEntry): void {
     this.committed.push(entry);
   }

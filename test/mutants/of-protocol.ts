@@ -27,8 +27,8 @@ export const protocolMutants: readonly Mutant[] = [
     name: 'acknowledge before fsync: a proposal',
     why: 'a follower may acknowledge a proposal only when it is durable (ZOOKEEPER-3023)',
     file: 'src/zab/follower.ts',
-    find: 'out.sendDurable(this.link, { type: Packet.ACK, zxid: entry.zxid })',
-    replace: 'out.send(this.link, { type: Packet.ACK, zxid: entry.zxid })',
+    find: 'out.supersedeDurable(this.link, ack, this.#lastAck)',
+    replace: 'out.send(this.link, ack)',
     seeds: 10,
   },
   {
@@ -284,8 +284,8 @@ export const protocolMutants: readonly Mutant[] = [
     name: 'observers receive no INFORM',
     why: 'an observer gets INFORM for each commit',
     file: leader,
-    find: 'if (h.forwarding) h.forwardCommit(h.isParticipant ? commit : inform);',
-    replace: 'if (h.forwarding && h.isParticipant) h.forwardCommit(commit);',
+    find: 'if (!h.forwarding) continue;',
+    replace: 'if (!h.forwarding || !h.isParticipant) continue;',
     seeds: 10,
   },
   {

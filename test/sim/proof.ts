@@ -106,7 +106,7 @@ export function proof(seed: number, variation: Variation = {}): RunOptions {
 function askForLinkOrder(sim: Simulation): void {
   sim.filterSends((_from, _to, message) => {
     if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
-      Object.assign(message.extension ?? {}, { sessionOrder: undefined });
+      Object.assign(message.extension ?? {}, { sessionOrder: undefined, cumulativeCommits: undefined });
     return true;
   });
 }

@@ -295,6 +295,11 @@ describe('a large backlog at UPTODATE', () => {
     expect(rig.get(commit(z(5, 6)))).toEqual(['commit 5.3']);
   });
 
+  it('does not grow by a cumulative commit', () => {
+    rig.get(proposal(z(5, 7)));
+    expect(rig.get(commit(z(5, 7)))).toEqual(['commit 5.3 5.4']);
+  });
+
   it('is applied immediately when a reconfiguration designates the next leader', () => {
     rig.ctx.app.changes.set(z(5, 4).toString(), 'earlier').set(z(5, 6).toString(), 'later');
     expect(rig.get({ type: Packet.COMMITANDACTIVATE, zxid: z(5, 6), designatedLeader: 2 })).toEqual([
@@ -305,6 +310,17 @@ describe('a large backlog at UPTODATE', () => {
       ['later', 2],
     ]);
   });
+});
+
+it.each([
+  ['only the last proposal of a step to a leader of this library', { extension: {} }, ['5.3']],
+  ['every proposal to Apache ZooKeeper', {}, ['5.1', '5.2', '5.3']],
+])('a follower acknowledges %s', (_, fields, zxids) => {
+  rig = new Rig();
+  const acks = (...messages) => rig.get(...messages).flatMap((effect) => /durable ACK (.*)/.exec(effect)?.[1] ?? []);
+  const proposals = [1, 2, 3].map((counter) => proposal(z(5, counter)));
+  expect(acks({ ...leaderInfo(5), ...fields }, diff(ZXID_NONE), newLeader(5), ...proposals)).toEqual(['5.0', ...zxids]);
+  expect(acks(proposal(z(5, 4)), upToDate, proposal(z(5, 5)))).toEqual(['5.4', '5.0', '5.5']);
 });
 
 describe('SNAP', () => {

@@ -1,6 +1,6 @@
 import Long from 'long';
 import { Op } from '../../model/codes.ts';
-import { formatZxid } from '../../model/zxid.ts';
+import { epochOf, formatZxid, makeZxid } from '../../model/zxid.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
@@ -19,6 +19,9 @@ interface Link {
   readonly questions: ForwardedRequest[];
   /** Whether the learner announced that order matters only within a session. */
   sessionOrder: boolean;
+  /** Whether it announced that a COMMIT may stand for all from `firstUncommitted` on. */
+  cumulativeCommits?: boolean;
+  firstUncommitted?: Long;
 }
 
 /**
@@ -47,8 +50,10 @@ export class ReplyOrder extends NoopProbe {
   }
 
   override received(_from: number, to: number, link: number, message: QuorumMessage): void {
-    if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
+    if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO) {
+      this.#link(to, link).cumulativeCommits = message.extension?.cumulativeCommits;
       this.#link(to, link).sessionOrder = message.extension?.sessionOrder === true;
+    }
     if (message.type !== Packet.REQUEST) return;
     const { op, sessionId, cxid } = message.request;
     this.#link(to, link).questions.push({ session: sessionId, name: op === Op.sync ? SYNC : nameOf(sessionId, cxid) });
@@ -56,10 +61,19 @@ export class ReplyOrder extends NoopProbe {
 
   override sent(from: number, to: number, link: number, message: QuorumMessage): void {
     if (message.type === Packet.SYNC) this.#answered(from, to, link, SYNC, SYNC);
+    else if (message.type === Packet.PROPOSAL) this.#link(from, link).firstUncommitted ??= message.entry.zxid;
     else if (message.type === Packet.INFORM || message.type === Packet.INFORMANDACTIVATE)
       this.#committed(from, to, link, message.entry.zxid, message.entry.bytes);
     else if (message.type === Packet.COMMIT || message.type === Packet.COMMITANDACTIVATE)
-      this.#committed(from, to, link, message.zxid, this.#ledger.proposals.find(message.zxid)?.bytes);
+      this.#committedUpTo(from, to, link, message.zxid);
+  }
+
+  #committedUpTo(leader: number, learner: number, link: number, last: Long): void {
+    const state = this.#link(leader, link);
+    const first = state.cumulativeCommits ? (state.firstUncommitted ?? last) : last;
+    state.firstUncommitted = last.add(1);
+    for (let zxid = first.high === last.high ? first : makeZxid(epochOf(last), 1); zxid.lte(last); zxid = zxid.add(1))
+      this.#committed(leader, learner, link, zxid, this.#ledger.proposals.find(zxid)?.bytes);
   }
 
   #committed(leader: number, learner: number, link: number, zxid: Long, bytes: Uint8Array | undefined): void {
