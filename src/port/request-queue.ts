@@ -292,7 +292,13 @@ export class RequestQueue {
       this.#client.close('the session has moved');
       return false;
     }
-    this.#replyToWrite(write, txn.body, result);
+    if (this.#host.limiter.requests > 0) this.#replyToWrite(write, txn.body, result, this.#host.turn.now);
+    else {
+      // No other reply can follow in this turn, so this one does not wait for its end.
+      const corked = this.#out.cork();
+      this.#replyToWrite(write, txn.body, result, this.#host.clock.now());
+      this.#out.uncork(corked);
+    }
     // Requests after the end of the session are dropped.
     if (ends) this.#client.finish();
     else this.#replyToReady();
@@ -309,8 +315,8 @@ export class RequestQueue {
     return ends && first.op !== Op.closeSession ? null : this.#shift();
   }
 
-  #replyToWrite({ xid, op, since, parts }: PendingRequest, body: TxnBody, result: TxnResult): void {
-    this.#client.stats.answered(op, xid, result.zxid, since, this.#host.turn.now);
+  #replyToWrite({ xid, op, since, parts }: PendingRequest, body: TxnBody, result: TxnResult, now: number): void {
+    this.#client.stats.answered(op, xid, result.zxid, since, now);
     const isMulti = op === Op.multi && result.results !== null;
     const err = isMulti ? Err.ok : result.err;
     const w = this.#out.begin();

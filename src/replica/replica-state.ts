@@ -14,6 +14,7 @@ import type {
 } from '../model/records.ts';
 import { compareZxid, formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import { ExactSnapshot } from '../tree/exact-snapshot.ts';
+import { findNextInLine } from '../tree/next-in-line.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import { Preparer } from '../tree/prepare.ts';
 import { type TreeOptions, type TxnResult, ZnodeTree } from '../tree/tree.ts';
@@ -45,7 +46,7 @@ export interface StateHost {
   now(): number;
   liveSessions(): readonly SessionTouch[];
   /** While this server leads, its learners. */
-  learners(): Iterable<LearnerHandle>;
+  learners(): ReadonlyMap<LinkToken, LearnerHandle>;
   /** Whether a watch needs the full difference between the old and the new tree. */
   comparesTrees(): boolean;
 }
@@ -118,6 +119,7 @@ export class ReplicaState implements StateMachine {
       return { txn, result: null };
     }
     if (type === Op.closeSession) this.#stalls.closing(this.tree, clientId, this.#host.now());
+    if (this.#tracker !== null) findNextInLine(this.tree, txn.body, this.#expedite);
     ExactSnapshot.beforeApply(this.tree, txn);
     const result = this.tree.apply(txn, applying(txn.header));
     if (this.#preparer !== null) {
@@ -127,6 +129,12 @@ export class ReplicaState implements StateMachine {
     }
     return { txn, result };
   }
+
+  /** A lock would otherwise pass between observers only once per batch of INFORMs. */
+  readonly #expedite = (sessionId: Long): void => {
+    const link = this.#tracker?.ownerOf(sessionId);
+    if (link) this.#host.learners().get(link)?.sendDeferred();
+  };
 
   /** Makes the incoming tree visible and returns the one that it replaces; null if there is no incoming tree. */
   publishIncoming(): ZnodeTree | null {
@@ -322,7 +330,7 @@ export class ReplicaState implements StateMachine {
     // A server that was demoted to observer might not know it yet. Once it does, it acknowledges nothing.
     const observers = new Set(servers.filter(({ role }) => role === 'observer').map((server) => server.id));
     const present = [id];
-    for (const { serverId, isParticipant, phase } of this.#host.learners()) {
+    for (const { serverId, isParticipant, phase } of this.#host.learners().values()) {
       if (isParticipant && phase === 'active' && !observers.has(serverId as number)) present.push(serverId as number);
     }
     const isInProgress = compareZxid(this.#lastReconfig, this.tree.lastZxid) > 0;
@@ -352,8 +360,9 @@ export class ReplicaState implements StateMachine {
     for (const { sessionId, timeout } of touches) this.#touchKnown(sessionId, timeout, now);
   }
 
-  promise(sessionId: Long, from: LinkToken | null): void {
-    this.#tracker?.promise(sessionId, from ?? this.#localOwner, this.#host.now());
+  /** `now` must not be earlier than the arrival of the request. */
+  promise(sessionId: Long, from: LinkToken | null, now: number): void {
+    this.#tracker?.promise(sessionId, from ?? this.#localOwner, now);
   }
 
   revalidate(sessionId: Long, timeout: number, from: LinkToken | null): boolean {

@@ -6,8 +6,10 @@ import type { LogLevel } from '../seams/logger.ts';
 import type { Done } from '../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../seams/transport.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
+import { clearArray } from '../util/clear-array.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
+import { UnbatchedWrites } from '../util/unbatched-writes.ts';
 import { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import { History } from '../zab/history.ts';
@@ -40,7 +42,6 @@ import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
 import { recoverStore } from './store-recovery.ts';
 import type { Surveyed } from './survey.ts';
 import { TransportManager } from './transport-manager.ts';
-import { UnbatchedWrites } from './unbatched-writes.ts';
 import { identityOf, zabConfigOf } from './zab-config.ts';
 
 /** Limit on queued request bytes from a learner that has no request window: Apache ZooKeeper or an earlier release. */
@@ -110,7 +111,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#state = new ReplicaState(options, ensemble, {
       now: () => this.#time.now(),
       liveSessions: () => hooks.liveSessions(),
-      learners: () => this.#peer.learners.values(),
+      learners: () => this.#peer.learners,
       comparesTrees: () => hooks.comparesTrees(),
     });
     this.#peer = new Peer(
@@ -129,7 +130,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#backpressure = new Backpressure(this.#peer, options.clock, {
       uncommittedBytes: () => this.#state.uncommittedBytes,
       touch: (touch) => this.#state.touch([touch]),
-      promise: (sessionId, from) => this.#state.promise(sessionId, from),
+      promise: (sessionId, from) => this.#state.promise(sessionId, from, this.#peer.now),
       wake: () => this.#step(() => this.#backpressure.advance()),
     });
     this.#pacer = new LinkPacer(slicing);
@@ -191,6 +192,11 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     let taken = false;
     try {
       taken = this.#backpressure.submit(message);
+      // A learner only forwards the request. That calls no hook, so it need not wait for the end of the turn.
+      if (!this.#draining && this.#peer.kind !== 'leading' && this.#unbatchedWrites.areExpected(this.#inFlight)) {
+        this.#send();
+        if (this.#out.empty) return taken;
+      }
     } catch (error) {
       this.#fail(error);
     }
@@ -605,7 +611,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   #persist(): void {
     const ops = this.#out.persist;
     for (let i = 0; i < ops.length; i++) this.#persistence.execute(ops[i]);
-    ops.length = 0;
+    clearArray(ops);
   }
 
   #send(): void {
@@ -620,10 +626,10 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       link.send(extended || message, isUnbatched && sendLinks[i + 1] !== link);
     }
     this.#learnerMetrics.sent();
-    sendLinks.length = 0;
-    sendMessages.length = 0;
+    clearArray(sendLinks);
+    clearArray(sendMessages);
     this.#durableSends.add(durableSends, isUnbatched);
-    durableSends.length = 0;
+    clearArray(durableSends);
   }
 
   #apply(): void {
@@ -635,7 +641,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#replicaMetrics.batchApplied();
     this.#counts.committed += committed.length;
     this.#schedule.logged(committed.length);
-    committed.length = 0;
+    clearArray(committed);
     if (this.#serving) this.#schedule.consider();
   }
 
@@ -652,7 +658,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   #act(): void {
     const { actions } = this.#out;
     for (let i = 0; i < actions.length; i++) this.#actOne(actions[i]);
-    actions.length = 0;
+    clearArray(actions);
   }
 
   #actOne(action: Action): void {

@@ -114,6 +114,10 @@ export class SessionTracker {
     for (const [deadline, sessions] of this.#buckets) yield { deadline, ids: [...sessions].map(({ id }) => id) };
   }
 
+  ownerOf(id: Long): object | null {
+    return this.#sessions.get(id)?.owner ?? null;
+  }
+
   /**
    * Makes `owner`, which represents a server's connection, the only one through which the session can send requests.
    * It was granted the timeout of the last touch.

@@ -1,10 +1,11 @@
 import Long from 'long';
-import { followsInHistory, formatZxid, ZXID_NONE } from '../model/zxid.ts';
+import { counterOf, followsInHistory, formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { FileWrite } from '../seams/chained-writes.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { OpenFile } from '../seams/file-system.ts';
 import type { Done } from '../seams/storage.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
+import { UnbatchedWrites } from '../util/unbatched-writes.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { appendRecord, LOG_HEADER_BYTES, payloadIsOf, SECTOR, writeLogHeader } from '../wire/txnlog.ts';
 import type { LogEntry } from '../zab/entry.ts';
@@ -90,6 +91,7 @@ export class LogWriter implements Log {
   /** When the write in flight started, monotonic ms. */
   #writeAt = 0;
   #scheduled = false;
+  readonly #unbatched = new UnbatchedWrites();
   #stopped: Error | null = null;
   #preparing: RunningChain | null = null;
   #onStopped: (() => void) | null = null;
@@ -173,7 +175,9 @@ export class LogWriter implements Log {
     this.bytesSinceSnapshot += fill.pos - before;
     if (entries.length > 0) this.#last = entries[entries.length - 1].zxid;
     this.#waiting.push(done);
-    if (!this.#busy && !this.#scheduled) {
+    if (this.#busy || this.#scheduled) return null;
+    if (this.#unbatched.areExpected(entries.length)) this.#flush();
+    else {
       this.#scheduled = true;
       this.#clock.defer(this.#flush);
     }
@@ -336,6 +340,7 @@ export class LogWriter implements Log {
     if (error === null) {
       if (this.#flight.pos > 0) this.#host.flushed?.(this.#clock.now() - this.#writeAt);
       this.#position += this.#flight.pos;
+      this.#unbatched.committed(counterOf(this.#last) - counterOf(this.#durable));
       this.#durable = this.#flightLast;
       if (this.#flightEnds.length > 0) this.#host.reached(this.#flightEnds);
     }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { QuorumLink, Transport } from '../../src/index.ts';
-import { UnbatchedWrites } from '../../src/replica/unbatched-writes.ts';
+import { UnbatchedWrites } from '../../src/util/unbatched-writes.ts';
 import { Packet } from '../../src/zab/messages.ts';
 import { Rig } from '../ensemble/rig.ts';
 
