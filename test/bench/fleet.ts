@@ -25,7 +25,8 @@ export const fleet: Row = {
   name: 'fleet',
   how:
     'Identical copies with three voters and empty directories call createEnsembleNode at the same time. A follower ' +
-    "then writes 100 bytes at a time, and the leader's CPU time is divided by the number of writes. The lag is the " +
+    "then writes 100 bytes at a time, and the leader's CPU time is divided by the number of writes. The control is the " +
+    'other follower, whose work is the same in every fleet: it shows the cost of sharing the processors. The lag is the ' +
     "time from the leader's watch event to an observer's. Idle figures are sums over all copies. Packets are those " +
     'of the loopback interface, on Linux only, so nothing else should use it.',
   run: async ({ folder, quick }) => {
@@ -78,17 +79,19 @@ async function* writesOfFleet(folder: string, turns: number): AsyncGenerator<Res
 
 async function measure(folder: string, size: number): Promise<Figure[]> {
   await using fleet = await startFleet(folder, size);
-  const { copies, leader, follower, observers } = fleet;
-  const run = async (load: (typeof LOADS)[number]): Promise<number> => {
-    const before = await leader.call('cpu', undefined);
+  const { copies, leader, follower, bystander, observers } = fleet;
+  const cpu = (): Promise<number[]> => Promise.all([leader, bystander].map((copy) => copy.call('cpu', undefined)));
+  const run = async (load: (typeof LOADS)[number]): Promise<Figure[]> => {
+    const before = await cpu();
     await follower.call('write', load);
     await Promise.all(copies.map((copy) => copy.call('sync', undefined)));
-    return ((await leader.call('cpu', undefined)) - before) / load.count;
+    const costs = (await cpu()).map((time, i) => (time - before[i]) / load.count);
+    return ['leader', 'control'].map((who, i) => [`${who} CPU per write, ${load.inFlight} in flight`, 'µs', costs[i]]);
   };
   // Warms up the compiler.
   for (const load of LOADS) await run(load);
   const figures: Figure[] = [['until all serve', 'ms', fleet.formedIn]];
-  for (const load of LOADS) figures.push([`leader CPU per write, ${load.inFlight} in flight`, 'µs', await run(load)]);
+  for (const load of LOADS) figures.push(...(await run(load)));
   if (observers.length > 0) figures.push(...(await lag(fleet)), await lockHandOver(fleet));
   figures.push(...(await idle(fleet)));
   if ((await leader.call('role', undefined)) !== 'leading') throw new Error('the leader has changed');
@@ -147,7 +150,8 @@ async function startFleet(folder: string, size: number) {
     const roles = await Promise.all(copies.map((copy) => copy.call('role', undefined)));
     const [leader, follower] = [copies[roles.indexOf('leading')], copies[roles.indexOf('following')]];
     const observers = copies.filter((_, i) => roles[i] === 'observing');
-    return { copies, leader, follower, observers, formedIn, [Symbol.asyncDispose]: close };
+    const bystander = copies[roles.lastIndexOf('following')];
+    return { copies, leader, follower, bystander, observers, formedIn, [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
     throw error;
