@@ -21,7 +21,7 @@ class SessionWrites extends Fifo<InFlightWrite> {
 
 /**
  * Backpressure at the sender of requests: a learner, or an application whose replica has its own thread. The receiver
- * cannot stop reading, because heartbeats and acknowledgements share the link. So the sender limits the bytes in
+ * cannot stop reading, because heartbeats and acknowledgements share the link. So the sender limits the writes in
  * flight, and the rest waits here in a {@link FairQueue}.
  */
 export class RequestWindow {
@@ -29,6 +29,7 @@ export class RequestWindow {
   readonly #send: (message: SessionMessage) => void;
   readonly #inFlight = new LongMap<SessionWrites>();
   #bytes = 0;
+  #writes = 0;
 
   constructor(send: (message: SessionMessage) => void) {
     this.#send = send;
@@ -45,6 +46,7 @@ export class RequestWindow {
     if (writes === undefined || writes.peek()?.cxid !== cxid) return;
     const { size, syncs } = writes.shift() as InFlightWrite;
     this.#bytes -= size;
+    this.#writes--;
     if (writes.length === 0) this.#inFlight.delete(clientId);
     if (syncs === null) return;
     writes.heldSyncs -= syncs.length;
@@ -61,11 +63,11 @@ export class RequestWindow {
   clear(): void {
     this.queue.clear();
     this.#inFlight.clear();
-    this.#bytes = 0;
+    this.#bytes = this.#writes = 0;
   }
 
   get #hasCapacity(): boolean {
-    return this.#bytes < THRESHOLDS.requestWindowBytes;
+    return this.#bytes < THRESHOLDS.requestWindowBytes && this.#writes < THRESHOLDS.requestWindowWrites;
   }
 
   #pass(message: SessionMessage): void {
@@ -85,6 +87,7 @@ export class RequestWindow {
     }
     writes.push(write);
     this.#bytes += write.size;
+    this.#writes++;
   }
 
   /**

@@ -112,6 +112,8 @@ export const THRESHOLDS = {
   proposalTurnMs: 10,
   /** A learner, or an application whose replica has its own thread, keeps this much of writes in flight. */
   requestWindowBytes: 8 << 20,
+  /** The same in writes. More would add little throughput, and every other write would wait for them. */
+  requestWindowWrites: 1500,
   /** A session's share of one round of queued requests. */
   fairShareBytes: 32 * 1024,
   /** A sync that follows more writes of its session than this is sent only when they have been applied. */

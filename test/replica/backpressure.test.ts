@@ -121,6 +121,21 @@ describe('ProposalGate', () => {
 });
 
 describe('RequestWindow', () => {
+  it('keeps 1,500 small writes in flight, and lets another session overtake the rest of a flood', () => {
+    const sent = [];
+    const window = new RequestWindow((message) => sent.push(nameOf(message)));
+    for (let cxid = 1; cxid <= 20_000; cxid++) window.add(request(1, cxid));
+    window.add(request(2, 1));
+    expect(sent).toHaveLength(1500);
+    for (let cxid = 1; cxid <= 100; cxid++) window.applied({ clientId: id(1), cxid });
+    window.advance();
+    expect(sent).toHaveLength(1600);
+    expect(sent).toContain('2/1');
+    window.clear();
+    window.add(request(3, 1));
+    expect(sent.at(-1)).toBe('3/1');
+  });
+
   it('keeps 8 MiB in flight, and sends one more for each that is applied', () => {
     const sent = [];
     const window = new RequestWindow((message) => sent.push(nameOf(message)));

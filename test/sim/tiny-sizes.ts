@@ -49,6 +49,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   proposalWindowBytes: [2000, 5000],
   proposalTurnMs: [0],
   requestWindowBytes: [2000, 5000],
+  requestWindowWrites: [4, 10],
   fairShareBytes: [512, 2000],
   writesBeforeSync: [0, 1],
   changeBufferBytes: [0, 2000],
@@ -88,6 +89,7 @@ const DISRUPTIVE = [
   'feedHighWater',
   'proposalWindowBytes',
   'requestWindowBytes',
+  'requestWindowWrites',
   'logBatchBytes',
 ] as const;
 
