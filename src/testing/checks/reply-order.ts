@@ -1,6 +1,6 @@
 import Long from 'long';
 import { Op } from '../../model/codes.ts';
-import { epochOf, formatZxid, makeZxid } from '../../model/zxid.ts';
+import { epochOf, formatZxid, makeZxid, nextZxid } from '../../model/zxid.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
@@ -71,8 +71,12 @@ export class ReplyOrder extends NoopProbe {
   #committedUpTo(leader: number, learner: number, link: number, last: Long): void {
     const state = this.#link(leader, link);
     const first = state.cumulativeCommits ? (state.firstUncommitted ?? last) : last;
-    state.firstUncommitted = last.add(1);
-    for (let zxid = first.high === last.high ? first : makeZxid(epochOf(last), 1); zxid.lte(last); zxid = zxid.add(1))
+    state.firstUncommitted = nextZxid(last);
+    for (
+      let zxid = first.high === last.high ? first : makeZxid(epochOf(last), 1);
+      zxid.lte(last);
+      zxid = nextZxid(zxid)
+    )
       this.#committed(leader, learner, link, zxid, this.#ledger.proposals.find(zxid)?.bytes);
   }
 
