@@ -105,7 +105,7 @@ describe('calls', () => {
     const { rule } = await broken((inner) => ({
       setData: (...args) =>
         inner.setData(...args).catch((error: ZabError) => {
-          if (error.outcome !== 'unknown') throw error;
+          if (error.code !== 'CONNECTION_LOSS' || error.outcome !== 'unknown') throw error;
           return new Promise((resolve, reject) =>
             inner.once('state', (state) =>
               state === 'connected' ? inner.setData(...args).then(resolve, reject) : reject(error),
