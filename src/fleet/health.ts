@@ -54,6 +54,7 @@ export class HealthHistory {
         isLeaving: (report ?? discovered)?.isLeaving === true,
         isFlapping: failures > 1 && (up === undefined || duration < probation),
         hasDeparted: departed.has(id),
+        isSynchronising: survey.synchronising.includes(id),
         strangers,
         estrangedFor: now - (course.estrangedAt ?? now),
         spec: report?.spec ?? discovered?.spec ?? member,

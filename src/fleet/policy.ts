@@ -23,6 +23,8 @@ export interface CopyHealth {
   readonly isFlapping: boolean;
   /** Whether it has closed its connection, as a process does when it exits, and has not reconnected. */
   readonly hasDeparted: boolean;
+  /** Whether it is receiving the leader's history. It is not up before it has that. */
+  readonly isSynchronising: boolean;
   /** The voters that are up but cut off from it, and for how many ms there have been any. */
   readonly strangers: readonly number[];
   readonly estrangedFor: number;
@@ -90,6 +92,8 @@ function* candidateChanges(view: FleetView): Generator<Change> {
   yield* voterChanges(view, voters, spares);
   yield { servers: members, reason: 'updating the addresses of members that have moved' };
   for (const copy of others) {
+    // Its removal would change its role, which restarts the synchronisation.
+    if (copy.isSynchronising && !copy.isLeaving) continue;
     if (has(members, copy.id) && !copy.isUp && isGone(copy, view))
       yield { servers: without(members, copy), reason: `removing observer ${copy.id}, which ${stateOf(copy)}` };
   }

@@ -259,7 +259,10 @@ export class FleetLinks implements Surveyed {
     const others = [...learners.values()].flatMap((learner) => this.#progressOf(learner, mark, horizon) ?? []);
     for (const { serverId } of learners.values()) this.#departed.delete(serverId as number);
     for (const id of this.#departed) if (!config.ensemble.ids.has(id)) this.#departed.delete(id);
-    return { now, leaderId: config.id, progress: [own, ...others], departed: this.#departed };
+    const synchronising = [...learners.values()].flatMap(({ phase, serverId }) =>
+      phase === 'active' ? [] : (serverId ?? []),
+    );
+    return { now, leaderId: config.id, progress: [own, ...others], departed: this.#departed, synchronising };
   }
 
   #progressOf(learner: LearnerHandle, mark: Mark, horizon: number): Progress | undefined {

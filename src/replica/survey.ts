@@ -41,6 +41,8 @@ export interface Survey {
   readonly progress: readonly Progress[];
   /** The members whose connection was closed at their end, as when a process exits, and that have not reconnected. */
   readonly departed: ReadonlySet<number>;
+  /** The learners that are connected, but not yet synchronised. */
+  readonly synchronising: readonly number[];
 }
 
 /** The calls from the autopilot into the replica, which is in the same thread. */

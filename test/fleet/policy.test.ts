@@ -34,6 +34,7 @@ function viewOf(rows: readonly Row[], voters = 3): FleetView {
       isLeaving: false,
       isFlapping: false,
       hasDeparted: false,
+      isSynchronising: false,
       strangers: [],
       estrangedFor: 0,
       spec: spec(row.id, row.at ?? row.id),
@@ -57,6 +58,11 @@ test.each<[string, Row[], string | undefined, number?]>([
   ['leaves a healthy ensemble alone', [voter, voter, voter, observer], undefined],
   ['admits a further copy as an observer', [voter, voter, voter, outsider, outsider], '1 2 3 4o'],
   ['waits for a voter that has just gone down', [voter, voter, down(voter, 4999), observer], undefined],
+  [
+    'keeps an observer that synchronises',
+    [voter, voter, voter, down({ ...observer, isSynchronising: true })],
+    undefined,
+  ],
   ['admits nobody while a voter is down', [voter, voter, down(voter, 10), outsider], undefined],
   ['replaces a dead voter with an observer', [voter, voter, down(voter), observer], '1 2 4'],
   [
