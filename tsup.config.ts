@@ -224,7 +224,7 @@ export default defineConfig(async ({ dts, silent }) => {
   // The builds write there concurrently, so none of them may clean it.
   rmSync('dist', { recursive: true, force: true });
   cpSync('src/tls/load-forge.cjs', 'dist/load-forge.cjs');
-  cpSync('src/host/package-files.cjs', 'dist/package-files.cjs');
+  cpSync('src/nodejs/package-files.cjs', 'dist/package-files.cjs');
   await Promise.all([
     Promise.all([buildPage(), buildForge()]).then(buildWorkerScript),
     dts === false ? undefined : buildDeclarations(silent),

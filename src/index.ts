@@ -42,26 +42,6 @@ export type { Backup } from './archive/backup.ts';
 export { type Moment, PastTree } from './archive/past-tree.ts';
 export type { SaslLogin } from './auth/sasl-client.ts';
 export type { Credential } from './client/options.ts';
-export type { ZooCfgOptions } from './config/draft.ts';
-export {
-  type ArchiveOptions,
-  type BackupOptions,
-  backup,
-  type HistoryOptions,
-  history,
-  openAt,
-  restore,
-} from './host/archive.ts';
-export { keepMembers } from './host/config/dynamic-file.ts';
-export { configFromZooCfg, type ZooCfgFile } from './host/config/zoo-cfg-file.ts';
-export { type ConnectOptions, connect, connectSession } from './host/connect.ts';
-export { createEnsembleNode, type JoinOptions } from './host/create-ensemble-node.ts';
-export { digestId } from './host/digest.ts';
-export { type FileStorageOptions, fileStorage } from './host/file-storage.ts';
-export type { FleetOptions, SingleServerOptions } from './host/fleet-options.ts';
-export type { NodeSocketsOptions } from './host/net/sockets.ts';
-export type { EnsembleNodeOptions, NodeOptions } from './host/options.ts';
-export { nodeSockets, type TcpTransportOptions, tcpTransport } from './host/tcp-transport.ts';
 export { CreateFlag, Err, EventType, type EventTypeCode, Op, Perms } from './model/codes.ts';
 export { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from './model/errors.ts';
 export type {
@@ -79,6 +59,25 @@ export type {
 export { type LongInput, makeZxid, parseZxidHex, ZXID_NONE, type Zxid } from './model/zxid.ts';
 export { createNode } from './node/create.ts';
 export { type LineLoggerOptions, lineLogger } from './node/line-logger.ts';
+export {
+  type ArchiveOptions,
+  type BackupOptions,
+  backup,
+  type HistoryOptions,
+  history,
+  openAt,
+  restore,
+} from './nodejs/archive.ts';
+export { type ConnectOptions, connect, connectSession } from './nodejs/connect.ts';
+export { createEnsembleNode, type JoinOptions } from './nodejs/create-ensemble-node.ts';
+export { digestId } from './nodejs/digest.ts';
+export { type FileStorageOptions, fileStorage } from './nodejs/file-storage.ts';
+export type { FleetOptions, SingleServerOptions } from './nodejs/fleet-options.ts';
+export type { NodeSocketsOptions } from './nodejs/net/sockets.ts';
+export type { EnsembleNodeOptions, NodeOptions } from './nodejs/options.ts';
+export { nodeSockets, type TcpTransportOptions, tcpTransport } from './nodejs/tcp-transport.ts';
+export { keepMembers } from './nodejs/zoo-cfg/dynamic-file.ts';
+export { configFromZooCfg, type ZooCfgFile } from './nodejs/zoo-cfg/zoo-cfg-file.ts';
 export type { Clock, TimerHandle } from './seams/clock.ts';
 export type { AdminOptions, HttpAddress, PrometheusOptions } from './seams/http.ts';
 export type { Logger, LogLevel, ObjectLogger } from './seams/logger.ts';
@@ -118,3 +117,4 @@ export { type Octets, octetsFromBytes, octetsFromText, octetsToBytes, octetsToTe
 export * from './wire/deprecated-aliases.ts';
 export { LogEntry } from './zab/entry.ts';
 export { type ElectionMessage, type Notification, Packet, PeerState, type QuorumMessage } from './zab/messages.ts';
+export type { ZooCfgOptions } from './zoo-cfg/draft.ts';

@@ -1,11 +1,11 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { AutopilotService } from './fleet/autopilot-service.ts';
-import { checkedNodeOptions, servicesOf, withDefaults } from './host/defaults.ts';
-import { markReplicaThread } from './host/file-storage.ts';
-import type { EnsembleNodeOptions } from './host/options.ts';
-import type { OptionWarning, ThreadStart } from './host/thread/replica-thread.ts';
 import { ZabError } from './model/errors.ts';
-import { MemberSearch, type SearchDependencies, type SearchTarget } from './node/member-search.ts';
+import { MemberSearch, type SearchDependencies, type SearchTarget } from './node/joining/member-search.ts';
+import { checkedNodeOptions, servicesOf, withDefaults } from './nodejs/defaults.ts';
+import { markReplicaThread } from './nodejs/file-storage.ts';
+import type { EnsembleNodeOptions } from './nodejs/options.ts';
+import type { OptionWarning, ThreadStart } from './nodejs/thread/replica-thread.ts';
 import { resolveOptions } from './replica/options.ts';
 import { Replica } from './replica/replica.ts';
 import { errorRecord } from './thread/error-record.ts';

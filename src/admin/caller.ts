@@ -1,9 +1,9 @@
 import type { ConnectedClient } from '../api/auth-provider.ts';
+import { isAllowed, isPublic } from '../client-port/four-letter.ts';
 import type { Family } from '../metrics/families.ts';
 import { Perms } from '../model/codes.ts';
 import type { Acl, Id } from '../model/records.ts';
 import type { ServiceHost } from '../node/service.ts';
-import { isAllowed, isPublic } from '../port/four-letter.ts';
 import type { Authentication } from '../session/authentication.ts';
 import { CLOSED_ACL } from '../tree/acl.ts';
 import { outer, parentOf } from '../tree/paths.ts';

@@ -1,10 +1,10 @@
 import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
+import { fullVersion, stateTexts } from '../client-port/four-letter.ts';
+import type { ConnectionView, PortView } from '../client-port/port-view.ts';
 import { mntrValues } from '../metrics/mntr.ts';
 import { counterOf, epochOf, formatZxid, zxidHex } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
-import { fullVersion, stateTexts } from '../port/four-letter.ts';
-import type { ConnectionView, PortView } from '../port/port-view.ts';
 import type { DiskUsage } from '../seams/storage.ts';
 import type { Caller } from './caller.ts';
 import type { Json } from './json.ts';

@@ -1,4 +1,4 @@
-import type { PortView } from '../port/port-view.ts';
+import type { PortView } from '../client-port/port-view.ts';
 import type { Caller } from './caller.ts';
 
 /*

@@ -1,4 +1,4 @@
-import { findDirectoryProblems, findFileProblems } from '../host/config/directories.ts';
+import { findDirectoryProblems, findFileProblems } from '../nodejs/zoo-cfg/directories.ts';
 import { ConfigurationError, type ConfiguredServer, describeServer } from './configured-server.ts';
 import { checkData } from './inspect.ts';
 

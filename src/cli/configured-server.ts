@@ -1,4 +1,3 @@
-import { readZooCfg } from '../host/config/zoo-cfg-file.ts';
 import {
   configFromZooCfg,
   createEnsembleNode,
@@ -7,6 +6,7 @@ import {
   type Logger,
   ZabError,
 } from '../index.ts';
+import { readZooCfg } from '../nodejs/zoo-cfg/zoo-cfg-file.ts';
 import type { ServerCommand } from './server-command.ts';
 import { auditFileLog } from './server-log.ts';
 

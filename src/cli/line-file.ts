@@ -1,6 +1,6 @@
 import * as fs from 'node:fs';
 import { open } from 'node:fs/promises';
-import { FileModes, inheritAccess, type Ownership, PRIVATE_FILE } from '../host/disk/file-modes.ts';
+import { FileModes, inheritAccess, type Ownership, PRIVATE_FILE } from '../nodejs/disk/file-modes.ts';
 
 /** The maximum number of characters buffered for a slow disk. Further lines are dropped and counted. */
 const MAX_WAITING = 16 << 20;

@@ -1,5 +1,5 @@
-import { forceMembers } from '../config/forced-members.ts';
 import { fileStorage, systemClock } from '../index.ts';
+import { forceMembers } from '../zoo-cfg/forced-members.ts';
 import { ConfigurationError, type ConfiguredServer } from './configured-server.ts';
 import { dryRunLogger, dryRunStorage, hasLockFile } from './inspect.ts';
 

@@ -9,7 +9,7 @@ import { RemoteSession } from './remote-session.ts';
 import { Timer } from './timer.ts';
 
 /**
- * Opens or resumes a network session with the given sockets, clock and random numbers. `connect` in host/connect.ts
+ * Opens or resumes a network session with the given sockets, clock and random numbers. `connect` in nodejs/connect.ts
  * documents `servers` and the errors. The outcome of a CONNECTION_LOSS is `not-done` if no server was reached.
  */
 export function connectSession(servers: string, options: ConnectOptions): Promise<Session> {

@@ -3,7 +3,7 @@ import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { DataError, ZabError } from '../model/errors.ts';
 import type { LocalNode } from '../node/ensemble-node.ts';
-import { randomServerId } from '../node/join.ts';
+import { randomServerId } from '../node/joining/join.ts';
 import type { Service } from '../node/service.ts';
 import type { Guided } from '../replica/guidance.ts';
 import { isInUse, ReleaseWait } from '../replica/release-wait.ts';

@@ -7,11 +7,11 @@ import type { CallOptions } from '../api/operations.ts';
 import type { Session, SessionOptions } from '../api/session.ts';
 import type { TreeReader } from '../api/tree.ts';
 import type { WatchEvent, WatchOptions } from '../api/watches.ts';
+import { ClientPort } from '../client-port/client-port.ts';
 import { Op } from '../model/codes.ts';
 import type { ZabError } from '../model/errors.ts';
 import type { Id, Request, Txn } from '../model/records.ts';
 import { frozenLong, ZXID_NONE } from '../model/zxid.ts';
-import { ClientPort } from '../port/client-port.ts';
 import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { SavedState } from '../replica/restore.ts';
@@ -35,11 +35,11 @@ import { detached } from '../util/detached.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
 import { ChangeStreams } from './changes/change-streams.ts';
-import { KeptNodeSession } from './node-session.ts';
 import { PortOpening } from './port-opening.ts';
 import { leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
 import type { PortName, Service, ServiceHost } from './service.ts';
-import { Sessions } from './sessions.ts';
+import { KeptNodeSession } from './sessions/node-session.ts';
+import { Sessions } from './sessions/sessions.ts';
 import { Shutdown } from './shutdown.ts';
 
 /** Event loop stalls of at least this length are logged, in ms. */

@@ -1,4 +1,4 @@
-import type { ClientPort, PortListener } from '../port/client-port.ts';
+import type { ClientPort, PortListener } from '../client-port/client-port.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { ReleaseWait } from '../replica/release-wait.ts';
 import type { Service, ServiceHost } from './service.ts';

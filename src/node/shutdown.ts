@@ -5,7 +5,7 @@ import { abortable, checkedWait, onState, until } from '../recipes/waits.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { badArgument } from '../session/arguments.ts';
 import { ShutdownError } from '../session/drain.ts';
-import type { Sessions } from './sessions.ts';
+import type { Sessions } from './sessions/sessions.ts';
 
 const DEFAULT_TIMEOUT = 5000;
 /** The most time that is reserved for the steps after the recipes, in ms. */

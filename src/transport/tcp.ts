@@ -72,7 +72,7 @@ interface DialingTransport extends Transport {
 /** Undefined for a transport that {@link tcpTransport} did not create. */
 export const dialerOf = (transport: DialingTransport): Dialer | undefined => transport[DIALER]?.();
 
-/** The TCP transport on top of any implementation of sockets. host/tcp-transport.ts supplies those of Node.js. */
+/** The TCP transport on top of any implementation of sockets. nodejs/tcp-transport.ts supplies those of Node.js. */
 export function tcpTransport(options: TcpTransportOptions): DialingTransport {
   const { sockets, logins = null } = options;
   const known: KnownAddresses = new Map();

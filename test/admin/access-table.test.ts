@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { adminRoutes, prometheusRoutes } from '../../src/host/http/services.ts';
 import { type Acl, type ConnectOptions, connect, digestId, OPEN_ACL, type Session, ZabError } from '../../src/index.ts';
+import { adminRoutes, prometheusRoutes } from '../../src/nodejs/http/services.ts';
 import { type Answer, as, ask, type Server, type ServerOptions, startServer, stopServers } from './http.ts';
 
 /*

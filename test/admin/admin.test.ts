@@ -15,8 +15,8 @@ import {
   ZXID_NONE,
 } from '../../src/index.ts';
 import { SnapshotFileReader } from '../../src/wire/snapshot.ts';
+import { ask as askWord } from '../client-port/ask.ts';
 import { eventually } from '../ensemble/client.ts';
-import { ask as askWord } from '../port/ask.ts';
 
 const captured = (name: string): string =>
   readFileSync(new URL(`../vectors/admin/${name}.txt`, import.meta.url), 'utf8');

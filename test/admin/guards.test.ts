@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { connect as dial } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { HttpService } from '../../src/host/http/server.ts';
 import { digestId, READ_ACL } from '../../src/index.ts';
 import type { ServiceHost } from '../../src/node/service.ts';
+import { HttpService } from '../../src/nodejs/http/server.ts';
 import { eventually } from '../ensemble/client.ts';
 import { as, ask, askJson, startServer, stopServers } from './http.ts';
 

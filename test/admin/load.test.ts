@@ -4,11 +4,11 @@ import { expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { Turns } from '../../src/admin/pacing.ts';
 import { snapshotFile } from '../../src/admin/snapshot-command.ts';
-import { pageRoutes } from '../../src/host/http/page.ts';
-import { type HttpExchange, router } from '../../src/host/http/router.ts';
-import { HttpService } from '../../src/host/http/server.ts';
 import { ZabError } from '../../src/index.ts';
 import type { ServiceHost } from '../../src/node/service.ts';
+import { pageRoutes } from '../../src/nodejs/http/page.ts';
+import { type HttpExchange, router } from '../../src/nodejs/http/router.ts';
+import { HttpService } from '../../src/nodejs/http/server.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
 import { ask } from './http.ts';
 

@@ -4,10 +4,10 @@ import type { Caller } from '../../src/admin/caller.ts';
 import { failuresTolerated } from '../../src/admin/fault-tolerance.ts';
 import { compactJson, indentedJson } from '../../src/admin/page/json-text.ts';
 import { type MemberState, overview } from '../../src/admin/page-overview.ts';
-import { MemberProbes } from '../../src/host/http/members.ts';
 import type { ServerSpec } from '../../src/index.ts';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
 import type { ServiceHost } from '../../src/node/service.ts';
+import { MemberProbes } from '../../src/nodejs/http/members.ts';
 import { QuorumRules } from '../../src/zab/quorum.ts';
 
 const serversOf = (specs: readonly Partial<ServerSpec>[]): ServerSpec[] =>

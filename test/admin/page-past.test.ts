@@ -5,8 +5,8 @@ import Long from 'long';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { type PageArchive, PastTrees } from '../../src/admin/page-archive.ts';
 import type { Moment, PastTree } from '../../src/archive/past-tree.ts';
-import { pageArchive } from '../../src/host/archive.ts';
 import { formatZxid, openAt } from '../../src/index.ts';
+import { pageArchive } from '../../src/nodejs/archive.ts';
 import { eventually } from '../ensemble/client.ts';
 import { as, ask, askJson, startServer, stopServers } from './http.ts';
 

@@ -27,7 +27,7 @@ export const SWITCHED: readonly Change[] = [
   end('replica/replica-metrics.ts', 'if (!this.#serving) return;\n    // Many are created'),
   end('replica/replica-metrics.ts', 'const count = this.#createdCount;'),
   end('replica/size-range.ts', 'this.count++;'),
-  end('port/stats.ts', 'const ms = Math.max(0, Math.round(now - since));'),
-  end('port/stats.ts', 'this.sent++;\n    const port = this.#port;'),
-  end('port/stats.ts', 'this.received++;\n    this.#port.received++;'),
+  end('client-port/stats.ts', 'const ms = Math.max(0, Math.round(now - since));'),
+  end('client-port/stats.ts', 'this.sent++;\n    const port = this.#port;'),
+  end('client-port/stats.ts', 'this.received++;\n    this.#port.received++;'),
 ];

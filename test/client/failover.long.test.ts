@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { connect, type Session, ZabError } from '../../src/index.ts';
+import { PortRig } from '../client-port/rig.ts';
 import { eventually, failureOf, within } from '../ensemble/client.ts';
-import { PortRig } from '../port/rig.ts';
 
 /* Sessions over real sockets at our own servers. */
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { MemberSearch } from '../../src/node/member-search.ts';
+import { MemberSearch } from '../../src/node/joining/member-search.ts';
 import { keepSession } from '../../src/recipes/kept-session.ts';
 import { type ClientOptions, createSimulation, Machine, type Simulation } from '../../src/testing/index.ts';
 import { tcpTransport } from '../../src/transport/tcp.ts';

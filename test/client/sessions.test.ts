@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loopbackServers } from '../../examples/support/ports.ts';
 import { connect, createEnsembleNode } from '../../src/index.ts';
-import { PortRig } from '../port/rig.ts';
+import { PortRig } from '../client-port/rig.ts';
 import { type SuiteEnsemble, sessionSuite } from './session-suite.ts';
 
 const rig = () => PortRig.start({ voters: 1, tickTime: 500 });

@@ -15,9 +15,9 @@ import * as recipes from '../../src/recipes/index.ts';
 import { CustomScheme } from '../../src/session/custom-scheme.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
 import { createEach, scratch, withServer } from '../archive/server.ts';
+import { PortRig } from '../client-port/rig.ts';
 import { contents, eventually, failureOf } from '../ensemble/client.ts';
 import { making } from '../ensemble/rig.ts';
-import { PortRig } from '../port/rig.ts';
 
 /* Whatever a program does to results, or to arguments after the call, nothing else changes. */
 

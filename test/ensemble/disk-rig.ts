@@ -2,8 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loopbackServers } from '../../examples/support/ports.ts';
-import { nodeFileSystem } from '../../src/host/disk/file-system.ts';
 import { fileStorage, type ServerSpec, type Storage, type Transport, tcpTransport } from '../../src/index.ts';
+import { nodeFileSystem } from '../../src/nodejs/disk/file-system.ts';
 import type { FileDone, FileSystem, OpenFile } from '../../src/seams/file-system.ts';
 import { Rig, type RigOptions } from './rig.ts';
 

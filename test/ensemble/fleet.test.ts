@@ -6,13 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePortRanges, freePorts } from '../../examples/support/ports.ts';
-import { forceMembers } from '../../src/config/forced-members.ts';
 import { Exchange } from '../../src/fleet/exchange.ts';
 import type { CopyStatus } from '../../src/fleet/status.ts';
-import { readZooCfg } from '../../src/host/config/zoo-cfg-file.ts';
 import type { EnsembleNode, FleetOptions } from '../../src/index.ts';
 import { connect, createEnsembleNode, fileStorage, nodeSockets, systemClock, systemRandom } from '../../src/index.ts';
+import { readZooCfg } from '../../src/nodejs/zoo-cfg/zoo-cfg-file.ts';
 import { FleetSockets } from '../../src/transport/fleet-sockets.ts';
+import { forceMembers } from '../../src/zoo-cfg/forced-members.ts';
 import { Authority } from '../tls/certificates.ts';
 import { eventually, failureOf, within } from './client.ts';
 

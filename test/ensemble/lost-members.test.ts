@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../examples/support/ports.ts';
-import { forceMembers } from '../../src/config/forced-members.ts';
 import { configFromZooCfg, createEnsembleNode, fileStorage, systemClock, zxidHex } from '../../src/index.ts';
+import { forceMembers } from '../../src/zoo-cfg/forced-members.ts';
 
 /* A member whose configuration files have lost server lines does not serve without the other members. */
 

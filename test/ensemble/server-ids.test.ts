@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { ServerSpec } from '../../src/index.ts';
-import { ask } from '../port/ask.ts';
-import { PortRig } from '../port/rig.ts';
+import { ask } from '../client-port/ask.ts';
+import { PortRig } from '../client-port/rig.ts';
 import { eventually } from './client.ts';
 
 /* Servers are numbered as their operators like: from 0, from 1001, or by their addresses. */

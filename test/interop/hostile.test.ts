@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Case, type Expected, fatalCases, requestCases } from '../port/hostile/cases.ts';
-import { handshakes, outcomeOf } from '../port/hostile/handshakes.ts';
-import { Foe } from '../port/hostile/play.ts';
+import { type Case, type Expected, fatalCases, requestCases } from '../client-port/hostile/cases.ts';
+import { handshakes, outcomeOf } from '../client-port/hostile/handshakes.ts';
+import { Foe } from '../client-port/hostile/play.ts';
 import { apacheTarget, type Running } from './differential/servers.ts';
 import { RawClient } from './raw.ts';
 
 /*
- * The rules that hostile requests are judged by (test/port/hostile/rules.ts), held against Apache ZooKeeper 3.8.0: it
+ * The rules that hostile requests are judged by (test/client-port/hostile/rules.ts), held against Apache ZooKeeper 3.8.0: it
  * must answer by them, but where it breaks. Left out is what would take too long or end it: an ACL of 30,000 entries,
  * which it looks at pair by pair for ten seconds, and a check outside a multi, with which it spoils its log
  * (docs/internals/protocol/transactions.md).

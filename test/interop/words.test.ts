@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import type { EnsembleNode } from '../../src/index.ts';
 import { createEnsembleNode } from '../../src/index.ts';
-import { expectedMetricNames, metricNames } from '../port/four-letter-vectors.ts';
+import { expectedMetricNames, metricNames } from '../client-port/four-letter-vectors.ts';
 import { type ApacheServer, apacheClassPath, apacheServer, ask, requirePackages } from './apache.ts';
 
 /*

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hostProcessMeter } from '../../src/host/process-meter.ts';
+import { hostProcessMeter } from '../../src/nodejs/process-meter.ts';
 import { has } from '../prerequisites.ts';
 
 it('tells how long the event loop was blocked, and nothing after it was stopped', async () => {

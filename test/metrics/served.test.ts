@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { ask } from '../port/ask.ts';
-import { ok, PortRig } from '../port/rig.ts';
+import { ask } from '../client-port/ask.ts';
+import { ok, PortRig } from '../client-port/rig.ts';
 
 /* What dashboards, alarms and agents read of a ZooKeeper server, by the names of mntr. */
 

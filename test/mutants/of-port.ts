@@ -1,9 +1,9 @@
 import type { Mutant } from './mutant.ts';
 
-const sessions = 'src/port/client-sessions.ts';
-const reads = 'src/port/client-reads.ts';
-const connection = 'src/port/client-connection.ts';
-const requests = 'src/port/request-queue.ts';
+const sessions = 'src/client-port/client-sessions.ts';
+const reads = 'src/client-port/client-reads.ts';
+const connection = 'src/client-port/client-connection.ts';
+const requests = 'src/client-port/request-queue.ts';
 const keeper = 'src/client/keeper.ts';
 const session = 'src/client/remote-session.ts';
 const watches = 'src/client/remote-watches.ts';
@@ -29,7 +29,7 @@ const inPort: readonly Mutant[] = [
   {
     name: 'port: exists reveals a znode that the client cannot read',
     why: 'exists needs READ (ZOOKEEPER-2590)',
-    file: 'src/port/reads.ts',
+    file: 'src/client-port/reads.ts',
     find: 'if (slot !== 0 && !this.#access.permitsSlot(slot, Perms.READ, auth)) return Err.noAuth;',
     replace: '',
     seeds: 10,
@@ -145,7 +145,7 @@ const inPort: readonly Mutant[] = [
   {
     name: 'port: a throttled client is forgotten',
     why: 'a waiting client eventually gets its turn',
-    file: 'src/port/request-limiter.ts',
+    file: 'src/client-port/request-limiter.ts',
     find: 'if (this.#waiting.delete(connection)) connection.resume();',
     replace: 'this.#waiting.delete(connection);',
     seeds: 10,

@@ -1,7 +1,7 @@
 import type { Mutant } from './mutant.ts';
 
 const state = 'src/replica/replica-state.ts';
-const failover = 'src/node/failover.ts';
+const failover = 'src/node/sessions/failover.ts';
 const watches = 'src/tree/watches.ts';
 
 /** Faults in sessions, their answers and watches. */
@@ -77,7 +77,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'sessions are not revalidated after an election',
     why: 'a session resumes when the leader confirms that it is alive',
-    file: 'src/node/sessions.ts',
+    file: 'src/node/sessions/sessions.ts',
     find: 'for (const session of this.all) session.revalidate();',
     replace: '',
     seeds: 10,
@@ -103,7 +103,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'a read overtakes the writes before it',
     why: 'a session reads its own writes',
-    file: 'src/node/session.ts',
+    file: 'src/node/sessions/session.ts',
     find: 'if (this.#calls.length === 0 && !this.#failover?.isBlocked) return',
     replace: 'if (!this.#failover?.isBlocked) return',
     seeds: 10,
@@ -111,7 +111,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'reads after a write are forgotten',
     why: 'every call is answered',
-    file: 'src/node/call-queue.ts',
+    file: 'src/node/sessions/call-queue.ts',
     find: `    settleWithResult(call, body, result);
     this.#runReady();`,
     replace: '    settleWithResult(call, body, result);',
@@ -120,7 +120,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'a late transaction completes another call',
     why: 'an abandoned request can still be committed; its cxid identifies it',
-    file: 'src/node/call-queue.ts',
+    file: 'src/node/sessions/call-queue.ts',
     find: 'if (first === undefined || !first.isWrite || first.cxid !== header.cxid) return null;',
     replace: 'if (first === undefined || !first.isWrite) return null;',
     seeds: 30,
@@ -129,7 +129,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'calls hang when the leader is lost',
     why: 'pending calls fail with CONNECTION_LOSS',
-    file: 'src/node/session.ts',
+    file: 'src/node/sessions/session.ts',
     find: '      this.#calls.failAll(errorOf);\n',
     replace: '',
     seeds: 10,
@@ -198,7 +198,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'watches are lost with the leader',
     why: 'watches live as long as their session',
-    file: 'src/node/session.ts',
+    file: 'src/node/sessions/session.ts',
     find: '    this.watchOwner.hold();\n',
     replace: '    this.watchOwner.end();\n',
     seeds: 10,
@@ -206,7 +206,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'events are not held back while a session is suspended',
     why: 'events are delivered once the leader confirms that the session is alive',
-    file: 'src/node/session.ts',
+    file: 'src/node/sessions/session.ts',
     find: '    this.watchOwner.hold();\n',
     replace: '',
     seeds: 10,
@@ -277,7 +277,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'a failover resends before the barrier',
     why: 'the same leader may still commit a write that it got over the old link',
-    file: 'src/node/session.ts',
+    file: 'src/node/sessions/session.ts',
     find: 'this.#failover.isValid = isValid;',
     replace: 'this.#passedBarrier(isValid);',
     seeds: 15,
@@ -304,7 +304,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'a failover fails calls in flight',
     why: 'with transparentFailover the log decides them',
-    file: 'src/node/session.ts',
+    file: 'src/node/sessions/session.ts',
     find: 'this.#failover === null ? lostError : null',
     replace: 'lostError',
     seeds: 10,

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { freePortRanges, freePorts, loopbackServers } from '../../examples/support/ports.ts';
-import { openClientPorts } from '../../src/host/open-ports.ts';
 import {
   connect,
   createEnsembleNode,
@@ -11,6 +10,7 @@ import {
   type EnsembleNodeOptions,
   memoryStorage,
 } from '../../src/index.ts';
+import { openClientPorts } from '../../src/nodejs/open-ports.ts';
 
 const clientSecret = '7c1f09be52a4d8e6613b';
 const closed = { clientSecret, clientPort: 0, clientHost: '127.0.0.1' };

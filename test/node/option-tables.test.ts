@@ -5,7 +5,6 @@ import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createSimulation } from 'zab-ensemble/testing';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
-import { FLEET_ONLY } from '../../src/host/create-copy.ts';
 import {
   configFromZooCfg,
   connect,
@@ -33,6 +32,7 @@ import {
   TCP_TRANSPORT_RULES,
 } from '../../src/node/option-tables.ts';
 import { reconfigureWithRetry } from '../../src/node/reconfiguration.ts';
+import { FLEET_ONLY } from '../../src/nodejs/create-copy.ts';
 import { renewable, string } from '../../src/session/option-rules.ts';
 import { sharedOptionsOf } from '../../src/testing/simulation-options.ts';
 import { emitHostWarning } from '../../src/util/host-warning.ts';

@@ -1,9 +1,9 @@
 import Long from 'long';
 import { expect, test, vi } from 'vitest';
 import type { Session } from '../../src/api/session.ts';
-import { digestId } from '../../src/host/digest.ts';
 import { Op } from '../../src/model/codes.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
+import { digestId } from '../../src/nodejs/digest.ts';
 import { CREATOR_ALL_ACL } from '../../src/session/acl.ts';
 import { sessionPassword } from '../../src/session/session-id.ts';
 import { OPEN_ACL, READ_ACL } from '../../src/tree/acl.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { takeLock } from '../../src/host/disk/process-lock.ts';
+import { takeLock } from '../../src/nodejs/disk/process-lock.ts';
 import { scratch } from '../archive/server.ts';
 import { has } from '../prerequisites.ts';
 import { emulatePlatform, intercept, systemError } from './emulation.ts';

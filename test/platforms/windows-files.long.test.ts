@@ -2,9 +2,9 @@ import fs from 'node:fs';
 import { Server } from 'node:net';
 import { promisify } from 'node:util';
 import { describe, expect, it, vi } from 'vitest';
-import { membershipStore } from '../../src/host/config/stored-members.ts';
-import { nodeFileSystem } from '../../src/host/disk/file-system.ts';
 import { backup, keepMembers, restore } from '../../src/index.ts';
+import { nodeFileSystem } from '../../src/nodejs/disk/file-system.ts';
+import { membershipStore } from '../../src/nodejs/zoo-cfg/stored-members.ts';
 import { createEach, scratch } from '../archive/server.ts';
 import { emulatePlatform, intercept, systemError } from './emulation.ts';
 

@@ -11,8 +11,8 @@ import {
   type Session,
   type ZabError,
 } from '../../src/index.ts';
+import { PortRig } from '../client-port/rig.ts';
 import { failureOf } from '../ensemble/client.ts';
-import { PortRig } from '../port/rig.ts';
 
 /* With `procedureReads: 'caller'` a procedure may do what its caller may do at the client port, and no more. */
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { ServerSpec } from '../../src/api/members.ts';
 import type { PortableNodeOptions } from '../../src/api/node-options.ts';
-import { digestId } from '../../src/host/digest.ts';
-import { nodeSockets } from '../../src/host/net/sockets.ts';
 import { ZabError } from '../../src/model/errors.ts';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
+import { digestId } from '../../src/nodejs/digest.ts';
+import { nodeSockets } from '../../src/nodejs/net/sockets.ts';
 import { resolveOptions } from '../../src/replica/options.ts';
 import { nodeOptions } from '../node/fake-replica.ts';
 

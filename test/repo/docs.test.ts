@@ -126,7 +126,7 @@ test.each([
   ['src/api/node-options.ts', 'PortableNodeOptions'],
   ['src/api/members.ts', 'ServerSpec'],
   ['src/api/session.ts', 'SessionOptions'],
-  ['src/host/options.ts', 'EnsembleNodeOptions'],
+  ['src/nodejs/options.ts', 'EnsembleNodeOptions'],
   ['src/client/options.ts', 'ConnectOptions'],
 ])('every option of %s %s is in docs/reference/options.md', (path, name) => {
   const page = read('docs/reference/options.md');

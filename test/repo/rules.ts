@@ -35,14 +35,14 @@ const RANKS: Readonly<Record<string, number>> = {
   client: 7,
   recipes: 7,
   replica: 8,
-  port: 9,
+  'client-port': 9,
   node: 10,
   fleet: 11,
   thread: 11,
   archive: 11,
-  config: 11,
+  'zoo-cfg': 11,
   admin: 12,
-  host: 13,
+  nodejs: 13,
   index: 14,
   worker: 14,
   cli: 15,
@@ -109,7 +109,7 @@ export const noCycles: Rule = (files) => {
 const isBuiltin = (specifier: string): boolean => specifier.startsWith('node:') || builtinModules.includes(specifier);
 
 /** The layers that may use Node.js. All others, and whatever they import, must run in any JavaScript runtime. */
-const NODE_JS_LAYERS = new Set(['tls', 'host', 'index', 'worker', 'cli']);
+const NODE_JS_LAYERS = new Set(['tls', 'nodejs', 'index', 'worker', 'cli']);
 
 export const portable: Rule = (files) => {
   const roots = [...files.keys()].filter((path) => isSource(path) && !NODE_JS_LAYERS.has(layerOf(path) ?? ''));

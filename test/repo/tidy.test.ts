@@ -18,7 +18,7 @@ const good: Record<string, string> = {
   'src/util/a.ts': "import Long from 'long';\nexport const a = Long.ZERO; // Date.now() in a comment is no use of it",
   'src/zab/run.ts':
     "import { a } from '../util/a.ts';\nexport const run = (time: number, o: { process: number }) => time + o.process + Number(a);",
-  'src/host/file.ts': "import { open } from 'node:fs';\nexport { open };\nexport const n = 1;",
+  'src/nodejs/file.ts': "import { open } from 'node:fs';\nexport { open };\nexport const n = 1;",
   'README.md': 'Fine.',
 };
 
@@ -72,8 +72,8 @@ const cases: Record<string, Case> = {
   },
   'no Node built-in behind a portable file': {
     rule: rules.portable,
-    bad: { 'src/storage/memory-storage.ts': "import { n } from '../host/file.ts';\nexport const m = n;" },
-    says: /src\/host\/file\.ts: imports node:fs/,
+    bad: { 'src/storage/memory-storage.ts': "import { n } from '../nodejs/file.ts';\nexport const m = n;" },
+    says: /src\/nodejs\/file\.ts: imports node:fs/,
   },
   'no Node global in a portable layer': {
     rule: rules.portable,

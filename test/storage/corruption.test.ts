@@ -1,8 +1,8 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
-import { nodeGunzip } from '../../src/host/disk/gunzip.ts';
 import { DataError } from '../../src/model/errors.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
+import { nodeGunzip } from '../../src/nodejs/disk/gunzip.ts';
 import { SampleSource, sampleEntries, sampleEntry } from '../../src/testing/conformance/storage-kit.ts';
 import { LOG_HEADER_BYTES, RECORD_OVERHEAD } from '../../src/wire/txnlog.ts';
 import { LabDisk } from '../testing/lab-disk.ts';

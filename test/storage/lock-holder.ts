@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { nodeFileSystem } from '../../src/host/disk/file-system.ts';
+import { nodeFileSystem } from '../../src/nodejs/disk/file-system.ts';
 
 /** Holds a lock until the end of its process, or of its worker thread, which ends as `end` says. */
 const { path, end } = (workerData as { path: string; end: string } | null) ?? { path: process.argv[2], end: '' };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { runToCompletion } from '../../src/archive/run-steps.ts';
-import { nodeFileSystem, threadedFileSystem } from '../../src/host/disk/file-system.ts';
+import { nodeFileSystem, threadedFileSystem } from '../../src/nodejs/disk/file-system.ts';
 import type { OpenFile } from '../../src/seams/file-system.ts';
 import { systemClock } from '../../src/seams/system-clock.ts';
 import { Disk } from '../../src/storage/disk.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { type LockTimes, takeLock } from '../../src/host/disk/process-lock.ts';
+import { type LockTimes, takeLock } from '../../src/nodejs/disk/process-lock.ts';
 import type { FileDone, LockNotes } from '../../src/seams/file-system.ts';
 import { has } from '../prerequisites.ts';
 

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type ConnectionOptions, connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type NodeSocketsOptions, nodeSockets } from '../../src/host/net/sockets.ts';
+import { type NodeSocketsOptions, nodeSockets } from '../../src/nodejs/net/sockets.ts';
 import { type SecretSockets, secretIndexOf, withSecrets } from '../../src/seams/secret-sockets.ts';
 import type { ByteSocket, Listener, Sockets } from '../../src/seams/sockets.ts';
 import { keyOf } from '../../src/tls/secret-key.ts';

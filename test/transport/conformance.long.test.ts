@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeSockets } from '../../src/host/net/sockets.ts';
+import { nodeSockets } from '../../src/nodejs/net/sockets.ts';
 import { TransportBench, type TransportHarness } from '../../src/testing/conformance/transport-bench.ts';
 import { type TransportAbilities, transportConformance } from '../../src/testing/conformance/transport-conformance.ts';
 import { acks } from '../../src/testing/conformance/transport-samples.ts';

@@ -2,7 +2,7 @@ import { isIP, type LookupFunction } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { nodeSockets } from '../../src/host/net/sockets.ts';
+import { nodeSockets } from '../../src/nodejs/net/sockets.ts';
 import type { ByteSocket, Listener } from '../../src/seams/sockets.ts';
 import type { SocketsHarness } from '../../src/testing/conformance/sockets-bench.ts';
 import { socketsConformance } from '../../src/testing/conformance/sockets-conformance.ts';

@@ -1,6 +1,6 @@
 import { describe, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { nodeSockets } from '../../src/host/net/sockets.ts';
+import { nodeSockets } from '../../src/nodejs/net/sockets.ts';
 import { withSecrets } from '../../src/seams/secret-sockets.ts';
 import type { Sockets } from '../../src/seams/sockets.ts';
 import type { SocketsHarness } from '../../src/testing/conformance/sockets-bench.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { digestId } from '../../src/host/digest.ts';
 import type { Acl, Id } from '../../src/model/records.ts';
+import { digestId } from '../../src/nodejs/digest.ts';
 import { checkAcl, fixAcl, hideDigests, ipMatches, OPEN_ACL, parseAddress } from '../../src/tree/acl.ts';
 import { AclTable, OPEN_KEY } from '../../src/tree/acl-table.ts';
 import { base64, sha1 } from '../../src/tree/sha1.ts';

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import { describe, expect, it } from 'vitest';
-import { digestId } from '../../src/host/digest.ts';
 import type { Id, Txn, TxnBody, WriteRequest } from '../../src/model/records.ts';
+import { digestId } from '../../src/nodejs/digest.ts';
 import { checkAcl, hideDigests } from '../../src/tree/acl.ts';
 import { Preparer } from '../../src/tree/prepare.ts';
 import { type OpResult, type TxnResult, ZnodeTree } from '../../src/tree/tree.ts';

@@ -1,4 +1,4 @@
-/* The types and the client of the server's api/ routes (src/host/http/page.ts). Null stands for unknown. */
+/* The types and the client of the server's api/ routes (src/nodejs/http/page.ts). Null stands for unknown. */
 
 export interface MemberView {
   readonly id: number;

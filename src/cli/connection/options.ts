@@ -1,5 +1,5 @@
-import { secretsInFile } from '../../host/config/secret-file.ts';
 import type { ConnectOptions } from '../../index.ts';
+import { secretsInFile } from '../../nodejs/zoo-cfg/secret-file.ts';
 import { credentialsOf } from './sasl-options.ts';
 import { TLS_OPTIONS, type TlsValues, tlsOf } from './tls-options.ts';
 

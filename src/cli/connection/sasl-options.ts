@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { JaasFile } from '../../config/jaas.ts';
 import type { ConnectOptions, Credential, SaslLogin } from '../../index.ts';
 import { emitHostWarning } from '../../util/host-warning.ts';
 import { readTextFile } from '../../util/text-file.ts';
+import { JaasFile } from '../../zoo-cfg/jaas.ts';
 
 /** The credentials from `--auth` and `--jaas`. Errors never include a password. */
 export function credentialsOf(

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { withPasswordIn } from '../../host/config/password-file.ts';
 import type { TlsClientOptions } from '../../index.ts';
+import { withPasswordIn } from '../../nodejs/zoo-cfg/password-file.ts';
 import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
 
 /** The command-line options for TLS. */

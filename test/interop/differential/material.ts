@@ -1,6 +1,6 @@
-import { digestId } from '../../../src/host/digest.ts';
 import { Perms } from '../../../src/model/codes.ts';
 import type { Acl, Id } from '../../../src/model/records.ts';
+import { digestId } from '../../../src/nodejs/digest.ts';
 import { OPEN_ACL } from '../../../src/tree/acl.ts';
 import { type Octets, octetsFromText } from '../../../src/util/bytes.ts';
 

@@ -54,7 +54,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'procedure: a call over the wire is handed on as it came',
     why: 'the leader runs only what the session’s server can answer',
     rule: 'transfers',
-    file: 'src/port/bodies.ts',
+    file: 'src/client-port/bodies.ts',
     find: ' : shownPart(part);',
     replace: ' : part;',
     seeds: 5,

@@ -1,0 +1,126 @@
+import type { EnsembleNode } from '../api/node.ts';
+import { HOW_TO_MAKE_SECRET, secretsOf } from '../auth/secrets.ts';
+import { type CopyHost, startCopy } from '../fleet/copy.ts';
+import { type ResolvedFleet, resolveFleet } from '../fleet/options.ts';
+import { PORTS_PER_COPY } from '../fleet/status.ts';
+import { ZabError } from '../model/errors.ts';
+import type { LocalNode } from '../node/ensemble-node.ts';
+import { clientOf } from '../node/joining/join.ts';
+import { systemClock, systemRandom } from '../seams/system-clock.ts';
+import { loggerOf } from '../session/logging.ts';
+import type { Warn } from '../session/option-rules.ts';
+import { badOption } from '../session/options.ts';
+import { buildNode } from './build-node.ts';
+import { startInDirectory } from './claimed-directories.ts';
+import { type AnyOptions, checkedNodeOptions } from './defaults.ts';
+import { nodeFileSystem } from './disk/file-system.ts';
+import type { FleetOptions, SingleServerOptions } from './fleet-options.ts';
+import { quorumSockets } from './net/quorum-sockets.ts';
+import { openClientPorts } from './open-ports.ts';
+
+const RELEASE_TIMEOUT = 60_000;
+/** Without a thread, the timeout must also cover the pauses of the application. */
+const LEADER_TIMEOUT = { thread: 600, shared: 1000 };
+
+/** The options that only a fleet has. */
+export const FLEET_ONLY = ['name', 'voters', 'secret', 'allowPlaintext', 'host', 'port', 'replaceAfter'] as const;
+
+/** The options that a fleet determines, with what to use instead. */
+const NOT_WITH_DISCOVER: Readonly<Partial<Record<keyof AnyOptions, string>>> = {
+  id: 'each copy generates its id',
+  servers: 'the autopilot determines the members',
+  configVersion: 'the autopilot determines the members',
+  join: 'list those servers in discover',
+  self: 'use host and port',
+  standalone: 'omit discover for a single server',
+  standaloneEnabled: 'omit discover for a single server',
+  transport: 'the copies connect over TCP',
+  quorumSasl: 'use secret',
+  autocreate: 'set ensembleId to prevent a new ensemble',
+};
+
+/** The entry of a server that opens no port for other servers. */
+const SOLE_SERVER = { id: 1, host: '127.0.0.1', quorumPort: 2888, electionPort: 3888 };
+
+export async function createCopy(given: FleetOptions, warn: Warn): Promise<EnsembleNode> {
+  for (const [option, advice] of Object.entries(NOT_WITH_DISCOVER)) {
+    if ((given as AnyOptions)[option as keyof AnyOptions] !== undefined)
+      throw new ZabError('BAD_OPTIONS', `option ${option}: not available with discover: ${advice}`);
+  }
+  const checked = checkedNodeOptions(given, warn);
+  const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, signal, ...rest } = checked;
+  const { dataDir, storage, thread = false } = rest;
+  if (!dataDir)
+    throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this copy');
+  const fleet = resolveFleet(checked, warn);
+  const options = {
+    selfRepair: storage === undefined || storage.quarantine !== undefined,
+    leaderTimeout: thread === false ? LEADER_TIMEOUT.shared : LEADER_TIMEOUT.thread,
+    releaseTimeout: RELEASE_TIMEOUT,
+    ...rest,
+  };
+  // Reports invalid options before the discovery.
+  buildNode({ ...options, id: SOLE_SERVER.id, servers: [SOLE_SERVER] }, warn);
+  checkOtherPorts(checked, fleet);
+  checkClientAccess(checked, fleet, warn);
+  const create: CopyHost['create'] = (own, service) =>
+    buildNode({ ...options, ...own }, warn, { copy: service, transparentFailover: true });
+  const parts: CopyHost = {
+    ...options,
+    fs: nodeFileSystem({ roots: [dataDir], fileMode: rest.fileMode }),
+    sockets: quorumSockets(options, {}).sockets,
+    clock: options.clock ?? systemClock(),
+    random: options.random ?? systemRandom(),
+    logger: loggerOf(options.logger),
+    client: clientOf(options),
+    signal,
+    create,
+  };
+  return startInDirectory(checked, warn, () => startCopy(fleet, parts));
+}
+
+/** The start would otherwise wait for the copy itself to release the port. */
+function checkOtherPorts(
+  { clientPort, secureClientPort, admin, prometheus }: FleetOptions,
+  fleet: ResolvedFleet,
+): void {
+  const ports = { clientPort, secureClientPort, 'admin.port': admin?.port, 'prometheus.port': prometheus?.port };
+  for (const [option, other = 0] of Object.entries(ports)) {
+    const slot = fleet.slots.find(({ port }) => other >= port && other < port + PORTS_PER_COPY);
+    if (slot !== undefined)
+      throw badOption(
+        option,
+        `must be outside a copy's ports ${slot.port} to ${slot.port + PORTS_PER_COPY - 1}`,
+        other,
+      );
+  }
+}
+
+function checkClientAccess(options: FleetOptions, { secrets }: ResolvedFleet, warn: Warn): void {
+  const clientSecrets = options.clientSecret === undefined ? [] : secretsOf('clientSecret', options.clientSecret);
+  if (clientSecrets.some((client) => secrets.some((member) => member.trim() === client.trim())))
+    throw new ZabError('BAD_OPTIONS', 'option clientSecret: must differ from secret, or every client could join');
+  const open = openClientPorts(options);
+  if (open.length === 0) return;
+  const risk = `anyone who reaches ${open.join(' or ')} can use the tree without authentication`;
+  warn(`${risk}, which the option secret does not prevent: set clientSecret. ${HOW_TO_MAKE_SECRET}`);
+}
+
+export async function createSingleServer(given: SingleServerOptions, warn: Warn): Promise<EnsembleNode> {
+  const checked = checkedNodeOptions({ ...given, standalone: true }, warn);
+  const options = { releaseTimeout: RELEASE_TIMEOUT, ...checked, id: SOLE_SERVER.id, servers: [SOLE_SERVER] };
+  const { node } = buildNode(options, warn, { transparentFailover: true });
+  const { dataDir, storage } = checked;
+  if (dataDir === undefined || storage !== undefined) return startOrStop(node);
+  return startInDirectory({ ...checked, dataDir }, warn, () => startOrStop(node));
+}
+
+async function startOrStop(node: LocalNode): Promise<LocalNode> {
+  try {
+    await node.start();
+    return node;
+  } catch (error) {
+    await node.stop();
+    throw error;
+  }
+}

@@ -1,0 +1,158 @@
+import { readFile, stat } from 'node:fs/promises';
+import { warnIfWeak } from '../../auth/secrets.ts';
+import { ZabError } from '../../model/errors.ts';
+import { readTextFile, type TextFile } from '../../util/text-file.ts';
+import { clientUsersFrom } from '../../zoo-cfg/client-auth.ts';
+import type { ClientAuthSettings, SaslSettings, ZooCfgOptions } from '../../zoo-cfg/draft.ts';
+import { readProperties } from '../../zoo-cfg/properties.ts';
+import { quorumSaslFrom } from '../../zoo-cfg/quorum-sasl.ts';
+import { parseZooCfg } from '../../zoo-cfg/zoo-cfg.ts';
+import { adminTlsFromFiles } from './admin-tls.ts';
+import { loadAuthProviders } from './auth-modules.ts';
+import { fromJaasFile } from './jaas-file.ts';
+import { checkNoMemberIsLost } from './lost-members.ts';
+import { configTextOf } from './properties-file.ts';
+import { secretsInFile } from './secret-file.ts';
+import { tlsFromFiles } from './tls-files.ts';
+
+type SaslOptions = Pick<ZooCfgOptions, 'saslUsers' | 'quorumSasl'>;
+
+/** The result of `configFromZooCfg`. */
+export interface ZooCfgFile {
+  /** The options to pass to `createEnsembleNode`. */
+  readonly options: ZooCfgOptions;
+  /** One line for each setting where this server behaves differently from what the file specifies. */
+  readonly warnings: string[];
+}
+
+/**
+ * Reads a ZooKeeper configuration file, the `myid` file in its data directory, and the dynamic configuration file if
+ * there is one. Unknown keys and keys without effect produce warnings. A key is an error if ignoring it would make the
+ * server weaker than the file specifies.
+ *
+ * Rejects with a ZabError with code BAD_OPTIONS if a file cannot be read or has errors. The message names the file and
+ * lists every error. It is an error if the files leave a member of an ensemble without the other members.
+ */
+export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
+  const file = await readZooCfg(path);
+  await checkNoMemberIsLost(path, file.options);
+  return file;
+}
+
+/** Reads the same files for a server that will not be started, so they need not list its members. */
+export async function readZooCfg(path: string): Promise<ZooCfgFile> {
+  const file = await contentOf(path);
+  if (file === undefined) throw new ZabError('BAD_OPTIONS', `${path}: no such file`);
+  const { text, notes } = configTextOf(file);
+  const dataDir = settingIn(text, 'dataDir');
+  const dynamicFile = settingIn(text, 'dynamicConfigFile');
+  const myid = dataDir === undefined ? undefined : await contentOf(`${dataDir}/myid`);
+  const dynamic = dynamicFile === undefined ? undefined : await contentOf(dynamicFile);
+  const forms = [
+    encodingWarning('this file', file),
+    encodingWarning('myid', myid),
+    encodingWarning('the dynamic file', dynamic),
+  ];
+  try {
+    const { options, warnings, autocreate, tls, sasl, auth, admin } = parseZooCfg(text, {
+      myid: myid?.text,
+      dynamicText: dynamic?.text,
+    });
+    if (!autocreate) await mustExist(options);
+    const usesTls = !options.standalone && (options.sslQuorum || options.portUnification);
+    const quorumTls = usesTls ? tlsFromFiles(tls.quorum, 'ssl.quorum') : undefined;
+    const usesClientTls = options.secureClientPort !== undefined || options.clientPortUnification;
+    const clientTls = usesClientTls ? tlsFromFiles(tls.client, 'ssl') : undefined;
+    const https = options.admin && {
+      admin: { ...options.admin, ...adminTlsFromFiles(admin, tls, clientTls !== undefined) },
+    };
+    const saslOptions =
+      sasl.jaasFile === undefined ? {} : await saslOptionsFrom(sasl.jaasFile, sasl, auth, options, warnings);
+    if (sasl.jaasFile !== undefined && saslOptions.saslUsers === undefined && !sasl.quorum.enableSasl) {
+      warnings.push(
+        `java.security.auth.login.config: section ${auth.section} is missing, so clients cannot authenticate with SASL`,
+      );
+    }
+    const authProviders = await loadAuthProviders(auth.providers);
+    return {
+      options: {
+        ...options,
+        quorumTls,
+        clientTls,
+        ...https,
+        ...saslOptions,
+        ...clientSecretFrom(auth, warnings),
+        authProviders,
+      },
+      warnings: [...forms.flat(), ...notes, ...warnings],
+    };
+  } catch (error) {
+    if (!(error instanceof ZabError)) throw error;
+    // A password or path might have worked in its other reading.
+    const lines = [...error.message.split('\n'), ...notes].map((line) => `${path}: ${line}`);
+    throw new ZabError('BAD_OPTIONS', lines.join('\n'), undefined, undefined, { cause: error.cause ?? error });
+  }
+}
+
+function clientSecretFrom({ secretFile }: ClientAuthSettings, warnings: string[]): Pick<ZooCfgOptions, 'clientSecret'> {
+  if (secretFile === undefined) return {};
+  const clientSecret = secretsInFile(secretFile, 'clientSecretFile');
+  warnIfWeak('clientSecretFile', clientSecret, (text) => warnings.push(text));
+  return { clientSecret };
+}
+
+/** Reads the SASL users from the JAAS file. */
+function saslOptionsFrom(
+  path: string,
+  { quorum }: SaslSettings,
+  auth: ClientAuthSettings,
+  options: ZooCfgOptions,
+  warnings: string[],
+): Promise<SaslOptions> {
+  return fromJaasFile(path, warnings, (jaas) => {
+    const saslUsers = clientUsersFrom(jaas, auth);
+    if (saslUsers === undefined && options.enforceAuthSchemes?.join() === 'sasl') {
+      throw new RangeError(
+        `section ${auth.section} is missing: it defines the users, and SASL authentication is mandatory`,
+      );
+    }
+    const usesQuorum = !options.standalone && quorum.enableSasl;
+    return { saslUsers, quorumSasl: usesQuorum ? quorumSaslFrom(jaas, quorum) : undefined };
+  });
+}
+
+/** ZooKeeper reads a byte-order mark as a part of the first key, and cannot read UTF-16 at all. */
+function encodingWarning(name: string, file: TextFile | undefined): string[] {
+  if (file === undefined || file.form === 'plain') return [];
+  return [`${name} is ${file.form}: this server reads it, but ZooKeeper does not. Save it as ASCII`];
+}
+
+/** Undefined if the file does not exist. */
+async function contentOf(path: string): Promise<TextFile | undefined> {
+  try {
+    return readTextFile(await readFile(path));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw new ZabError('BAD_OPTIONS', `${path}: ${(error as Error).message}`, undefined, undefined, { cause: error });
+  }
+}
+
+/**
+ * A value that is needed before the whole file is parsed. Errors in the file are reported by the
+ * parser.
+ */
+function settingIn(text: string, key: string): string | undefined {
+  try {
+    return readProperties(text).findLast((property) => property.key === key)?.value;
+  } catch {
+    return undefined;
+  }
+}
+
+async function mustExist({ dataDir, dataLogDir = dataDir }: ZooCfgOptions): Promise<void> {
+  for (const directory of new Set([dataDir, dataLogDir])) {
+    const found = await stat(directory).catch(() => undefined);
+    if (!found?.isDirectory())
+      throw new ZabError('BAD_OPTIONS', `${directory}: no such directory, and datadir.autocreate=false`);
+  }
+}
