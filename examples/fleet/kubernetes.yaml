@@ -4,10 +4,10 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: flags-copies
+  name: flags-instances
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # a copy becomes ready only after it has found the others
+  publishNotReadyAddresses: true # an instance becomes ready only after it has found the others
   selector: { app: flags }
   ports: [{ name: discovery, port: 2880 }]
 ---
@@ -33,10 +33,10 @@ kind: StatefulSet
 metadata:
   name: flags
 spec:
-  serviceName: flags-copies
+  serviceName: flags-instances
   replicas: 5 # two spares, because the pod of an unreachable node is not replaced until that node is deleted
   podManagementPolicy: Parallel # the first pod cannot become ready alone; a scale-down ends its pods all at once
-  minReadySeconds: 5 # a rolling update continues only when the new copy can take a vote
+  minReadySeconds: 5 # a rolling update continues only when the new instance can take a vote
   selector:
     matchLabels: { app: flags }
   template:
@@ -55,7 +55,7 @@ spec:
         - name: flags
           image: flags:1 # built from the Dockerfile
           env:
-            - { name: DISCOVER, value: flags-copies }
+            - { name: DISCOVER, value: flags-instances }
             - name: SECRET
               valueFrom:
                 secretKeyRef: { name: flags, key: secret }
@@ -64,7 +64,7 @@ spec:
           lifecycle:
             preStop: # requests still arrive until every proxy has learnt that the pod terminates
               exec: { command: [sleep, "5"] }
-          readinessProbe: # no liveness probe on this path: restarting a copy does not bring a quorum back
+          readinessProbe: # no liveness probe on this path: restarting an instance does not bring a quorum back
             httpGet: { path: /health, port: 8080 }
             periodSeconds: 2
           volumeMounts: [{ name: data, mountPath: /data }]

@@ -13,11 +13,11 @@ import { freePortRanges, freePorts } from '../support/ports.ts';
 import { count, say } from '../support/print.ts';
 
 /*
- * Bundles service.ts and starts five copies. Under load, it kills each with SIGKILL, deletes its disk and starts an
+ * Bundles service.ts and starts five instances. Under load, it kills each with SIGKILL, deletes its disk and starts an
  * empty one. It fails if an acknowledged write is lost, or if the scheduled job runs twice for one due time.
  */
 
-interface Copy {
+interface Instance {
   readonly child: ChildProcess;
   readonly url: string;
   readonly dataDir: string;
@@ -27,7 +27,7 @@ const root = mkdtempSync(join(tmpdir(), 'zab-fleet-'));
 const bundle = join(root, 'service.mjs');
 const DISCOVER = (await freePortRanges(5, 3)).map((port) => `127.0.0.1:${port}`).join();
 const SECRET = randomBytes(32).toString('hex');
-const running = new Set<Copy>();
+const running = new Set<Instance>();
 const acknowledged: string[] = [];
 const reports: string[] = [];
 const log: string[] = [];
@@ -39,7 +39,7 @@ process.on('exit', (code) => {
   if (code !== 0) console.error(log.slice(-100).join('\n'));
 });
 
-async function start(): Promise<Copy> {
+async function start(): Promise<Instance> {
   const [port] = await freePorts(1);
   const dataDir = join(root, `${port}`);
   const env = { ...process.env, DISCOVER, SECRET, DATA_DIR: dataDir, HOST: '127.0.0.1', PORT: `${port}` };
@@ -51,12 +51,12 @@ async function start(): Promise<Copy> {
       if (line.includes('autopilot: ')) say(`  ${line.slice(line.indexOf('autopilot: ')).replace(/ server=\d+$/, '')}`);
     });
   }
-  const copy = { child, url: `http://127.0.0.1:${port}`, dataDir };
-  running.add(copy);
-  return copy;
+  const instance = { child, url: `http://127.0.0.1:${port}`, dataDir };
+  running.add(instance);
+  return instance;
 }
 
-/** Null if the copy is down or has refused the request. */
+/** Null if the instance is down or has refused the request. */
 const request = (url: string, init?: RequestInit): Promise<Record<string, unknown> | null> =>
   fetch(url, init)
     .then((response) => (response.ok ? (response.json() as Promise<Record<string, unknown>>) : null))
@@ -70,13 +70,13 @@ async function until(what: string, condition: () => boolean | Promise<boolean>):
   }
 }
 
-const everyCopy = (what: string, path: string, holds: (body: Record<string, unknown>) => boolean): Promise<void> =>
-  until(`every copy ${what}`, async () => {
+const everyInstance = (what: string, path: string, holds: (body: Record<string, unknown>) => boolean): Promise<void> =>
+  until(`every instance ${what}`, async () => {
     const bodies = await Promise.all([...running].map(({ url }) => request(url + path)));
     return bodies.every((body) => body !== null && holds(body));
   });
 
-const healthy = (): Promise<void> => everyCopy('is healthy', '/health', (body) => body.failuresTolerated === 1);
+const healthy = (): Promise<void> => everyInstance('is healthy', '/health', (body) => body.failuresTolerated === 1);
 
 async function write(writer: number): Promise<void> {
   for (let i = 0; !isDone; i++) {
@@ -91,16 +91,16 @@ const entryPoints = [fileURLToPath(new URL('./service.ts', import.meta.url))];
 await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node20', outfile: bundle });
 const originals = await Promise.all(Array.from({ length: 5 }, start));
 await healthy();
-say('five copies have formed one ensemble');
+say('five instances have formed one ensemble');
 const writers = [0, 1, 2, 3].map(write);
 await until('writes and the job run', () => acknowledged.length > 0 && reports.length > 0);
 
-for (const [i, copy] of originals.entries()) {
-  copy.child.kill('SIGKILL');
-  await once(copy.child, 'exit');
-  running.delete(copy);
-  rmSync(copy.dataDir, { recursive: true });
-  say(`killed copy ${i + 1} and deleted its disk, after ${count(acknowledged.length)} acknowledged writes`);
+for (const [i, instance] of originals.entries()) {
+  instance.child.kill('SIGKILL');
+  await once(instance.child, 'exit');
+  running.delete(instance);
+  rmSync(instance.dataDir, { recursive: true });
+  say(`killed instance ${i + 1} and deleted its disk, after ${count(acknowledged.length)} acknowledged writes`);
   await start();
   await healthy();
 }
@@ -108,12 +108,12 @@ for (const [i, copy] of originals.entries()) {
 const earlierReports = reports.length;
 isDone = true;
 await Promise.all(writers);
-await everyCopy('has every write', '/flags', (flags) => acknowledged.every((name) => name in flags));
+await everyInstance('has every write', '/flags', (flags) => acknowledged.every((name) => name in flags));
 await until('a replacement has run the job', () => reports.length > earlierReports);
 assert.equal(new Set(reports).size, reports.length, 'the job ran twice for one due time');
-say(`none of the first copies is left, and all five have the ${count(acknowledged.length)} acknowledged writes`);
+say(`none of the first instances is left, and all five have the ${count(acknowledged.length)} acknowledged writes`);
 say(`the job ran ${reports.length} times, never twice for one due time`);
 
 for (const { child } of running) child.kill('SIGTERM');
 const codes = await Promise.all([...running].map(async ({ child }) => (await once(child, 'exit'))[0]));
-assert.deepEqual(codes, [0, 0, 0, 0, 0], 'a copy did not shut down cleanly');
+assert.deepEqual(codes, [0, 0, 0, 0, 0], 'an instance did not shut down cleanly');

@@ -17,9 +17,9 @@ async function startService(settings: NodeJS.ProcessEnv) {
   const entryPoints = [fileURLToPath(new URL('./service.ts', import.meta.url))];
   await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node20', outfile });
   const env = { ...process.env, ...settings, DATA_DIR: join(root, 'data') };
-  const copy = spawn(process.execPath, [outfile], { env, stdio: ['ignore', 'ignore', 'pipe'] });
-  onTestFinished(() => void copy.kill('SIGKILL'));
-  return copy;
+  const instance = spawn(process.execPath, [outfile], { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  onTestFinished(() => void instance.kill('SIGKILL'));
+  return instance;
 }
 
 test('the service stores concurrent first writes, and survives bad requests', async () => {
@@ -54,16 +54,16 @@ test('the service stores concurrent first writes, and survives bad requests', as
 
 test.skipIf(process.platform === 'win32')('the service handles SIGTERM while it waits for the others', async () => {
   const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
-  const copy = await startService({ DISCOVER, SECRET: 'example' });
-  const exited = once(copy, 'exit');
-  for await (const line of createInterface({ input: copy.stderr })) if (line.includes('waiting')) break;
-  copy.kill('SIGTERM');
+  const instance = await startService({ DISCOVER, SECRET: 'example' });
+  const exited = once(instance, 'exit');
+  for await (const line of createInterface({ input: instance.stderr })) if (line.includes('waiting')) break;
+  instance.kill('SIGTERM');
   expect(await exited).toEqual([0, null]);
 });
 
-test('every copy of the Compose file is discovered, and has a named volume of its own', () => {
+test('every instance of the Compose file is discovered, and has a named volume of its own', () => {
   const compose = readFileSync(new URL('./compose.yaml', import.meta.url), 'utf8');
-  const copies = [...compose.matchAll(/^ {2}(\w+): \{ <<: \*copy, volumes: \["(\w+):\/data"\] \}$/gm)];
-  expect(compose).toContain(`DISCOVER: ${copies.map(([, service]) => service)}\n`);
-  expect(new Set(copies.map(([, , volume]) => volume)).size).toBe(5);
+  const instances = [...compose.matchAll(/^ {2}(\w+): \{ <<: \*instance, volumes: \["(\w+):\/data"\] \}$/gm)];
+  expect(compose).toContain(`DISCOVER: ${instances.map(([, service]) => service)}\n`);
+  expect(new Set(instances.map(([, , volume]) => volume)).size).toBe(5);
 });

@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { createEnsembleNode, lineLogger, ZabError } from 'zab-ensemble';
 import { json, Schedule, SharedMap } from 'zab-ensemble/recipes';
 
-// Feature flags and a scheduled job. Every copy runs this file with the same settings; without DISCOVER it
+// Feature flags and a scheduled job. Every instance runs this file with the same settings; without DISCOVER it
 // is a single server.
 const { DISCOVER: discover, SECRET: secret, DATA_DIR: dataDir = './data', PORT = '8080', HOST } = process.env;
 const fleet = discover === undefined ? {} : { name: 'flags', discover, voters: 3, secret };
@@ -34,7 +34,7 @@ async function handle(request: IncomingMessage): Promise<[status: number, result
   if (headers['content-length'] === undefined) return [411, 'Content-Length is required'];
   if (Number(headers['content-length']) > 4096) return [413, 'a flag has at most 4096 bytes'];
   await flags.set(key, JSON.parse(await text(request)), { timeout: 10_000 });
-  return [200, 'stored']; // a quorum has it on disk, and this copy shows it
+  return [200, 'stored']; // a quorum has it on disk, and this instance shows it
 }
 
 const server = createServer(async (request, response) => {
@@ -44,7 +44,7 @@ const server = createServer(async (request, response) => {
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(result));
 }).listen(Number(PORT), HOST);
 
-// One copy at a time runs the job, and another takes over when its session expires.
+// One instance at a time runs the job, and another takes over when its session expires.
 const report = new Schedule(node.session, '/jobs/report', { every: 2000 }).on('failed', console.error);
 report.run(({ due }) => console.log(`report ${due.toISOString()}: ${flags.size} flags`));
 

@@ -48,7 +48,7 @@ const options: ExploreOptions = {
   player: false,
   print: () => {},
   scenario: async (sim, { duration, calm }) => {
-    const copies = new Map<number, Send>();
+    const instances = new Map<number, Send>();
     const stored = new Set<string>();
     const reports: string[] = [];
     const wrong: string[] = [];
@@ -56,10 +56,10 @@ const options: ExploreOptions = {
     for (const id of sim.servers) {
       sim.spawn(id, ({ node, chance }) => {
         const { ended, send } = startService(node, (line) => reports.push(line.split(' ')[1]));
-        copies.set(id, send);
+        instances.set(id, send);
         setInterval(async () => {
           if (!isWriting) return;
-          // The copies race for the first write of each key.
+          // The instances race for the first write of each key.
           const key = `dark mode/${Math.floor(sim.now / 500)}`;
           const url = `/flags/${encodeURIComponent(key)}`;
           const [status, result] = await send('PUT', url, JSON.stringify({ percent: chance.between(0, 100) }));
@@ -78,7 +78,7 @@ const options: ExploreOptions = {
     await sim.until(() => stored.size > flags && reports.length > jobs + 1);
     isWriting = false;
     await sim.advance(2000);
-    const [first, ...others] = await Promise.all([...copies.values()].map((send) => send('GET', '/flags')));
+    const [first, ...others] = await Promise.all([...instances.values()].map((send) => send('GET', '/flags')));
     for (const other of others) expect(other).toEqual(first);
     expect(Object.keys(first[1] as object)).toEqual(expect.arrayContaining([...stored]));
     expect(wrong).toEqual([]);
@@ -87,7 +87,7 @@ const options: ExploreOptions = {
   },
 };
 
-test('the copies agree, lose no flag and run no job twice, and a run replays', async () => {
+test('the instances agree, lose no flag and run no job twice, and a run replays', async () => {
   const digests: string[] = [];
   await explore({
     ...options,

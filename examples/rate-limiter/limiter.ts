@@ -1,10 +1,10 @@
 import { type CallOptions, type ProcedureCaller, ProcedureError, type Session, type Transaction } from 'zab-ensemble';
 
 /*
- * A sliding-window rate limiter that all copies of a service share: at most `limit` requests of one key in any `window`
- * ms. Each key has a znode with the times of its recent requests. The procedure runs on the leader, so no request comes
- * between its read and its write, and only one clock counts. A new leader whose clock is ahead shortens one window by
- * that much.
+ * A sliding-window rate limiter that all instances of a service share: at most `limit` requests of one key in any
+ * `window` ms. Each key has a znode with the times of its recent requests. The procedure runs on the leader, so no
+ * request comes between its read and its write, and only one clock counts. A new leader whose clock is ahead shortens
+ * one window by that much.
  */
 
 export interface Limit {
@@ -23,7 +23,7 @@ function admit(tx: Transaction, { key, limit, window }: Limit & { key: string },
   return { result: { remaining: limit - recent.length - 1 } };
 }
 
-/** Pass these to every copy: `createEnsembleNode<typeof procedures>({ procedures, ... })`. */
+/** Pass these to every instance: `createEnsembleNode<typeof procedures>({ procedures, ... })`. */
 export const procedures = { admit };
 
 export type Decision = { allowed: true; remaining: number } | { allowed: false; retryAfter: number };

@@ -56,8 +56,8 @@ export class Autopilot {
       const survey = replica.survey();
       const { guidance } = replica;
       const members = node.members.servers;
-      const copies = this.#history.update(survey, members, guidance);
-      const view: FleetView = { ...guidance.autopilot, leaderId: node.id, members, copies };
+      const instances = this.#history.update(survey, members, guidance);
+      const view: FleetView = { ...guidance.autopilot, leaderId: node.id, members, instances };
       this.#checkSize(survey.progress.length);
       const change = clock.now() < this.#changeAt ? null : nextChange(view);
       if (change !== null) void this.#apply(change);
@@ -69,21 +69,21 @@ export class Autopilot {
     }
   }
 
-  /** Further copies are still admitted, because refusing them would halt a rollout that adds before it removes. */
+  /** Further instances are still admitted, because refusing them would halt a rollout that adds before it removes. */
   #checkSize(size: number): void {
     const { node, logger } = this.#host;
     const wasOversized = this.#isOversized;
     this.#isOversized = size > LARGEST_FLEET;
     if (wasOversized || !this.#isOversized) return;
-    const text = `the fleet has ${size} copies, but at most ${LARGEST_FLEET} are supported: let the others connect as clients`;
+    const text = `the fleet has ${size} instances, but at most ${LARGEST_FLEET} are supported: let the others connect as clients`;
     logger('warn', `autopilot: ${text}`, { server: node.id });
   }
 
-  /** A copy that is shutting down must not stop while it might be about to lose its vote or to get one. */
+  /** An instance that is shutting down must not stop while it might be about to lose its vote or to get one. */
   #released(view: FleetView): number[] {
     const isPending = this.#nextVoters.length > 0 || isHandoverPending(view);
     const needed = isPending ? [...voterIds(view.members), ...this.#nextVoters] : [];
-    const leaving = [...view.copies, ...this.#host.replica.guidance.copies].filter(({ isLeaving }) => isLeaving);
+    const leaving = [...view.instances, ...this.#host.replica.guidance.instances].filter(({ isLeaving }) => isLeaving);
     return [...new Set(leaving.map(({ id }) => id))].filter((id) => !needed.includes(id));
   }
 

@@ -1,7 +1,7 @@
 /*
  * The agreement on the first membership: single-decree Paxos, as pure functions. Its quorum is a complete group, which
- * is every copy that any of its members has discovered. Two groups that share a copy cannot choose different plans.
- * Copies exchange their durable state instead of messages, so a lost or repeated exchange needs no handling.
+ * is every instance that any of its members has discovered. Two groups that share an instance cannot choose different
+ * plans. Instances exchange their durable state instead of messages, so a lost or repeated exchange needs no handling.
  */
 
 /** The identity of an ensemble, and one of its committed configurations. */
@@ -16,7 +16,7 @@ export interface Ballot {
   readonly by: number;
 }
 
-/** What a copy has stored. It must be durable before another copy sees it. */
+/** What an instance has stored. It must be durable before another instance sees it. */
 export interface BallotState {
   readonly id: number;
   readonly promised?: Ballot;
@@ -26,7 +26,9 @@ export interface BallotState {
 const compare = (a: Ballot | undefined, b: Ballot | undefined): number =>
   (a?.round ?? 0) - (b?.round ?? 0) || (a?.by ?? 0) - (b?.by ?? 0);
 
-/** As acceptor: promises the highest ballot that `others` show, and accepts its plan. Returns `own` if that is not new. */
+/**
+ * As acceptor: promises the highest ballot that `others` show, and accepts its plan. Returns `own` if that is not new.
+ */
 export function acknowledge<State extends BallotState>(own: State, others: readonly BallotState[]): State {
   let next = own;
   for (const { promised } of others) if (compare(promised, next.promised) > 0) next = { ...next, promised };
@@ -36,8 +38,9 @@ export function acknowledge<State extends BallotState>(own: State, others: reado
 }
 
 /**
- * As proposer, which is the copy with the lowest id: starts a ballot, or proposes a plan once the group has promised.
- * `group` is a complete group without this copy. Returns `own` if there is nothing to do.
+ * As proposer, which is the instance with the lowest id: starts a ballot, or proposes a plan once the group has
+ * promised.
+ * `group` is a complete group without this instance. Returns `own` if there is nothing to do.
  */
 export function propose<State extends BallotState>(
   own: State,
@@ -54,7 +57,7 @@ export function propose<State extends BallotState>(
   return { ...own, accepted: { ballot: promised, plan: latest.accepted?.plan ?? newPlan() } };
 }
 
-/** The plan that this copy and the rest of a complete group have accepted in one ballot, if any. */
+/** The plan that this instance and the rest of a complete group have accepted in one ballot, if any. */
 export function chosenPlan({ accepted }: BallotState, group: readonly BallotState[]): EnsembleInfo | undefined {
   return group.every((other) => compare(other.accepted?.ballot, accepted?.ballot) === 0) ? accepted?.plan : undefined;
 }

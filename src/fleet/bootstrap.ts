@@ -3,22 +3,24 @@ import type { Random } from '../seams/random.ts';
 import { configText } from '../zab/ensemble-config.ts';
 import { newEnsembleId } from '../zab/identity.ts';
 import { acknowledge, chosenPlan, type EnsembleInfo, propose } from './ballots.ts';
-import type { CopyRecord } from './copy-file.ts';
+import type { InstanceRecord } from './instance-file.ts';
 import { type Peer, type Round, withGaps } from './peers.ts';
-import { type Address, formatAddress, isCopyState, PORTS_PER_COPY, specOf } from './status.ts';
+import { type Address, formatAddress, isInstanceState, PORTS_PER_INSTANCE, specOf } from './status.ts';
 
 /** How long no new address must have appeared before an ensemble is founded, in ms. */
 const SETTLE_TIME = 1000;
-/** How long a copy whose discovery fails waits before it joins the ensemble of copies that have found it, in ms. */
+/**
+ * How long an instance whose discovery fails waits before it joins the ensemble of instances that have found it, in ms.
+ */
 const DISCOVERY_WAIT = 10_000;
 
-/** What a copy without an ensemble knows. */
+/** What an instance without an ensemble knows. */
 export interface BootstrapView {
-  readonly record: CopyRecord;
+  readonly record: InstanceRecord;
   /** Known once a round has had a response. */
   readonly address: Address | undefined;
   readonly client: Address | undefined;
-  /** All copies that it has heard from. */
+  /** All instances that it has heard from. */
   readonly peers: readonly Peer[];
   /** Its last round. */
   readonly round: Round;
@@ -30,7 +32,7 @@ export interface BootstrapView {
 }
 
 /** The record to store next; `view.record` if it has to wait. The record has `ensemble` once that is decided. */
-export function nextRecord(view: BootstrapView, random: Random): CopyRecord {
+export function nextRecord(view: BootstrapView, random: Random): InstanceRecord {
   const { record, peers, round, ensembleId } = view;
   const found = ensemblesIn(view);
   const joined = found.find(({ id }) => id === ensembleToJoin(view, found));
@@ -43,11 +45,11 @@ export function nextRecord(view: BootstrapView, random: Random): CopyRecord {
   const ensemble = chosenPlan(own, group);
   if (ensemble !== undefined) return { id: record.id, name: record.name, ensemble };
   const proposed = propose(own, group, () => newPlan(view, random));
-  // Other copies determine its numbers, and a record that is invalid would fail every later start.
-  return isCopyState(proposed) ? proposed : own;
+  // Other instances determine its numbers, and a record that is invalid would fail every later start.
+  return isInstanceState(proposed) ? proposed : own;
 }
 
-/** The ensembles of the other copies, first as their leaders describe them. */
+/** The ensembles of the other instances, first as their leaders describe them. */
 function ensemblesIn({ peers, round }: BootstrapView): EnsembleInfo[] {
   const statuses = [...peers, ...round.peers].map(({ status }) => status);
   return [...statuses.filter(({ leader }) => leader), ...statuses].flatMap(({ ensemble }) => ensemble ?? []);
@@ -73,11 +75,11 @@ function ensembleToJoin(view: BootstrapView, found: readonly EnsembleInfo[]): st
 export function obstacleOf(view: BootstrapView): string | null {
   const { round, voters, ensembleId } = view;
   const { peers, gaps, quietFor } = round;
-  const count = `found ${peers.length + 1} of the ${voters} copies that a new ensemble needs`;
+  const count = `found ${peers.length + 1} of the ${voters} instances that a new ensemble needs`;
   if (ensembleId !== undefined) {
     const other = peers.find(({ status }) => status.ensemble !== undefined)?.status.ensemble?.id;
     const hint = other === undefined ? '' : `, but one of ensemble ${other}: check the option ensembleId`;
-    return withGaps(`no copy of ensemble ${ensembleId} has responded${hint}`, round);
+    return withGaps(`no instance of ensemble ${ensembleId} has responded${hint}`, round);
   }
   const found = [...new Set(ensemblesIn(view).map(({ id }) => id))];
   if (found.length > 1)
@@ -86,18 +88,19 @@ export function obstacleOf(view: BootstrapView): string | null {
   if (peers.length + 1 < voters) return withGaps(count, round);
   const shared = sharedAddress([view.address ?? [], peers.map(({ address }) => address)].flat());
   if (shared !== undefined)
-    return `two copies report the address ${formatAddress(shared)}: check their options host and port`;
-  if (gaps.length > 0) return withGaps('not founding an ensemble, because an unreachable copy might have one', round);
+    return `two instances report the address ${formatAddress(shared)}: check their options host and port`;
+  if (gaps.length > 0)
+    return withGaps('not founding an ensemble, because an unreachable instance might have one', round);
   return quietFor < SETTLE_TIME ? 'discovery is still finding new addresses' : null;
 }
 
 /** An address whose ports overlap those of another. No membership can contain both. */
 const sharedAddress = (addresses: readonly Address[]): Address | undefined =>
   addresses.find((a, i) =>
-    addresses.some((b, j) => j > i && a.host === b.host && Math.abs(a.port - b.port) < PORTS_PER_COPY),
+    addresses.some((b, j) => j > i && a.host === b.host && Math.abs(a.port - b.port) < PORTS_PER_INSTANCE),
   );
 
-/** The first voters are the copies with the lowest ids, starting with the proposer. The others are observers. */
+/** The first voters are the instances with the lowest ids, starting with the proposer. The others are observers. */
 function newPlan({ record, address, client, round, voters }: BootstrapView, random: Random): EnsembleInfo {
   const others = round.peers.map(({ status, address }) => specOf(status.id, address, status.client));
   const servers = [specOf(record.id, address as Address, client), ...others.sort((a, b) => a.id - b.id)];

@@ -5,15 +5,15 @@ import { portUnavailable } from '../transport/open-port.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { Exchange, type ExchangeParts } from './exchange.ts';
 import type { Resolver } from './resolver.ts';
-import { type Address, type CopyStatus, formatAddress } from './status.ts';
+import { type Address, formatAddress, type InstanceStatus } from './status.ts';
 
 /** The maximum number of incoming connections. Beyond it, the oldest is closed. */
 const MAX_CONNECTIONS = 256;
 
 /** Returns the response to a request from the address `source`. */
-export type Responder = (request: CopyStatus, source: string) => CopyStatus;
+export type Responder = (request: InstanceStatus, source: string) => InstanceStatus;
 
-/** The port on which a copy exchanges its status with the others. */
+/** The port on which an instance exchanges its status with the others. */
 export class DiscoveryPort {
   /** Connections are refused until it is set. */
   responder: Responder | null = null;
@@ -48,13 +48,13 @@ export class DiscoveryPort {
     });
   }
 
-  /** Resolves with the status of the copy at an address, or with the reason why there is none. */
-  async query({ host, port }: Address, request: () => CopyStatus): Promise<CopyStatus | string> {
+  /** Resolves with the status of the instance at an address, or with the reason why there is none. */
+  async query({ host, port }: Address, request: () => InstanceStatus): Promise<InstanceStatus | string> {
     const hosts = await this.#resolver.recall(host);
     if (typeof hosts === 'string') return hosts;
     const address = { host: hosts[0], port, name: host };
     return new Promise((resolve) => {
-      if (this.#isClosed) return resolve('this copy has stopped');
+      if (this.#isClosed) return resolve('this instance has stopped');
       const exchange = Exchange.dial(this.#parts, address, request, resolve, () => this.#outgoing.delete(exchange));
       this.#outgoing.add(exchange);
     });
@@ -62,7 +62,7 @@ export class DiscoveryPort {
 
   close(): Promise<void> {
     this.#isClosed = true;
-    for (const exchange of [...this.#incoming, ...this.#outgoing]) exchange.close('this copy has stopped');
+    for (const exchange of [...this.#incoming, ...this.#outgoing]) exchange.close('this instance has stopped');
     const listener = this.#listener;
     this.#listener = undefined;
     return new Promise((resolve) => (listener === undefined ? resolve() : listener.close(resolve)));
@@ -70,7 +70,7 @@ export class DiscoveryPort {
 
   #accept(socket: ByteSocket): SocketHandler {
     const source = hostOf(socket);
-    const received = (request: CopyStatus | string): void => {
+    const received = (request: InstanceStatus | string): void => {
       if (typeof request === 'string') {
         if (exchange.isRejected) this.#logRefusal(source, `${source}: ${request}`);
       } else if (this.responder === null) exchange.close('');

@@ -35,7 +35,7 @@ export function parseList(list: unknown, port: number): Address[] {
       if (!isHost(address.host) || !canBeHost(address.host)) throw notAnAddress(entry, 'discovery');
       if (address.port <= MAX_PORT) return address;
       throw new RangeError(
-        `the port of ${JSON.stringify(entry)} must be at most ${MAX_PORT}: a copy uses the next two`,
+        `the port of ${JSON.stringify(entry)} must be at most ${MAX_PORT}: an instance uses the next two`,
       );
     });
 }
@@ -95,7 +95,7 @@ export class Discovery {
     const result = await evaluation;
     if (this.#inFlight === evaluation) this.#inFlight = null;
     this.#last = { ...result, at: this.#host.clock.now() };
-    // A list of names often has one whose copy is down.
+    // A list of names often has one whose instance is down.
     if (result.addresses.length === 0) this.#warn(result.failures[0]);
     else if (this.#throttle.forget('')) this.#host.logger('info', 'discovery works again');
     this.#host.returned(result.addresses);
@@ -103,7 +103,7 @@ export class Discovery {
 
   #warn(cause: string): void {
     const { clock, logger } = this.#host;
-    if (this.#throttle.admits('', clock.now())) logger('warn', `discovery finds no copies: ${cause}`);
+    if (this.#throttle.admits('', clock.now())) logger('warn', `discovery finds no instances: ${cause}`);
   }
 }
 

@@ -2,15 +2,15 @@ import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { FleetSockets, type Plaintext } from '../transport/fleet-sockets.ts';
-import type { CopyRecord } from './copy-file.ts';
+import type { InstanceRecord } from './instance-file.ts';
 import type { ResolvedFleet } from './options.ts';
 import type { Peer } from './peers.ts';
 import { type EncryptionState, formatAddress } from './status.ts';
 
-/** How long an upgrade stays open after its last old copy, in ms. That copy might only be restarting. */
+/** How long an upgrade stays open after its last old instance, in ms. That instance might only be restarting. */
 const GRACE = 30_000;
 
-/** What a copy knows about the others. */
+/** What an instance knows about the others. */
 export interface EncryptionView {
   /** Undefined until it has an ensemble. */
   readonly ensembleId: string | undefined;
@@ -22,7 +22,7 @@ export interface EncryptionView {
 }
 
 /**
- * Follows an upgrade to encryption and a rotation of the secret through the statuses of the other copies
+ * Follows an upgrade to encryption and a rotation of the secret through the statuses of the other instances
  * (docs/internals/protocol/encryption.md#upgrade).
  */
 export class Encryption {
@@ -36,7 +36,7 @@ export class Encryption {
   #plaintext: Plaintext = 'refused';
   /** Since when every member encrypts, monotonic ms. */
   #encryptedSince: number | undefined;
-  #hasMetOldCopy = false;
+  #hasMetOldInstance = false;
   #isUniform = false;
 
   constructor(fleet: ResolvedFleet, sockets: Sockets, clock: Clock, logger: Logger) {
@@ -53,7 +53,7 @@ export class Encryption {
   }
 
   /** Call it before the sockets are used. A stored ensemble that is not sealed can have old members. */
-  begin(stored: CopyRecord | undefined): void {
+  begin(stored: InstanceRecord | undefined): void {
     if (this.#allowsPlaintext) this.#set('accepted');
     else if (stored?.ensemble === undefined) this.#set('probed');
     else this.#set(stored.isSealed ? 'refused' : 'accepted');
@@ -77,13 +77,13 @@ export class Encryption {
     return { secrets: this.#secretIds, plaintext: this.#plaintext };
   }
 
-  /** Why the leader among these cannot connect to this copy, although this copy reaches it. */
+  /** Why the leader among these cannot connect to this instance, although this instance reaches it. */
   mismatchWith(peers: readonly Peer[]): string | undefined {
     const leader = peers.find(({ status }) => status.leader !== undefined);
     const used = leader?.status.encryption?.secrets[0];
     if (leader === undefined || used === undefined || this.#secretIds.includes(used)) return undefined;
-    const advice = 'a secret can be removed only once no copy has it first, and must be added before any has';
-    return `the leader at ${formatAddress(leader.address)} uses a secret that this copy does not have: ${advice}`;
+    const advice = 'a secret can be removed only once no instance has it first, and must be added before any has';
+    return `the leader at ${formatAddress(leader.address)} uses a secret that this instance does not have: ${advice}`;
   }
 
   update({ ensembleId, members, peers, isActive }: EncryptionView): void {
@@ -102,7 +102,7 @@ export class Encryption {
     const reporters = (plaintext: Plaintext): Peer[] =>
       peers.filter(({ status }) => status.ensemble && status.encryption?.plaintext === plaintext);
     const canSeal = ensembleId !== undefined && !this.#allowsPlaintext;
-    // Any other copy might have missed a rollback.
+    // Any other instance might have missed a rollback.
     if (canSeal && reporters('refused').some(({ status }) => status.leader)) return this.#set('refused');
     if (old.length > 0 || reporters('accepted').length > 0) this.#set('accepted');
     const now = this.#clock.now();
@@ -110,10 +110,10 @@ export class Encryption {
     this.#encryptedSince = allEncrypt ? (this.#encryptedSince ?? now) : undefined;
     const quietSince = Math.max(this.#encryptedSince ?? now, ...old.map(({ heardAt }) => heardAt));
     if (allEncrypt && (this.#plaintext === 'probed' || now - quietSince >= GRACE)) return this.#set('refused');
-    if (old.length === 0 || this.#hasMetOldCopy) return;
-    this.#hasMetOldCopy = true;
-    const copy = `the copy at ${formatAddress(old[0].address)}`;
-    this.#logger('warn', `${copy} does not encrypt, so plaintext is accepted until every copy is upgraded`);
+    if (old.length === 0 || this.#hasMetOldInstance) return;
+    this.#hasMetOldInstance = true;
+    const instance = `the instance at ${formatAddress(old[0].address)}`;
+    this.#logger('warn', `${instance} does not encrypt, so plaintext is accepted until every instance is upgraded`);
   }
 
   #followRotation(members: readonly (EncryptionState | undefined)[]): void {
@@ -123,7 +123,7 @@ export class Encryption {
       (state) => state?.secrets[0] === own[0] && own.every((id) => state.secrets.includes(id)),
     );
     if (own.length === 1 || wasUniform || !this.#isUniform) return;
-    const fact = 'every copy uses the first secret, and every copy accepts all secrets of this copy';
+    const fact = 'every instance uses the first secret, and every instance accepts all secrets of this instance';
     this.#logger('info', `${fact}: the others are not in use, and can be moved to the front or removed`);
   }
 

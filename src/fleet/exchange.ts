@@ -9,13 +9,13 @@ import { readUtf8 } from '../util/bytes.ts';
 import { FrameInput } from '../wire/frame-input.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { sourceOf } from './own-address.ts';
-import { type Address, type CopyStatus, isCopyStatus, parseJson } from './status.ts';
+import { type Address, type InstanceStatus, isInstanceStatus, parseJson } from './status.ts';
 
 /** The time limit of an exchange once it is connected, in ms. */
 const TIMEOUT = 4000;
 /**
- * The time limit for connecting, including the TLS handshake, in ms. TCP doubles the delay between its attempts, so a new connection notices the end
- * of an outage sooner.
+ * The time limit for connecting, including the TLS handshake, in ms. TCP doubles the delay between its attempts, so a
+ * new connection notices the end of an outage sooner.
  */
 const CONNECT_TIMEOUT = 2000;
 const MAX_MESSAGE_BYTES = 1 << 20;
@@ -28,8 +28,8 @@ export interface ExchangeParts {
   readonly login: FleetLogin;
 }
 
-/** Called once, with the other copy's status or with the reason for the failure. */
-type Result = (result: CopyStatus | string) => void;
+/** Called once, with the other instance's status or with the reason for the failure. */
+type Result = (result: InstanceStatus | string) => void;
 
 /** One connection to a discovery port: mutual authentication, and then one status in each direction. */
 export class Exchange implements SocketHandler {
@@ -41,7 +41,7 @@ export class Exchange implements SocketHandler {
   readonly #input = new FrameInput();
   #socket!: ByteSocket;
   #sasl: QuorumHandshake | null = null;
-  #request: (() => CopyStatus) | null = null;
+  #request: (() => InstanceStatus) | null = null;
   /** The address that was dialled. */
   #host = '';
   #done: Result | null;
@@ -53,11 +53,11 @@ export class Exchange implements SocketHandler {
     this.#timer = new Timer(parts.clock);
   }
 
-  /** Sends `request` to another copy. `released` is called when the connection is closed. */
+  /** Sends `request` to another instance. `released` is called when the connection is closed. */
   static dial(
     parts: ExchangeParts,
     { host, port, name }: Address & { readonly name?: string },
-    request: () => CopyStatus,
+    request: () => InstanceStatus,
     done: Result,
     released: () => void,
   ): Exchange {
@@ -80,7 +80,7 @@ export class Exchange implements SocketHandler {
     return exchange;
   }
 
-  respond(status: CopyStatus): void {
+  respond(status: InstanceStatus): void {
     this.#send(status);
     this.#socket.end();
   }
@@ -108,7 +108,7 @@ export class Exchange implements SocketHandler {
     if (size < 0 || size > MAX_MESSAGE_BYTES) return this.close(`its message exceeds ${MAX_MESSAGE_BYTES} bytes`);
     if (input.length < 4 + size) return input.keep();
     const message = parseJson(readUtf8(input.buf, input.pos + 4, input.pos + 4 + size));
-    if (!isCopyStatus(message)) return this.close('its message is not a valid status');
+    if (!isInstanceStatus(message)) return this.close('its message is not a valid status');
     const status = this.#fitting(message);
     if (this.#request === null) return this.#finish(status);
     this.#finish({ ...status, source: sourceOf(status.source, this.#host, this.#socket.localAddress) });
@@ -122,7 +122,7 @@ export class Exchange implements SocketHandler {
   closed(reason: string): void {
     const failure = this.#sasl?.failure ?? null;
     if (failure !== null) this.#reject(failure);
-    else this.close(reason || 'it closed the connection: it is stopping, is not a copy, or has other TLS options');
+    else this.close(reason || 'it closed the connection: it is stopping, is not an instance, or has other TLS options');
   }
 
   readonly #authenticated = (error: string | null, rest: Uint8Array): void => {
@@ -145,17 +145,17 @@ export class Exchange implements SocketHandler {
   }
 
   /** In plaintext anyone on the path could have written the state of the encryption, so it does not count. */
-  #fitting(status: CopyStatus): CopyStatus {
+  #fitting(status: InstanceStatus): InstanceStatus {
     return this.#socket.isSecure ? status : { ...status, encryption: undefined };
   }
 
-  #send(status: CopyStatus): void {
+  #send(status: InstanceStatus): void {
     const writer = new JuteWriter(1024);
     writer.string(JSON.stringify(this.#fitting(status)));
     this.#socket.write(writer.copy());
   }
 
-  #finish(result: CopyStatus | string): void {
+  #finish(result: InstanceStatus | string): void {
     const done = this.#done;
     this.#done = null;
     done?.(result);

@@ -1,9 +1,9 @@
 import type { ServerSpec } from '../api/members.ts';
-import type { CopyReport, Guidance } from '../replica/guidance.ts';
+import type { Guidance, InstanceReport } from '../replica/guidance.ts';
 import { FAILURE_MEMORY, type Progress, type Survey } from '../replica/survey.ts';
-import { type CopyHealth, voterIds } from './policy.ts';
+import { type InstanceHealth, voterIds } from './policy.ts';
 
-/** How long a copy must stay up for each failure but the first, and at most, to be trusted again, in ms. */
+/** How long an instance must stay up for each failure but the first, and at most, to be trusted again, in ms. */
 const PROBATION = { step: 10_000, longest: 30_000 };
 
 interface Course {
@@ -15,22 +15,22 @@ interface Course {
   /** Since when it has had strangers; undefined if it has none. */
   estrangedAt?: number;
   /** The last report on its connection. */
-  report?: CopyReport;
+  report?: InstanceReport;
 }
 
-/** The recent history of each copy, as one leader has seen it. */
+/** The recent history of each instance, as one leader has seen it. */
 export class HealthHistory {
   readonly #courses = new Map<number, Course>();
 
-  /** Adds a survey. Returns the members, and the other copies that are connected or have just been. */
-  update(survey: Survey, members: readonly ServerSpec[], { copies, autopilot }: Guidance): CopyHealth[] {
+  /** Adds a survey. Returns the members, and the other instances that are connected or have just been. */
+  update(survey: Survey, members: readonly ServerSpec[], { instances, autopilot }: Guidance): InstanceHealth[] {
     const { now, progress, departed } = survey;
     for (const { id } of [...members, ...progress.filter(({ isTimely }) => isTimely)])
       if (!this.#courses.has(id)) this.#courses.set(id, { up: undefined, since: now, failures: 0 });
     const voters = voterIds(members);
     const timelyVoters = progress.filter(({ id, isTimely }) => isTimely && voters.includes(id));
     const leaderRestarts = Math.max(...progress.map(({ report }) => report?.leaderRestarts ?? 0));
-    const result: CopyHealth[] = [];
+    const result: InstanceHealth[] = [];
     for (const [id, course] of this.#courses) {
       const member = members.find((server) => server.id === id);
       const current = progress.find((one) => one.id === id);
@@ -40,7 +40,7 @@ export class HealthHistory {
       const duration = now - course.since;
       if (up === undefined && member === undefined && duration >= FAILURE_MEMORY) this.#courses.delete(id);
       if (up === undefined && member === undefined && duration >= autopilot.replaceAfter) continue;
-      const discovered = copies.find((copy) => copy.id === id);
+      const discovered = instances.find((instance) => instance.id === id);
       const probation = Math.min((failures - 1) * PROBATION.step, PROBATION.longest);
       const strangers = timelyVoters
         .filter((voter) => up !== undefined && areCutOff(up, voter))
@@ -73,7 +73,7 @@ function advance(course: Course, current: Progress | undefined, member: ServerSp
   const before = course.up;
   const up = current?.isTimely ? current : undefined;
   if (before?.connection !== up?.connection || before?.report?.pauses !== up?.report?.pauses) {
-    // A copy reconnects when its role changes, and disconnects when it has shut down.
+    // An instance reconnects when its role changes, and disconnects when it has shut down.
     const isExpected = before?.isFollower === (member?.role === 'observer') || course.report?.isLeaving === true;
     if (before !== undefined && !isExpected) course.failures++;
     course.since = now;

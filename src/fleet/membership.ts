@@ -11,10 +11,12 @@ import type { EnsembleInfo } from './ballots.ts';
 import type { ResolvedFleet } from './options.ts';
 import type { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
-import { type Address, type CopyState, formatAddress, specOf } from './status.ts';
+import { type Address, formatAddress, type InstanceState, specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
 
-/** How often a copy that shuts down checks whether it can stop, and how long it waits for there to be one, in ms. */
+/**
+ * How often an instance that shuts down checks whether it can stop, and how long it waits for there to be one, in ms.
+ */
 const HANDOVER_PERIOD = 100;
 const ELECTION_WAIT = 3000;
 
@@ -25,17 +27,17 @@ export interface MembershipHost {
   readonly peers: Peers;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The ensemble that the copy has stored. */
+  /** The ensemble that the instance has stored. */
   readonly ensemble: EnsembleInfo;
   /** Whether it is one of the first voters and has never served. */
   readonly isNew: boolean;
   readonly client: Address | undefined;
-  /** The address of this copy, or a guess while that is unknown. */
+  /** The address of this instance, or a guess while that is unknown. */
   address(): Address;
   plaintext(): Plaintext;
 }
 
-/** The part of a copy that runs alongside the application's node: it connects discovery with the replica. */
+/** The part of an instance that runs alongside the application's node: it connects discovery with the replica. */
 export class Membership {
   readonly #host: MembershipHost;
   readonly #throttle = new LogThrottle();
@@ -61,7 +63,7 @@ export class Membership {
     return node.serving && node.members.servers.some(({ id }) => id === node.id);
   }
 
-  get state(): Omit<CopyState, 'id'> {
+  get state(): Omit<InstanceState, 'id'> {
     const { node, ensemble } = this.#host;
     const { version, servers } = node.members;
     const config = version.isZero() ? ensemble.config : configText(servers, version);
@@ -77,8 +79,8 @@ export class Membership {
     return node.serving && node.role === 'leading';
   }
 
-  /** The verdict in the form in which copies of release 0.3.0 read it. */
-  get #leaderState(): CopyState['leader'] {
+  /** The verdict in the form in which instances of release 0.3.0 read it. */
+  get #leaderState(): InstanceState['leader'] {
     const { failuresTolerated, released } = this.#host.replica.verdict ?? NO_VERDICT;
     const leaving = this.#host.peers.all.filter(({ status }) => status.isLeaving).map(({ status }) => status.id);
     return { failuresTolerated, needed: leaving.filter((id) => !released.includes(id)) };
@@ -106,7 +108,7 @@ export class Membership {
     if (hasChanged) node.emit('failuresTolerated', this.#failuresTolerated);
   }
 
-  /** Reports the shutdown to the leader, which then passes this copy's vote on, if it can. */
+  /** Reports the shutdown to the leader, which then passes this instance's vote on, if it can. */
   leave(): void {
     const { node, peers, replica } = this.#host;
     this.#isLeaving = true;
@@ -116,7 +118,7 @@ export class Membership {
     if (replica.verdict === null) void peers.query(node.leaderId);
   }
 
-  /** After {@link leave}, waits until the leader no longer needs this copy, or no leader can be expected. */
+  /** After {@link leave}, waits until the leader no longer needs this instance, or no leader can be expected. */
   async handOver(signal: AbortSignal): Promise<void> {
     const { node, peers, clock } = this.#host;
     signal.addEventListener('abort', this.#handover.notify);
@@ -155,7 +157,7 @@ export class Membership {
       ensemble?.id === this.ensembleId ? ensemble.config : [],
     );
     const config = [...new Set(reported)].reduce((a, b) => (isNewer(b, a) ? b : a), ensemble.config);
-    const copies = [
+    const instances = [
       { id: node.id, spec: peers.ownAddress && specOf(node.id, peers.ownAddress, client), isLeaving: this.#isLeaving },
       ...peers.all.map(({ status: { id, client, isLeaving = false }, address }) => ({
         id,
@@ -165,7 +167,7 @@ export class Membership {
     ];
     const { name, secrets, voters, replaceAfter, stableAfter } = fleet;
     const own = { isNew: this.#isNew, plaintext: this.#host.plaintext(), failuresTolerated: this.#failuresTolerated };
-    const guidance = { ...own, addresses, config, copies };
+    const guidance = { ...own, addresses, config, instances };
     const before = this.#guidance;
     this.#guidance = JSON.stringify(guidance);
     if (this.#guidance !== before)
@@ -177,8 +179,8 @@ export class Membership {
     const foreign = peers.all.find(({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId);
     if (foreign === undefined || node.ensembleId === undefined || !this.#throttle.admits('foreign', clock.now()))
       return;
-    const other = `the copy at ${formatAddress(foreign.address)} belongs to ensemble ${foreign.status.ensemble?.id}`;
-    const advice = 'Stop the copies of one of them and empty their directories';
+    const other = `the instance at ${formatAddress(foreign.address)} belongs to ensemble ${foreign.status.ensemble?.id}`;
+    const advice = 'Stop the instances of one of them and empty their directories';
     const text = `two ensembles have the name ${fleet.name}: ${other}, and this one to ${this.ensembleId}. ${advice}`;
     logger('error', text, { server: node.id });
     node.emit('dataError', new DataError('FOREIGN', text));

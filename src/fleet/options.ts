@@ -6,7 +6,7 @@ import { badOption, integerOption } from '../session/options.ts';
 import { asError } from '../util/assert.ts';
 import { isLoopback } from '../util/ip-address.ts';
 import { type DiscoverySource, parseList } from './discovery.ts';
-import { type Address, formatAddress, isHost, MAX_PORT, PORTS_PER_COPY } from './status.ts';
+import { type Address, formatAddress, isHost, MAX_PORT, PORTS_PER_INSTANCE } from './status.ts';
 
 const DEFAULT_PORT = 2880;
 /** A replacement needs the old and the new voters together, and more would only slow down every write. */
@@ -26,7 +26,7 @@ interface FleetSettings {
   readonly replaceAfter?: number;
 }
 
-/** Where a copy can listen. Without `host` it listens on all addresses, and finds out which one the others use. */
+/** Where an instance can listen. Without `host` it listens on all addresses, and finds out which one the others use. */
 export interface Slot {
   readonly host: string | undefined;
   readonly port: number;
@@ -40,7 +40,7 @@ export interface ResolvedFleet {
   readonly secrets: readonly string[];
   readonly allowPlaintext: boolean;
   readonly voters: number;
-  /** The copy takes the first that is free. */
+  /** The instance takes the first that is free. */
   readonly slots: readonly Slot[];
   /** The port of discovered addresses that have none. */
   readonly defaultPort: number;
@@ -54,7 +54,7 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
   if (!/^[\w.-]{1,100}$/.test(name)) throw badOption('name', 'must have 1 to 100 letters, digits, _, - or .', name);
   const secrets = secretsOf('secret', secret ?? name);
   if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || !canBeHost(host)))
-    throw badOption('host', 'must be a name or an address, without a port, at which others reach this copy', host);
+    throw badOption('host', 'must be a name or an address, without a port, at which others reach this instance', host);
   const defaultPort = integerOption('port', settings.port ?? DEFAULT_PORT, 1, MAX_PORT);
   const replaceAfter = integerOption('replaceAfter', settings.replaceAfter ?? 5000, 100);
   const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
@@ -62,10 +62,10 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
   if (secret !== undefined) warnIfWeak('secret', secrets, warn, [name]);
   else if (!isLocal)
     warn(
-      `option secret is not set, so any process that reaches this copy can join its ensemble. ${HOW_TO_MAKE_SECRET}`,
+      `option secret is not set, so any process that reaches this instance can join its ensemble. ${HOW_TO_MAKE_SECRET}`,
     );
   if (allowPlaintext)
-    warn('option allowPlaintext lets connections between copies go unencrypted; remove it after the rollback');
+    warn('option allowPlaintext lets connections between instances go unencrypted; remove it after the rollback');
   return {
     discover,
     name,
@@ -84,10 +84,12 @@ function listed(list: string | readonly string[], port: number): readonly Addres
     const addresses = parseList(list, port);
     if (addresses.length === 0) throw new RangeError('must name at least one host');
     for (const a of addresses) {
-      const b = addresses.find(({ host, port }) => host === a.host && port > a.port && port < a.port + PORTS_PER_COPY);
+      const b = addresses.find(
+        ({ host, port }) => host === a.host && port > a.port && port < a.port + PORTS_PER_INSTANCE,
+      );
       if (b === undefined) continue;
       const both = `${formatAddress(a)} and ${formatAddress(b)}`;
-      throw new RangeError(`${both} overlap, because each copy uses ${PORTS_PER_COPY} consecutive ports`);
+      throw new RangeError(`${both} overlap, because each instance uses ${PORTS_PER_INSTANCE} consecutive ports`);
     }
     return addresses;
   } catch (error) {
@@ -95,7 +97,7 @@ function listed(list: string | readonly string[], port: number): readonly Addres
   }
 }
 
-/** Copies that share a machine need different addresses or ports, so each takes one entry of the list. */
+/** Instances that share a machine need different addresses or ports, so each takes one entry of the list. */
 function slotsOf({ host, port }: FleetSettings, addresses: readonly Address[], defaultPort: number): readonly Slot[] {
   const isOneMachine = addresses.length > 0 && addresses.every((address) => isLoopback(address.host));
   const isOnePort = addresses.every((address) => address.port === addresses[0].port);

@@ -1,11 +1,11 @@
 import { isLoopback } from '../util/ip-address.ts';
 
-/* How a copy without the option `host` finds the address at which the others reach it. */
+/* How an instance without the option `host` finds the address at which the others reach it. */
 
 /**
- * The address of this copy, according to one exchange with the host `dialled`. `reported` is the source address that
- * the other copy saw, which also reveals address translation. But a proxy in front of that copy connects from loopback
- * or from that copy's own address, and then only `local`, this end of the connection, tells anything.
+ * The address of this instance, according to one exchange with the host `dialled`. `reported` is the source address
+ * that the other instance saw, which also reveals address translation. But a proxy in front of that instance connects
+ * from loopback or from that instance's own address, and then only `local`, this end of the connection, tells anything.
  */
 export function sourceOf(reported: string | undefined, dialled: string, local: string | undefined): string | undefined {
   const isProxied = reported !== undefined && (reported === dialled || (isLoopback(reported) && !isLoopback(dialled)));
@@ -13,7 +13,7 @@ export function sourceOf(reported: string | undefined, dialled: string, local: s
 }
 
 /**
- * Chooses among `selves`, at which this copy has reached itself, and the `sources` of its connections. It keeps
+ * Chooses among `selves`, at which this instance has reached itself, and the `sources` of its connections. It keeps
  * `current` if that is still among them, and prefers any other address to loopback.
  */
 export function chooseHost(

@@ -1,25 +1,27 @@
 import type { Address } from './status.ts';
 
-/* How often a copy queries the others (docs/internals/protocol/discovery.md#polling). Times are in ms. */
+/* How often an instance queries the others (docs/internals/protocol/discovery.md#polling). Times are in ms. */
 
-/** The periods of the copy that is agreeing on its proposal, of the one that will propose, and of the other roles. */
+/**
+ * The periods of the instance that is agreeing on its proposal, of the one that will propose, and of the other roles.
+ */
 const PERIODS = { proposing: 50, candidate: 250, lost: 500, leader: 5000, member: 20_000 };
-/** A copy queries one ordinary address per this time on average, until the period reaches that of a member. */
+/** An instance queries one ordinary address per this time on average, until the period reaches that of a member. */
 const PER_ADDRESS = 500;
 /** The same for the proposer. Each query costs both sides a TLS handshake of a few ms. */
 const PER_ADDRESS_OF_PROPOSER = 10;
 
-/** A copy that is not the proposer queries it less often in a larger fleet, because all the others do so too. */
+/** An instance that is not the proposer queries it less often in a larger fleet, because all the others do so too. */
 const PER_FOUNDER = 50;
 
-/** `lost` is a copy that does not serve as a member. */
+/** `lost` is an instance that does not serve as a member. */
 export type PollRole = keyof typeof PERIODS;
 
 /**
- * When a copy queries the addresses that it has never queried. Only the proposer needs them all, and if every founder
- * asked every other, the start would be quadratic.
+ * When an instance queries the addresses that it has never queried. Only the proposer needs them all, and if every
+ * founder asked every other, the start would be quadratic.
  * - `now`: all at once;
- * - `gradually`: a few at a time, until a response shows that another copy will propose;
+ * - `gradually`: a few at a time, until a response shows that another instance will propose;
  * - `later`: on the ordinary schedule;
  * - `new`: at once, except those that have been left for later.
  */
@@ -33,7 +35,7 @@ export interface Pace {
   readonly ordinary: number;
   /** The period of an address that something waits for. */
   readonly urgent: number;
-  /** The addresses of the copies that this one waits for. */
+  /** The addresses of the instances that this one waits for. */
   readonly awaited: readonly Address[];
   /** The addresses that are not queried on the ordinary schedule. */
   readonly exempt: readonly Address[];

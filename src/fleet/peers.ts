@@ -4,11 +4,13 @@ import type { DiscoveryPort } from './discovery-port.ts';
 import type { Slot } from './options.ts';
 import { chooseHost } from './own-address.ts';
 import type { Pace } from './pace.ts';
-import { type Address, type CopyState, type CopyStatus, formatAddress, MAX_COPIES } from './status.ts';
+import { type Address, formatAddress, type InstanceState, type InstanceStatus, MAX_INSTANCES } from './status.ts';
 
 /** An address is forgotten when it has been neither discovered nor reached for this long, in ms. */
 const RETENTION = 30_000;
-/** Added to the age of a reported address, in ms, so that copies cannot keep it alive by repeating it to each other. */
+/**
+ * Added to the age of a reported address, in ms, so that instances cannot keep it alive by repeating it to each other.
+ */
 const HOP_AGE = 1000;
 /** A query that fails after this many ms has met dropped packets rather than a closed port. */
 const SILENCE = 1000;
@@ -19,9 +21,9 @@ const GROUP_SIZE = 4;
 const GROUP_WAIT = 500;
 const MAX_LOGGED_GAPS = 5;
 
-/** Another copy, as it last described itself. */
+/** Another instance, as it last described itself. */
 export interface Peer {
-  readonly status: CopyStatus;
+  readonly status: InstanceStatus;
   readonly address: Address;
   /** Monotonic ms. */
   readonly heardAt: number;
@@ -29,14 +31,14 @@ export interface Peer {
 
 /** The result of the last query of every known address. */
 export interface Round {
-  /** The other copies that have responded. */
+  /** The other instances that have responded. */
   readonly peers: readonly Peer[];
   /** What the round might have missed: discovery failures, and addresses without a response. */
   readonly gaps: readonly string[];
   /** How long no new address had appeared when its oldest query began, in ms. Negative if one has appeared since. */
   readonly quietFor: number;
   /** The state of each other address in the last answer of `discover`; undefined while there is no such answer. */
-  readonly listed: readonly (CopyStatus | 'pending' | 'silent')[] | undefined;
+  readonly listed: readonly (InstanceStatus | 'pending' | 'silent')[] | undefined;
 }
 
 /** Appends the first gaps of a round to a line of the log. */
@@ -53,7 +55,7 @@ export interface PeersHost {
   readonly run: number;
   readonly id: number;
   ensembleId(): string | undefined;
-  state(): CopyState;
+  state(): InstanceState;
   /** A status has arrived, or a query has failed. */
   changed(): void;
 }
@@ -66,22 +68,22 @@ interface Entry {
   isInFlight: boolean;
   /** The last query that has ended. A string is the cause of a failure. */
   last?: {
-    readonly result: CopyStatus | string;
+    readonly result: InstanceStatus | string;
     readonly startedAt: number;
     readonly endedAt: number;
   };
   /** When an ordinary query was last omitted. The schedule continues, so that they are not all due together later. */
   skippedAt?: number;
-  /** The number of announcements when it was last sent this copy's status. */
+  /** The number of announcements when it was last sent this instance's status. */
   informedOf: number;
 }
 
 /**
- * Finds the other copies and this copy's own address, by discovery and by asking each copy whom it knows. Each address
- * has its own schedule, so one that hangs delays no other.
+ * Finds the other instances and this instance's own address, by discovery and by asking each instance whom it knows.
+ * Each address has its own schedule, so one that hangs delays no other.
  */
 export class Peers {
-  /** The address of another running copy with the id of this one. */
+  /** The address of another running instance with the id of this one. */
   twin: Address | undefined;
   readonly #host: PeersHost;
   readonly #entries = new Map<string, Entry>();
@@ -99,14 +101,15 @@ export class Peers {
     this.#ownHost = host.slot.host;
     this.#addedAt = host.clock.now();
     host.port.responder = (request, source) => {
-      // The source is no substitute for `host`: it might be a proxy, or an address at which the copy does not listen.
+      // The source is no substitute for `host`: it might be a proxy, or an address at which the instance does not
+      // listen.
       this.#received(request, request.host);
       host.changed();
       return { ...this.#status(), source };
     };
   }
 
-  /** Undefined until a copy has responded, unless the options name it. */
+  /** Undefined until an instance has responded, unless the options name it. */
   get ownAddress(): Address | undefined {
     return this.#ownHost === undefined ? undefined : { host: this.#ownHost, port: this.#host.slot.port };
   }
@@ -149,7 +152,7 @@ export class Peers {
     const key = formatAddress(address);
     const entry = this.#entries.get(key);
     if (entry !== undefined) entry.seenAt = Math.max(entry.seenAt, now - age);
-    else if (age < RETENTION && this.#entries.size < MAX_COPIES) {
+    else if (age < RETENTION && this.#entries.size < MAX_INSTANCES) {
       const { host, port } = address;
       const informedOf = this.#announcements;
       this.#entries.set(key, { address: { host, port }, seenAt: now - age, isInFlight: false, informedOf });
@@ -157,7 +160,7 @@ export class Peers {
     }
   }
 
-  /** Sends this copy's status to the known copies, without waiting for them. {@link poll} repeats what fails. */
+  /** Sends this instance's status to the known instances, without waiting for them. {@link poll} repeats what fails. */
   announce(): void {
     this.#announcements++;
     for (const { address } of this.#peers.values()) {
@@ -166,15 +169,17 @@ export class Peers {
     }
   }
 
-  /** Exchanges the status with one copy. Undefined if it does not respond at its last known address. */
-  async query(id: number | undefined): Promise<CopyStatus | undefined> {
+  /** Exchanges the status with one instance. Undefined if it does not respond at its last known address. */
+  async query(id: number | undefined): Promise<InstanceStatus | undefined> {
     const peer = this.get(id);
     const result = peer && (await this.#exchange(peer.address));
     if (peer !== undefined) this.#host.changed();
     return typeof result === 'object' && result.id === id ? result : undefined;
   }
 
-  /** Resolves as soon as it is known whether a majority of these copies responds. This copy counts as responding. */
+  /**
+   * Resolves as soon as it is known whether a majority of these instances responds. This instance counts as responding.
+   */
   reachesMajority(ids: readonly number[]): Promise<boolean> {
     const own = this.#host.id;
     return new Promise((resolve) => {
@@ -192,15 +197,15 @@ export class Peers {
     const now = this.#host.clock.now();
     const awaited = new Set(pace.awaited.map(formatAddress));
     const exempt = new Set(pace.exempt.map(formatAddress));
-    const copies = new Set(this.all.map(({ address }) => formatAddress(address)));
+    const instances = new Set(this.all.map(({ address }) => formatAddress(address)));
     let delay = Math.min(pace.ordinary, this.#makeFirstQueries(pace));
     for (const [key, entry] of this.#entries) {
       const { last, skippedAt } = entry;
       if (entry.isInFlight || (last === undefined && skippedAt === undefined)) continue;
       const hasFailed = typeof last?.result === 'string';
-      // Two copies that restart together see each other as tentative, so neither is a peer of the other yet.
-      const isCopy = copies.has(key) || (typeof last?.result === 'object' && last.result.isTentative === true);
-      const isOwed = isCopy && entry.informedOf < this.#announcements;
+      // Two instances that restart together see each other as tentative, so neither is a peer of the other yet.
+      const isInstance = instances.has(key) || (typeof last?.result === 'object' && last.result.isTentative === true);
+      const isOwed = isInstance && entry.informedOf < this.#announcements;
       const isSilent = hasFailed && last.endedAt - last.startedAt >= SILENCE;
       const isUrgent = isOwed || awaited.has(key) || (isSilent && pace.isLost);
       const startedAt = last?.startedAt ?? Number.NEGATIVE_INFINITY;
@@ -236,14 +241,14 @@ export class Peers {
     if (entries.some(({ last, isInFlight }) => last === undefined && isInFlight) && now < this.#nextGroupAt)
       return this.#nextGroupAt - now;
     this.#nextGroupAt = now + GROUP_WAIT;
-    // Each copy begins elsewhere in the list.
+    // Each instance begins elsewhere in the list.
     for (let i = 0; i < Math.min(GROUP_SIZE, untried.length); i++)
       void this.#refresh(untried[(id + i) % untried.length]);
     return untried.length > GROUP_SIZE ? GROUP_WAIT : Number.POSITIVE_INFINITY;
   }
 
-  /** Undefined for an address of this copy. */
-  #stateAt(address: Address): CopyStatus | 'pending' | 'silent' | undefined {
+  /** Undefined for an address of this instance. */
+  #stateAt(address: Address): InstanceStatus | 'pending' | 'silent' | undefined {
     const result = this.#entries.get(formatAddress(address))?.last?.result;
     if (typeof result !== 'object') return result === undefined ? 'pending' : 'silent';
     if (result.run === this.#host.run) return undefined;
@@ -287,7 +292,7 @@ export class Peers {
     if (before !== undefined && this.#ownHost !== before) this.announce();
   }
 
-  async #exchange(address: Address): Promise<CopyStatus | string> {
+  async #exchange(address: Address): Promise<InstanceStatus | string> {
     const result = await this.#host.port.query(address, () => this.#status());
     if (typeof result === 'string') return result;
     if (!this.#isForeign(result)) this.add(address);
@@ -295,13 +300,13 @@ export class Peers {
     return result;
   }
 
-  #isForeign({ ensemble }: CopyStatus): boolean {
+  #isForeign({ ensemble }: InstanceStatus): boolean {
     const own = this.#host.ensembleId();
     return own !== undefined && ensemble !== undefined && ensemble.id !== own;
   }
 
   /** `host` is where the sender can be reached, if that is known. */
-  #received(status: CopyStatus, host: string | undefined): void {
+  #received(status: InstanceStatus, host: string | undefined): void {
     const { run, clock } = this.#host;
     if (status.run === run) return;
     const peer = host === undefined ? undefined : peerOf(status, host, clock.now());
@@ -317,7 +322,7 @@ export class Peers {
     else if (before?.run !== status.run || before.seq < status.seq) this.#peers.set(status.id, peer);
   }
 
-  #status(): CopyStatus {
+  #status(): InstanceStatus {
     const { clock, run, slot } = this.#host;
     const now = clock.now();
     const known = [...this.#entries.values()].map(({ address, seenAt }) => ({
@@ -328,7 +333,7 @@ export class Peers {
   }
 }
 
-const peerOf = (status: CopyStatus, host: string, heardAt: number): Peer => ({
+const peerOf = (status: InstanceStatus, host: string, heardAt: number): Peer => ({
   status,
   address: { host: status.host ?? host, port: status.port },
   heardAt,

@@ -5,11 +5,11 @@ import type { AutopilotOptions } from '../replica/guidance.ts';
 
 /** A voter without a replacement is removed only if this many remain. With fewer, a failure would stop the ensemble. */
 const MIN_VOTERS = 3;
-/** How long a copy needs to find out which voters it does not reach, in ms. */
+/** How long an instance needs to find out which voters it does not reach, in ms. */
 const CONTACT_TIME = 5000;
 
-/** The state of a member, or of a copy that follows the leader without being one. */
-export interface CopyHealth {
+/** The state of a member, or of an instance that follows the leader without being one. */
+export interface InstanceHealth {
   readonly id: number;
   /** Whether it is the leader or a synchronised learner, and acknowledges pings and writes in time. */
   readonly isUp: boolean;
@@ -36,7 +36,7 @@ export interface FleetView extends AutopilotOptions {
   readonly leaderId: number;
   readonly members: readonly ServerSpec[];
   /** Contains at least the members. */
-  readonly copies: readonly CopyHealth[];
+  readonly instances: readonly InstanceHealth[];
 }
 
 /** The next membership, and the reason for the log. */
@@ -47,10 +47,10 @@ export interface Change {
 
 /** How many more voters can fail before the quorum is lost. Only sound voters that all reach each other count. */
 export function failuresTolerated(view: FleetView): number {
-  const copies: CopyHealth[] = [];
+  const instances: InstanceHealth[] = [];
   for (const voter of votersOf(view).filter(isSound).sort(byStrangers).reverse())
-    if (!copies.some(({ id }) => voter.strangers.includes(id))) copies.push(voter);
-  return Math.max(0, marginOf(view.members, { ...view, copies }));
+    if (!instances.some(({ id }) => voter.strangers.includes(id))) instances.push(voter);
+  return Math.max(0, marginOf(view.members, { ...view, instances }));
 }
 
 /**
@@ -70,45 +70,51 @@ export function nextChange(view: FleetView): Change | null {
 /** Whether a voter that is shutting down can expect to be replaced or removed, and should wait for that. */
 export function isHandoverPending(view: FleetView): boolean {
   const voters = votersOf(view);
-  // A copy that has just gone down might only be reconnecting, to a new leader or in a new role.
-  const isPresent = ({ isUp, duration }: CopyHealth): boolean => isUp || duration < view.stableAfter;
-  const hasSpare = view.copies.some((copy) => !voters.includes(copy) && !copy.isLeaving && isPresent(copy));
+  // An instance that has just gone down might only be reconnecting, to a new leader or in a new role.
+  const isPresent = ({ isUp, duration }: InstanceHealth): boolean => isUp || duration < view.stableAfter;
+  const hasSpare = view.instances.some(
+    (instance) => !voters.includes(instance) && !instance.isLeaving && isPresent(instance),
+  );
   const canShrink = voters.length > MIN_VOTERS && voters.every(isPresent);
   return voters.some((voter) => voter.isLeaving && isPresent(voter)) && (hasSpare || canShrink);
 }
 
-const isSound = ({ isUp, isFlapping, isLeaving }: CopyHealth): boolean => isUp && !isFlapping && !isLeaving;
+const isSound = ({ isUp, isFlapping, isLeaving }: InstanceHealth): boolean => isUp && !isFlapping && !isLeaving;
 
-const votersOf = ({ members, copies }: FleetView): CopyHealth[] =>
-  copies.filter(({ id }) => has(members.filter(isVoter), id));
+const votersOf = ({ members, instances }: FleetView): InstanceHealth[] =>
+  instances.filter(({ id }) => has(members.filter(isVoter), id));
 
 function* candidateChanges(view: FleetView): Generator<Change> {
-  const { members, copies } = view;
+  const { members, instances } = view;
   const voters = votersOf(view);
-  const others = copies.filter((copy) => !voters.includes(copy));
+  const others = instances.filter((instance) => !voters.includes(instance));
   const spares = others.filter(({ isUp, isLeaving, spec }) => isUp && !isLeaving && spec !== undefined);
-  const flaws = ({ isFlapping, strangers }: CopyHealth): number => (isFlapping ? voters.length : strangers.length);
+  const flaws = ({ isFlapping, strangers }: InstanceHealth): number => (isFlapping ? voters.length : strangers.length);
   spares.sort((a, b) => flaws(a) - flaws(b) || b.duration - a.duration || a.id - b.id);
   yield* voterChanges(view, voters, spares);
   yield { servers: members, reason: 'updating the addresses of members that have moved' };
-  for (const copy of others) {
+  for (const instance of others) {
     // Its removal would change its role, which restarts the synchronisation.
-    if (copy.isSynchronising && !copy.isLeaving) continue;
-    if (has(members, copy.id) && !copy.isUp && isGone(copy, view))
-      yield { servers: without(members, copy), reason: `removing observer ${copy.id}, which ${stateOf(copy)}` };
+    if (instance.isSynchronising && !instance.isLeaving) continue;
+    if (has(members, instance.id) && !instance.isUp && isGone(instance, view))
+      yield {
+        servers: without(members, instance),
+        reason: `removing observer ${instance.id}, which ${stateOf(instance)}`,
+      };
   }
-  // A new copy reports that it is ready once it is a member, so it is not admitted while its vote might be needed.
+  // A new instance reports that it is ready once it is a member, so it is not admitted while its vote might be needed.
   if (voters.length < view.voters || !voters.every(isSound)) return;
-  for (const copy of spares) {
-    if (!has(members, copy.id))
-      yield { servers: withRole(members, copy, 'observer'), reason: `adding server ${copy.id} as an observer` };
+  for (const instance of spares) {
+    if (!has(members, instance.id))
+      yield { servers: withRole(members, instance, 'observer'), reason: `adding server ${instance.id} as an observer` };
   }
 }
 
-function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth[]): Generator<Change> {
+function* voterChanges(view: FleetView, voters: InstanceHealth[], spares: InstanceHealth[]): Generator<Change> {
   const { members, leaderId } = view;
   // The leader is last, because replacing it interrupts the service and the other changes.
-  const rank = ({ id, isUp, isFlapping }: CopyHealth): number => (id === leaderId ? 3 : !isUp ? 0 : isFlapping ? 1 : 2);
+  const rank = ({ id, isUp, isFlapping }: InstanceHealth): number =>
+    id === leaderId ? 3 : !isUp ? 0 : isFlapping ? 1 : 2;
   voters.sort((a, b) => rank(a) - rank(b));
   const gone = voters.filter((voter) => isGone(voter, view));
   const stable = spares.filter(({ duration, isFlapping }) => duration >= view.stableAfter && !isFlapping);
@@ -133,7 +139,7 @@ function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth
   if (areAllUp) yield* reunions(view, voters, stable);
   // With one voter, the next quorum depends on the spare, and an observer cannot acknowledge its own promotion. Once it
   // is not a member, it reconnects as a follower.
-  const isReconnecting = view.copies.some(({ id, isLeaving }) => !has(members, id) && !isLeaving);
+  const isReconnecting = view.instances.some(({ id, isLeaving }) => !has(members, id) && !isLeaving);
   if (voters.length === 1 && (isShort || gone.length > 0) && !isReconnecting) {
     for (const spare of spares)
       yield { servers: without(members, spare), reason: `removing observer ${spare.id}, to add it as a voter` };
@@ -144,7 +150,7 @@ function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth
 }
 
 /** Replaces a voter that is cut off from another with a spare that reaches all that remain. */
-function* reunions(view: FleetView, voters: CopyHealth[], spares: CopyHealth[]): Generator<Change> {
+function* reunions(view: FleetView, voters: InstanceHealth[], spares: InstanceHealth[]): Generator<Change> {
   const patience = Math.max(view.replaceAfter, CONTACT_TIME);
   for (const voter of voters.filter(({ estrangedFor }) => estrangedFor >= patience).sort(byStrangers)) {
     for (const spare of spares) {
@@ -156,25 +162,29 @@ function* reunions(view: FleetView, voters: CopyHealth[], spares: CopyHealth[]):
   }
 }
 
-const byStrangers = (a: CopyHealth, b: CopyHealth): number => b.strangers.length - a.strangers.length;
+const byStrangers = (a: InstanceHealth, b: InstanceHealth): number => b.strangers.length - a.strangers.length;
 
-/** Whether a member is shutting down, has been down for long, or is down and has lost its address to another copy. */
-function isGone({ id, isUp, duration, isLeaving, spec }: CopyHealth, view: FleetView): boolean {
+/**
+ * Whether a member is shutting down, has been down for long, or is down and has lost its address to another instance.
+ */
+function isGone({ id, isUp, duration, isLeaving, spec }: InstanceHealth, view: FleetView): boolean {
   if (isUp || isLeaving) return isLeaving;
-  const running = view.copies.flatMap((copy) => (copy.isUp && copy.spec !== undefined ? [copy.spec] : []));
+  const running = view.instances.flatMap((instance) =>
+    instance.isUp && instance.spec !== undefined ? [instance.spec] : [],
+  );
   const isDisplaced = view.members.some((member) => member.id === id && collides(spec ?? member, running));
   return duration >= (isDisplaced ? view.stableAfter : view.replaceAfter);
 }
 
 /** Whether a stable spare is better than this voter, although the voter might return. */
-const isUnfit = ({ isUp, duration, isFlapping, hasDeparted }: CopyHealth, { stableAfter }: FleetView): boolean =>
+const isUnfit = ({ isUp, duration, isFlapping, hasDeparted }: InstanceHealth, { stableAfter }: FleetView): boolean =>
   isFlapping || (!isUp && hasDeparted && duration >= stableAfter);
 
 /** Gives the running members their current addresses, unless the entry of another member would still have them. */
-function relocated(servers: readonly ServerSpec[], { copies }: FleetView): readonly ServerSpec[] {
+function relocated(servers: readonly ServerSpec[], { instances }: FleetView): readonly ServerSpec[] {
   const moves = new Map<number, ServerSpec>();
   for (const server of servers) {
-    const spec = copies.find(({ id, isUp }) => id === server.id && isUp)?.spec;
+    const spec = instances.find(({ id, isUp }) => id === server.id && isUp)?.spec;
     if (spec !== undefined && addressesOf(spec) !== addressesOf(server))
       moves.set(server.id, { ...spec, role: server.role });
   }
@@ -187,17 +197,17 @@ function relocated(servers: readonly ServerSpec[], { copies }: FleetView): reado
 }
 
 /** By how many the connected followers exceed a quorum of `servers`. */
-function marginOf(servers: readonly ServerSpec[], { copies }: FleetView): number {
+function marginOf(servers: readonly ServerSpec[], { instances }: FleetView): number {
   const voters = servers.filter(isVoter);
-  const present = copies.filter(({ id, isUp, isFollower }) => isUp && isFollower && has(voters, id));
+  const present = instances.filter(({ id, isUp, isFollower }) => isUp && isFollower && has(voters, id));
   return present.length - (Math.floor(voters.length / 2) + 1);
 }
 
 /** Whether the leader stays, or one of the voters of `servers` reaches a majority of them and so can succeed it. */
 function hasLeader(servers: readonly ServerSpec[], view: FleetView): boolean {
   const ids = voterIds(servers);
-  const voters = view.copies.filter(({ id, isUp }) => isUp && ids.includes(id));
-  const reachedBy = (a: CopyHealth): number =>
+  const voters = view.instances.filter(({ id, isUp }) => isUp && ids.includes(id));
+  const reachedBy = (a: InstanceHealth): number =>
     voters.filter((b) => !a.strangers.includes(b.id) && !b.strangers.includes(a.id)).length;
   return ids.includes(view.leaderId) || voters.some((voter) => reachedBy(voter) > ids.length / 2);
 }
@@ -217,18 +227,18 @@ const isVoter = ({ role }: ServerSpec): boolean => role !== 'observer';
 
 const has = (servers: readonly ServerSpec[], id: number): boolean => servers.some((server) => server.id === id);
 
-const without = (servers: readonly ServerSpec[], { id }: CopyHealth): ServerSpec[] =>
+const without = (servers: readonly ServerSpec[], { id }: InstanceHealth): ServerSpec[] =>
   servers.filter((server) => server.id !== id);
 
-function withRole(servers: readonly ServerSpec[], copy: CopyHealth, role: ServerSpec['role']): ServerSpec[] {
-  const entry = servers.find(({ id }) => id === copy.id) ?? (copy.spec as ServerSpec);
-  return [...without(servers, copy), { ...entry, role }];
+function withRole(servers: readonly ServerSpec[], instance: InstanceHealth, role: ServerSpec['role']): ServerSpec[] {
+  const entry = servers.find(({ id }) => id === instance.id) ?? (instance.spec as ServerSpec);
+  return [...without(servers, instance), { ...entry, role }];
 }
 
-const stateOf = ({ isLeaving, isFlapping, duration }: CopyHealth): string =>
+const stateOf = ({ isLeaving, isFlapping, duration }: InstanceHealth): string =>
   isLeaving ? 'is shutting down' : isFlapping ? 'keeps failing' : `has been down for ${Math.round(duration)} ms`;
 
-const removal = (members: readonly ServerSpec[], voter: CopyHealth): Change => ({
+const removal = (members: readonly ServerSpec[], voter: InstanceHealth): Change => ({
   servers: without(members, voter),
   reason: `removing voter ${voter.id}, which ${stateOf(voter)}`,
 });

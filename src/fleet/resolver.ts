@@ -6,12 +6,12 @@ import { isIpAddress } from '../util/ip-address.ts';
 /** How long a connection waits for the first lookup of its host, in ms. */
 const FIRST_LOOKUP_WAIT = 2000;
 const MAX_REMEMBERED = 1000;
-const STOPPED = 'this copy has stopped';
+const STOPPED = 'this instance has stopped';
 
 /** The addresses of a name, or the reason why it has none. */
 export type Resolved = readonly string[] | string;
 
-/** Resolves the names in `discover` and those of other copies. */
+/** Resolves the names in `discover` and those of other instances. */
 export class Resolver {
   readonly #queue: LookupQueue;
   readonly #clock: Clock;
@@ -24,7 +24,7 @@ export class Resolver {
     this.#clock = clock;
   }
 
-  /** Of a name with both address families only IPv4 is used, because a copy might not be reachable over both. */
+  /** Of a name with both address families only IPv4 is used, because an instance might not be reachable over both. */
   resolve(host: string): Promise<Resolved> {
     return new Promise((resolve) => {
       if (isIpAddress(host)) return resolve([host]);

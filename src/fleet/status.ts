@@ -10,17 +10,17 @@ import type { BallotState, EnsembleInfo } from './ballots.ts';
 
 /* The messages of the discovery port (docs/internals/protocol/discovery.md). */
 
-/** The number of consecutive ports that a copy uses: for discovery, the quorum and elections. */
-export const PORTS_PER_COPY = 3;
-export const MAX_PORT = 65536 - PORTS_PER_COPY;
+/** The number of consecutive ports that an instance uses: for discovery, the quorum and elections. */
+export const PORTS_PER_INSTANCE = 3;
+export const MAX_PORT = 65536 - PORTS_PER_INSTANCE;
 
 /** The most addresses or ids in one list of a status, and the most members in its configuration. */
-export const MAX_COPIES = 1000;
+export const MAX_INSTANCES = 1000;
 const MAX_CONFIG_LENGTH = 256 << 10;
 /** A member has at most a line for itself, its group and its weight. */
-const MAX_CONFIG_LINES = 3 * MAX_COPIES + 1;
+const MAX_CONFIG_LINES = 3 * MAX_INSTANCES + 1;
 /** A status has four levels, and four values for each address. The rest is room for later releases. */
-const LIMITS: JsonLimits = { depth: 16, values: 10 * MAX_COPIES };
+const LIMITS: JsonLimits = { depth: 16, values: 10 * MAX_INSTANCES };
 
 /** The address of a discovery port. */
 export interface Address {
@@ -34,27 +34,29 @@ export interface EncryptionState {
   readonly plaintext: Plaintext;
 }
 
-/** What a copy reports about itself. */
-export interface CopyState extends BallotState {
+/** What an instance reports about itself. */
+export interface InstanceState extends BallotState {
   /** Set once it belongs to an ensemble. */
   readonly ensemble?: EnsembleInfo;
-  /** Set while it is the leader. A copy that is shutting down waits while its id is `needed`. */
+  /** Set while it is the leader. An instance that is shutting down waits while its id is `needed`. */
   readonly leader?: { readonly failuresTolerated: number; readonly needed: readonly number[] };
   readonly isLeaving?: boolean;
-  /** Set while it looks for another copy with its id. Until then, the id says nothing about that member's address. */
+  /**
+   * Set while it looks for another instance with its id. Until then, the id says nothing about that member's address.
+   */
   readonly isTentative?: boolean;
   readonly client?: Address;
-  /** Absent on a connection in plaintext, and from a copy of release 0.3.0. */
+  /** Absent on a connection in plaintext, and from an instance of release 0.3.0. */
   readonly encryption?: EncryptionState;
 }
 
 /** A request, or a response. */
-export interface CopyStatus extends CopyState {
+export interface InstanceStatus extends InstanceState {
   /** A random number that identifies the process. */
   readonly run: number;
   /** Orders the messages of one run. */
   readonly seq: number;
-  /** Undefined until the copy knows its own address. */
+  /** Undefined until the instance knows its own address. */
   readonly host?: string;
   readonly port: number;
   /** The addresses that it knows, each with the ms since it was last discovered or reached. */
@@ -63,7 +65,7 @@ export interface CopyStatus extends CopyState {
   readonly source?: string;
 }
 
-/** The entry of a copy in the configuration. */
+/** The entry of an instance in the configuration. */
 export const specOf = (id: number, { host, port }: Address, client?: Address): ServerSpec => ({
   id,
   host,
@@ -89,7 +91,7 @@ const optional =
     value === undefined || check(value);
 
 const listOf =
-  (check: Check, max = MAX_COPIES): Check =>
+  (check: Check, max = MAX_INSTANCES): Check =>
   (value) =>
     Array.isArray(value) && value.length <= max && value.every(check);
 
@@ -103,12 +105,14 @@ const shape =
 /** Excludes the characters that would change the meaning of a configuration line. */
 export const isHost: Check = (value) => typeof value === 'string' && /^[\w.:%-]{1,255}$/.test(value);
 
-/** A copy stores the configuration that it finds, so one that no node can start with would fail every later start. */
+/**
+ * An instance stores the configuration that it finds, so one that no node can start with would fail every later start.
+ */
 function isConfig(text: unknown): boolean {
   if (typeof text !== 'string' || text.length > MAX_CONFIG_LENGTH || versionOf(text) === undefined) return false;
   if (text.split('\n', MAX_CONFIG_LINES + 1).length > MAX_CONFIG_LINES) return false;
   try {
-    return resolveServers(serversIn(text) ?? []).length <= MAX_COPIES;
+    return resolveServers(serversIn(text) ?? []).length <= MAX_INSTANCES;
   } catch {
     return false;
   }
@@ -129,10 +133,10 @@ const STATE = {
   ensemble: optional(isEnsemble),
 };
 
-export const isCopyState = shape(STATE) as (value: unknown) => value is CopyState;
+export const isInstanceState = shape(STATE) as (value: unknown) => value is InstanceState;
 
 /** Unknown fields are allowed, for later releases. */
-export const isCopyStatus = shape({
+export const isInstanceStatus = shape({
   ...STATE,
   leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId) })),
   isLeaving: optional(isFlag),
@@ -145,7 +149,7 @@ export const isCopyStatus = shape({
   port: isPort,
   known: listOf(isKnown),
   source: optional(isHost),
-}) as (value: unknown) => value is CopyStatus;
+}) as (value: unknown) => value is InstanceStatus;
 
 /** Undefined if the text is not JSON, or exceeds the limits. */
 export function parseJson(text: string): unknown {

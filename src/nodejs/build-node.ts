@@ -14,8 +14,10 @@ import { startThread, threadStart } from './thread/replica-thread.ts';
 
 /** What a node gets in addition to its options. */
 export interface NodeExtras {
-  /** Makes it a copy of a fleet. The service runs in the application's thread, and the autopilot in the replica's. */
-  readonly copy?: Service;
+  /**
+   * Makes it an instance of a fleet. The service runs in the application's thread, and the autopilot in the replica's.
+   */
+  readonly instance?: Service;
   /** The default of the session option. */
   readonly transparentFailover?: boolean;
 }
@@ -28,8 +30,8 @@ export interface BuiltNode {
 /** Creates a node from validated options. With `thread`, its replica runs in a worker thread, created on start. */
 export function buildNode(options: EnsembleNodeOptions, warn: Warn, extras: NodeExtras = {}): BuiltNode {
   const { id, standalone, audit, thread = false } = options;
-  const { copy, transparentFailover = false } = extras;
-  const start = thread === false ? null : { ...threadStart(options), hasAutopilot: copy !== undefined };
+  const { instance, transparentFailover = false } = extras;
+  const start = thread === false ? null : { ...threadStart(options), hasAutopilot: instance !== undefined };
   const local = withDefaults(start?.module ? withoutModuleParts(options) : options, standalone === true);
   // With a thread, this only reports invalid options of the HTTP ports now instead of on start.
   const ports = servicesOf(options);
@@ -44,10 +46,10 @@ export function buildNode(options: EnsembleNodeOptions, warn: Warn, extras: Node
     }
     return replica;
   };
-  const autopilot = copy ? [new AutopilotService(own.clock, () => (replica as Replica).surveyed)] : [];
+  const autopilot = instance ? [new AutopilotService(own.clock, () => (replica as Replica).surveyed)] : [];
   const node = new LocalNode(own, engine, [
     ...(start === null ? [...ports, ...autopilot] : []),
-    ...(copy ? [copy] : []),
+    ...(instance ? [instance] : []),
   ]);
   return { node, replica };
 }

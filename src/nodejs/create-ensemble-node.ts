@@ -9,7 +9,7 @@ import { loggerOf } from '../session/logging.ts';
 import { type Warn, warnerOf, warnIneffective } from '../session/option-rules.ts';
 import { detached } from '../util/detached.ts';
 import { buildNode } from './build-node.ts';
-import { createCopy, createSingleServer, FLEET_ONLY } from './create-copy.ts';
+import { createInstance, createSingleServer, FLEET_ONLY } from './create-instance.ts';
 import { type AnyOptions, checkedNodeOptions, servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';
 import type { FleetOptions, SingleServerOptions } from './fleet-options.ts';
 import type { EnsembleNodeOptions } from './options.ts';
@@ -26,9 +26,10 @@ export interface JoinOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions
  */
 export function createEnsembleNode<Procedures = any>(options: EnsembleNodeOptions): EnsembleNode<Procedures>;
 /**
- * Starts one of several identical copies of an application, and resolves once it serves as a member of their ensemble.
- * The copies find each other through `discover`, form one ensemble, and replace members that fail. The options are the
- * same on every start. It keeps waiting while there are too few copies or there is no quorum, and logs why. Without
+ * Starts one of several identical instances of an application, and resolves once it serves as a member of their
+ * ensemble. The instances find each other through `discover`, form one ensemble, and replace members that fail. The
+ * options are the same on every start. It keeps waiting while there are too few instances or there is no quorum, and
+ * logs why. Without
  * `discover`, it starts a single server that opens no port for other servers.
  *
  * Rejects with BAD_OPTIONS, with ABORTED if the signal aborts, with DIRECTORY_LOCKED or PORT_UNAVAILABLE after
@@ -54,11 +55,11 @@ export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> |
 
 function createFrom(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   const warn = warnerOf(options);
-  if (options?.discover !== undefined) return createCopy(options as FleetOptions, warn);
+  if (options?.discover !== undefined) return createInstance(options as FleetOptions, warn);
   const fleetOnly = FLEET_ONLY.filter((name) => options?.[name] !== undefined);
   if (isSingleServer(options)) {
     if (fleetOnly.length === 0) return createSingleServer(options as SingleServerOptions, warn);
-    // Most likely an unset variable. Every copy would serve a tree of its own.
+    // Most likely an unset variable. Every instance would serve a tree of its own.
     return Promise.reject(new ZabError('BAD_OPTIONS', `option discover: required with ${fleetOnly.join(', ')}`));
   }
   const own: AnyOptions = fleetOnly.length === 0 ? options : withoutFleetOptions(options, warn);

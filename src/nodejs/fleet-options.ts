@@ -2,44 +2,46 @@ import type { DiscoveredOptions } from '../node/joining/join.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 
 /**
- * Options of `createEnsembleNode` for identical copies that form one ensemble. Four options have other defaults here:
+ * Options of `createEnsembleNode` for identical instances that form one ensemble. Four options have other defaults
+ * here:
  * `selfRepair` is true, `leaderTimeout` is 1000 (600 with `thread`), `releaseTimeout` is 60000, and sessions have
  * `transparentFailover`.
  */
 export interface FleetOptions
   extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'dataDir' | 'transport' | 'quorumSasl' | 'autocreate'> {
   /**
-   * Where the copies are: a DNS name that resolves to all of them, a list of `host` or `host:port` as an array or
+   * Where the instances are: a DNS name that resolves to all of them, a list of `host` or `host:port` as an array or
    * separated by commas, or a function that returns such a list. It is consulted repeatedly.
    */
   readonly discover:
     | string
     | readonly string[]
     | (() => string | readonly string[] | Promise<string | readonly string[]>);
-  /** The name of the application. Copies with different names refuse each other. @default 'default' */
+  /** The name of the application. Instances with different names refuse each other. @default 'default' */
   readonly name?: string;
-  /** How many copies vote, from 1 to 15. The others are observers. @default 3 */
+  /** How many instances vote, from 1 to 15. The others are observers. @default 3 */
   readonly voters?: number;
   /**
-   * Encrypts and authenticates all connections between the copies. Generate it with `openssl rand -hex 32`. In a list,
-   * the first is used and all are accepted, for a rotation; later entries that are undefined or empty are ignored.
+   * Encrypts and authenticates all connections between the instances. Generate it with `openssl rand -hex 32`. In a
+   * list, the first is used and all are accepted, for a rotation; later entries that are undefined or empty are
+   * ignored.
    *
    * @default none, which lets any process that reaches the ports join, and causes a warning
    */
   readonly secret?: string | readonly (string | undefined)[];
   /**
-   * Admits copies of release 0.3.0, which do not encrypt, even after all members have encrypted. It is the first step of
-   * a rollback; an upgrade does not need it.
+   * Admits instances of release 0.3.0, which do not encrypt, even after all members have encrypted. It is the first
+   * step of a rollback; an upgrade does not need it.
    *
    * @default false
    */
   readonly allowPlaintext?: boolean;
-  /** Holds the id of this copy and its data. Every copy needs a directory of its own. */
+  /** Holds the id of this instance and its data. Every instance needs a directory of its own. */
   readonly dataDir: string;
   /**
-   * The address at which the other copies reach this one.
+   * The address at which the other instances reach this one.
    *
-   * @default the discovered address that leads to this copy, or else the source address that other copies see
+   * @default the discovered address that leads to this instance, or else the source address that other instances see
    */
   readonly host?: string;
   /**

@@ -42,7 +42,7 @@ interface LinkState {
 }
 
 /**
- * What the copies of a fleet add to the pings of the quorum port (docs/internals/protocol/extension.md#fleets). It
+ * What the instances of a fleet add to the pings of the quorum port (docs/internals/protocol/extension.md#fleets). It
  * involves only the replicas, so no application can delay it.
  */
 export class FleetLinks implements Surveyed {
@@ -189,7 +189,7 @@ export class FleetLinks implements Surveyed {
   // ---- a learner ----
 
   #ownReport(): Extension {
-    const { spec, isLeaving = false } = this.guidance.copies.find(({ id }) => id === this.#peer.config.id) ?? {};
+    const { spec, isLeaving = false } = this.guidance.instances.find(({ id }) => id === this.#peer.config.id) ?? {};
     const entry = spec && configText([spec]).split('\n')[0];
     const leaderRestarts = Math.max(0, this.#leaders.filter(({ id }) => id === this.#peer.leaderId).length - 1);
     return {

@@ -2,8 +2,8 @@ import type { ServerSpec } from '../api/members.ts';
 import type { ServerAddress } from '../seams/transport.ts';
 import type { FleetLogin, Plaintext } from '../transport/fleet-sockets.ts';
 
-/** What a copy of a fleet says about itself. */
-export interface CopyReport {
+/** What an instance of a fleet says about itself. */
+export interface InstanceReport {
   /** Its current addresses; undefined until it knows them. */
   readonly spec?: ServerSpec;
   /** Whether it is shutting down. */
@@ -16,7 +16,7 @@ export interface AutopilotOptions {
   readonly voters: number;
   /** How long a member is down before it counts as dead. */
   readonly replaceAfter: number;
-  /** How long a copy is up before it can get a vote. */
+  /** How long an instance is up before it can get a vote. */
   readonly stableAfter: number;
 }
 
@@ -30,8 +30,8 @@ export interface Guidance extends FleetLogin {
   /** The latest committed configuration that another server of the ensemble has reported. */
   readonly config: string | undefined;
   readonly autopilot: AutopilotOptions;
-  /** This copy, and what the others have said on the discovery port. */
-  readonly copies: readonly (CopyReport & { readonly id: number })[];
+  /** This instance, and what the others have said on the discovery port. */
+  readonly instances: readonly (InstanceReport & { readonly id: number })[];
   /** What the leader has said on the discovery port. It counts only if the leader sends no {@link Verdict}. */
   readonly failuresTolerated: number;
 }
@@ -39,7 +39,7 @@ export interface Guidance extends FleetLogin {
 /** The conclusions of the leader's autopilot. */
 export interface Verdict {
   readonly failuresTolerated: number;
-  /** The copies that are shutting down and need not wait any longer. A learner is told only about itself. */
+  /** The instances that are shutting down and need not wait any longer. A learner is told only about itself. */
   readonly released: readonly number[];
 }
 
@@ -55,7 +55,7 @@ export interface Guided {
   verdictChanged: () => void;
 }
 
-/** The metrics that only a copy of a fleet has. */
+/** The metrics that only an instance of a fleet has. */
 export const fleetMetrics = (
   guidance: Guidance | undefined,
   verdict: Verdict | null,

@@ -79,7 +79,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   readonly #transport: TransportManager;
   readonly #releaseWait: ReleaseWait;
   readonly #integrity: Integrity;
-  /** Only a copy of a fleet has it. */
+  /** Only an instance of a fleet has it. */
   #fleet: FleetLinks | undefined;
   #isRepairing = false;
   #restore: Restore | null = null;

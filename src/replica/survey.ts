@@ -1,13 +1,13 @@
 import type Long from 'long';
 import { compareZxid, maxZxid, zxidEquals } from '../model/zxid.ts';
 import type { History } from '../zab/history.ts';
-import type { CopyReport, Guidance, Verdict } from './guidance.ts';
+import type { Guidance, InstanceReport, Verdict } from './guidance.ts';
 
-/** For how long a failure counts against a copy, in ms. */
+/** For how long a failure counts against an instance, in ms. */
 export const FAILURE_MEMORY = 60_000;
 
 /** What a learner says about itself on its quorum link. */
-export interface LinkReport extends CopyReport {
+export interface LinkReport extends InstanceReport {
   /** The voters that do not answer it. */
   readonly unreached: readonly number[];
   /** How often its event loop has been blocked for longer than `leaderTimeout`. */
@@ -29,7 +29,7 @@ export interface Progress {
   readonly isTimely: boolean;
   /** It has every write on disk that was made before this time. Infinity if it has them all. */
   readonly behindSince: number;
-  /** What it has said on its connection. Undefined for the leader, and for a copy of release 0.3.0. */
+  /** What it has said on its connection. Undefined for the leader, and for an instance of release 0.3.0. */
   readonly report?: LinkReport;
 }
 

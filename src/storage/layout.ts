@@ -26,7 +26,7 @@ export const CONFIG_FILE = 'zab-ensemble.config';
 /** In `dataDir`: the id under which the server rejoins. It becomes `myid` once the join is committed. */
 export const PROPOSED_ID_FILE = 'zab-ensemble.proposed-id';
 /** In `dataDir`: the state of a server that was started with `discover`. */
-export const COPY_FILE = 'zab-ensemble.copy';
+export const INSTANCE_FILE = 'zab-ensemble.copy';
 /** Next to the snapshots: the ensemble's identity. */
 export const IDENTITY_FILE = 'zab-ensemble.identity';
 /** Next to the snapshots: a lower bound on what the directory holds. */

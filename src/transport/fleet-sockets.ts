@@ -4,7 +4,7 @@ import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
 import { DeferredSocket } from './deferred-socket.ts';
 
 /**
- * What a copy does about copies of release 0.3.0, which do not encrypt (docs/internals/protocol/encryption.md).
+ * What an instance does about instances of release 0.3.0, which do not encrypt (docs/internals/protocol/encryption.md).
  *
  * - `probed`: it connects in plaintext to a port that has no secret, but accepts no plaintext itself.
  * - `accepted`: it also accepts plaintext.
@@ -18,13 +18,13 @@ export interface FleetLogin {
   readonly secrets: readonly string[];
 }
 
-const OLD_COPY = 'a copy of release 0.3.0, which this copy accepts only with the option allowPlaintext';
+const OLD_INSTANCE = 'an instance of release 0.3.0, which this instance accepts only with the option allowPlaintext';
 
 const IGNORED: SocketHandler = { opened() {}, data() {}, ended() {}, closed() {} };
 
 const sharedOf = ({ name, secrets }: FleetLogin): SharedSecrets => ({ scope: `fleet ${name}`, secrets });
 
-/** Encrypts the connections between copies, and decides which may be in plaintext. */
+/** Encrypts the connections between instances, and decides which may be in plaintext. */
 export class FleetSockets {
   readonly #login: FleetLogin;
   /** The open connections that are not encrypted. */
@@ -79,15 +79,16 @@ export class FleetSockets {
     };
   }
 
-  /** An old copy that also has certificates responds with those, which is another fault than TLS_PLAIN_PORT. */
+  /** An old instance that also has certificates responds with those, which is another fault than TLS_PLAIN_PORT. */
   #fallsBack(reason: string, code: TlsFault | undefined): boolean {
     return this.#plaintext !== 'refused' && code !== undefined && !reason.includes(OTHER_SECRET);
   }
 
   #explain(reason: string, code: TlsFault | undefined): string {
-    if (code === 'TLS_PLAIN_PORT') return `it does not encrypt: it is stopping, is not a copy, or is ${OLD_COPY}`;
+    if (code === 'TLS_PLAIN_PORT')
+      return `it does not encrypt: it is stopping, is not an instance, or is ${OLD_INSTANCE}`;
     if (!reason.includes(OTHER_SECRET)) return reason;
-    const rotation = ' (a new secret can come first only once every copy accepts it)';
+    const rotation = ' (a new secret can come first only once every instance accepts it)';
     return `authentication failed, so check the options name and secret${this.#login.secrets.length > 1 ? rotation : ''}`;
   }
 
@@ -102,9 +103,9 @@ export class FleetSockets {
       return this.#untracking(() => socket, accept(socket));
     }
     socket.destroy();
-    // While it probes, it is about to find an old copy by itself.
+    // While it probes, it is about to find an old instance by itself.
     if (this.#plaintext === 'refused')
-      refused(`${hostOf(socket)}: it does not encrypt: it is not a copy, or is ${OLD_COPY}`);
+      refused(`${hostOf(socket)}: it does not encrypt: it is not an instance, or is ${OLD_INSTANCE}`);
     return IGNORED;
   }
 

@@ -74,7 +74,7 @@ export function addressedAuth(id: number, { name, secrets }: FleetLogin, random:
   const loginTo = (server: number): SaslLogin => ({ username: `${name}/${server}`, password: secrets[0] });
   const login = loginTo(id);
   const rejection =
-    'another copy has this address now, or the secrets differ in a trailing newline or other white space';
+    'another instance has this address now, or the secrets differ in a trailing newline or other white space';
   return { login, loginTo, rejection, users: new Map([[login.username, secrets]]), isRequired: true, random };
 }
 

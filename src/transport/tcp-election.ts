@@ -483,8 +483,8 @@ export class ElectionManager {
       peer.knockedFrom = this.#dialAddressOf(header, connection.socket.remote);
       peer.wanted = true;
       if (peer.link !== null) {
-        // But the knock might be older than the link, however long its authentication has taken. Dropping the link could
-        // then repeat forever.
+        // But the knock might be older than the link, however long its authentication has taken. Dropping the link
+        // could then repeat forever.
         if (acceptedAt - peer.linkSince < KNOCK_TIMEOUT) return;
         this.#drop(peer, 'the other server has lost its connection');
       }
@@ -496,8 +496,8 @@ export class ElectionManager {
 
   /**
    * The address of a connecting server, if reconfiguration is enabled: its source address and the port in its header,
-   * so that it cannot make this server connect to a third machine. A copy of a fleet has authenticated, and announces
-   * an address at which it is reachable, while its source address might be that of a proxy.
+   * so that it cannot make this server connect to a third machine. An instance of a fleet has authenticated, and
+   * announces an address at which it is reachable, while its source address might be that of a proxy.
    */
   #dialAddressOf({ sid, addresses }: ElectionHeader, remote: string): DialAddress | null {
     const [, host, digits] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(addresses[0] ?? '') ?? [];
@@ -506,9 +506,9 @@ export class ElectionManager {
     // A wildcard address, such as 0.0.0.0, is in no certificate.
     const name = /^[0.:]*$/.test(host) ? undefined : host;
     const source = remote.slice(0, remote.lastIndexOf(':'));
-    // A copy announces a loopback address until it knows its own.
-    const isCopy = this.#options.logins?.loginTo !== undefined && name !== undefined && !isLoopback(host);
-    return { id: sid, host: isCopy ? host : source, quorumPort: 0, electionPort: port, name };
+    // An instance announces a loopback address until it knows its own.
+    const isInstance = this.#options.logins?.loginTo !== undefined && name !== undefined && !isLoopback(host);
+    return { id: sid, host: isInstance ? host : source, quorumPort: 0, electionPort: port, name };
   }
 
   /** A server outside the ensemble. */

@@ -82,7 +82,7 @@ export interface ZabContext {
   readonly out: Outbox;
   readonly app: StateMachine;
   now: number;
-  /** Whether it learns of new members outside elections too, as a copy of a fleet does. */
+  /** Whether it learns of new members outside elections too, as an instance of a fleet does. */
   readonly isGuided?: boolean;
   /** Whether every requested write is durable. Only then does `history` show the final epochs. */
   readonly isDurable: boolean;

@@ -64,7 +64,7 @@ export interface Extension {
   readonly diverged?: string;
 
   // With a PING in a fleet, whenever it has changed. From a learner:
-  /** Whether the copy is shutting down. */
+  /** Whether the instance is shutting down. */
   readonly leaving?: boolean;
   /** Its current addresses, as a line of the configuration. */
   readonly entry?: string;

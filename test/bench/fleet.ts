@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePortRanges } from '../../examples/support/ports.ts';
 import { Child, sharedNow } from '../../examples/support/processes.ts';
-import type { CopyHandlers } from './fleet-copy.ts';
+import type { InstanceHandlers } from './fleet-instance.ts';
 import { type Result, type Row, TURN, tenths, whole } from './report.ts';
 import { Histogram, spread } from './stats.ts';
 
@@ -15,7 +15,7 @@ const LOADS = [
 ];
 
 const LOCKS = 100;
-/** The longest period of anything that an idle copy does, in ms. */
+/** The longest period of anything that an idle instance does, in ms. */
 const IDLE_TIME = 20_000;
 
 type Fleet = Awaited<ReturnType<typeof startFleet>>;
@@ -24,10 +24,10 @@ type Figure = readonly [what: string, unit: string, value: number];
 export const fleet: Row = {
   name: 'fleet',
   how:
-    'Identical copies with three voters and empty directories call createEnsembleNode at the same time. A follower ' +
+    'Identical instances with three voters and empty directories call createEnsembleNode at the same time. A follower ' +
     "then writes 100 bytes at a time, and the leader's CPU time is divided by the number of writes. The control is the " +
     'other follower, whose work is the same in every fleet: it shows the cost of sharing the processors. The lag is the ' +
-    "time from the leader's watch event to an observer's. Idle figures are sums over all copies. Packets are those " +
+    "time from the leader's watch event to an observer's. Idle figures are sums over all instances. Packets are those " +
     'of the loopback interface, on Linux only, so nothing else should use it.',
   run: async ({ folder, quick }) => {
     const results: Result[] = [];
@@ -36,7 +36,7 @@ export const fleet: Row = {
       for (let run = 0; run < (quick ? 1 : 3); run++) runs.push(await measure(folder, size));
       for (const [i, [what, unit]] of runs[0].entries()) {
         const value = spread(runs.map((figures) => figures[i][2]));
-        results.push({ what: `${size} copies: ${what}`, unit, value, show: value.median < 100 ? tenths : whole });
+        results.push({ what: `${size} instances: ${what}`, unit, value, show: value.median < 100 ? tenths : whole });
       }
     }
     return results;
@@ -54,7 +54,7 @@ const SECRET_LOADS = [
 export const secret: Row = {
   name: 'secret',
   how:
-    'A follower of three identical copies with a secret writes in a closed loop. With --against and release 0.3.0, ' +
+    'A follower of three identical instances with a secret writes in a closed loop. With --against and release 0.3.0, ' +
     'which does not encrypt, it shows the cost of the encryption.',
   run: async ({ folder }) => {
     const results: Result[] = [];
@@ -79,12 +79,13 @@ async function* writesOfFleet(folder: string, turns: number): AsyncGenerator<Res
 
 async function measure(folder: string, size: number): Promise<Figure[]> {
   await using fleet = await startFleet(folder, size);
-  const { copies, leader, follower, bystander, observers } = fleet;
-  const cpu = (): Promise<number[]> => Promise.all([leader, bystander].map((copy) => copy.call('cpu', undefined)));
+  const { instances, leader, follower, bystander, observers } = fleet;
+  const cpu = (): Promise<number[]> =>
+    Promise.all([leader, bystander].map((instance) => instance.call('cpu', undefined)));
   const run = async (load: (typeof LOADS)[number]): Promise<Figure[]> => {
     const before = await cpu();
     await follower.call('write', load);
-    await Promise.all(copies.map((copy) => copy.call('sync', undefined)));
+    await Promise.all(instances.map((instance) => instance.call('sync', undefined)));
     const costs = (await cpu()).map((time, i) => (time - before[i]) / load.count);
     return ['leader', 'control'].map((who, i) => [`${who} CPU per write, ${load.inFlight} in flight`, 'µs', costs[i]]);
   };
@@ -100,9 +101,9 @@ async function measure(folder: string, size: number): Promise<Figure[]> {
 
 async function lag({ leader, follower, observers }: Fleet): Promise<Figure[]> {
   const traced = [leader, ...observers];
-  await Promise.all(traced.map((copy) => copy.call('beginTrace', undefined)));
+  await Promise.all(traced.map((instance) => instance.call('beginTrace', undefined)));
   await follower.call('write', LOADS[0]);
-  const [committed, ...seen] = await Promise.all(traced.map((copy) => copy.call('endTrace', undefined)));
+  const [committed, ...seen] = await Promise.all(traced.map((instance) => instance.call('endTrace', undefined)));
   const lags = new Histogram();
   for (const times of seen) for (const [i, time] of times.entries()) lags.add(time - committed[i]);
   return [
@@ -113,16 +114,16 @@ async function lag({ leader, follower, observers }: Fleet): Promise<Figure[]> {
 
 async function lockHandOver({ observers }: Fleet): Promise<Figure> {
   const rivals = observers.slice(0, 2);
-  const contend = (): Promise<unknown> => Promise.all(rivals.map((copy) => copy.call('lock', LOCKS)));
+  const contend = (): Promise<unknown> => Promise.all(rivals.map((instance) => instance.call('lock', LOCKS)));
   await contend();
   const begin = sharedNow();
   await contend();
   return ['a lock that two observers contend for, per hold', 'ms', (sharedNow() - begin) / (rivals.length * LOCKS)];
 }
 
-async function idle({ copies }: Fleet): Promise<Figure[]> {
+async function idle({ instances }: Fleet): Promise<Figure[]> {
   const sample = async (): Promise<Figure[]> => {
-    const times = await Promise.all(copies.map((copy) => copy.call('cpu', undefined)));
+    const times = await Promise.all(instances.map((instance) => instance.call('cpu', undefined)));
     const cpu: Figure = ['idle CPU', 'ms/s', times.reduce((a, b) => a + b) / 1000];
     const lo = /\blo: *(\d+) +(\d+)/.exec(await readFile('/proc/net/dev', 'utf8').catch(() => ''));
     if (lo === null) return [cpu];
@@ -136,22 +137,26 @@ async function idle({ copies }: Fleet): Promise<Figure[]> {
 async function startFleet(folder: string, size: number) {
   const root = await mkdtemp(join(folder, 'zab-fleet-'));
   const discover = (await freePortRanges(size, 3)).map((port) => `127.0.0.1:${port}`);
-  const copies = discover.map((name) => new Child<CopyHandlers>(name, new URL('./fleet-copy.ts', import.meta.url)));
+  const instances = discover.map(
+    (name) => new Child<InstanceHandlers>(name, new URL('./fleet-instance.ts', import.meta.url)),
+  );
   const close = async (): Promise<void> => {
-    await Promise.all(copies.map((copy) => copy.kill()));
+    await Promise.all(instances.map((instance) => instance.kill()));
     await rm(root, { recursive: true, force: true });
   };
   try {
-    await Promise.all(copies.map((copy) => copy.call('loaded', undefined)));
+    await Promise.all(instances.map((instance) => instance.call('loaded', undefined)));
     const options = { discover, secret: randomBytes(32).toString('hex') };
     const begin = sharedNow();
-    await Promise.all(copies.map((copy, i) => copy.call('start', { ...options, dataDir: join(root, `${i}`) })));
+    await Promise.all(
+      instances.map((instance, i) => instance.call('start', { ...options, dataDir: join(root, `${i}`) })),
+    );
     const formedIn = sharedNow() - begin;
-    const roles = await Promise.all(copies.map((copy) => copy.call('role', undefined)));
-    const [leader, follower] = [copies[roles.indexOf('leading')], copies[roles.indexOf('following')]];
-    const observers = copies.filter((_, i) => roles[i] === 'observing');
-    const bystander = copies[roles.lastIndexOf('following')];
-    return { copies, leader, follower, bystander, observers, formedIn, [Symbol.asyncDispose]: close };
+    const roles = await Promise.all(instances.map((instance) => instance.call('role', undefined)));
+    const [leader, follower] = [instances[roles.indexOf('leading')], instances[roles.indexOf('following')]];
+    const observers = instances.filter((_, i) => roles[i] === 'observing');
+    const bystander = instances[roles.lastIndexOf('following')];
+    return { instances, leader, follower, bystander, observers, formedIn, [Symbol.asyncDispose]: close };
   } catch (error) {
     await close();
     throw error;

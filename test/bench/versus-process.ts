@@ -3,18 +3,21 @@ import { answerCalls } from '../../examples/support/processes.ts';
 import { leanEtcdClient } from './etcd-lean.ts';
 import { type Operations, perform, VALUE, type Work } from './versus-work.ts';
 
-/* An application of the row `versus`: a copy of a fleet, or a client of etcd. It loads only the library of its side. */
+/*
+ * An application of the row `versus`: an instance of a fleet, or a client of etcd. It loads only the library of its
+ * side.
+ */
 
 let node: EnsembleNode;
 let operations: Operations;
 
 const handlers = {
-  async startCopy(options: FleetOptions) {
+  async startInstance(options: FleetOptions) {
     const { createEnsembleNode } = await import('zab-ensemble');
     node = await createEnsembleNode({ ...options, logger: () => {} });
   },
   role: () => node.role,
-  async useCopy() {
+  async useInstance() {
     const { Lock } = await import('zab-ensemble/recipes');
     await node.session.create('/key', VALUE);
     const lock = new Lock(node.session, '/lock');

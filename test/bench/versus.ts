@@ -118,17 +118,19 @@ class Stage implements AsyncDisposable {
 
   async fleet(name: string, thread: boolean): Promise<Side> {
     const discover = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`);
-    const copies = discover.map((address) => this.#application(address));
+    const instances = discover.map((address) => this.#application(address));
     const options = { discover, thread, secret: randomBytes(32).toString('hex') };
     await Promise.all(
-      copies.map((copy, i) => copy.call('startCopy', { ...options, dataDir: join(this.root, `${name} ${i}`) })),
+      instances.map((instance, i) =>
+        instance.call('startInstance', { ...options, dataDir: join(this.root, `${name} ${i}`) }),
+      ),
     );
     const application = await until('three voters', async () => {
-      const roles = await Promise.all(copies.map((copy) => copy.call('role', undefined)));
-      return roles.filter((role) => role === 'following').length === 2 && copies[roles.indexOf('following')];
+      const roles = await Promise.all(instances.map((instance) => instance.call('role', undefined)));
+      return roles.filter((role) => role === 'following').length === 2 && instances[roles.indexOf('following')];
     });
-    await application.call('useCopy', undefined);
-    const others = copies.filter((copy) => copy !== application).map(({ pid }) => pid);
+    await application.call('useInstance', undefined);
+    const others = instances.filter((instance) => instance !== application).map(({ pid }) => pid);
     const follows = async (): Promise<boolean> => (await application.call('role', undefined)) === 'following';
     return { name, isEtcd: false, application, others, follows };
   }

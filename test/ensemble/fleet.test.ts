@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePortRanges, freePorts } from '../../examples/support/ports.ts';
 import { Exchange } from '../../src/fleet/exchange.ts';
-import type { CopyStatus } from '../../src/fleet/status.ts';
+import type { InstanceStatus } from '../../src/fleet/status.ts';
 import type { EnsembleNode, FleetOptions } from '../../src/index.ts';
 import { connect, createEnsembleNode, fileStorage, nodeSockets, systemClock, systemRandom } from '../../src/index.ts';
 import { readZooCfg } from '../../src/nodejs/zoo-cfg/zoo-cfg-file.ts';
@@ -16,7 +16,7 @@ import { forceMembers } from '../../src/zoo-cfg/forced-members.ts';
 import { Authority } from '../tls/certificates.ts';
 import { eventually, failureOf, within } from './client.ts';
 
-/* Identical copies on real sockets and disks. test/fleet has their behaviour under faults, in simulated time. */
+/* Identical instances on real sockets and disks. test/fleet has their behaviour under faults, in simulated time. */
 
 let root: string;
 const nodes: EnsembleNode[] = [];
@@ -34,12 +34,15 @@ const listOf = (ports: readonly number[]): string[] => ports.map((port) => `127.
 
 async function start(directory: string | number, options: Omit<FleetOptions, 'dataDir'>): Promise<EnsembleNode> {
   const dataDir = join(root, `${directory}`);
-  const node = await within('a copy starts', createEnsembleNode({ name: 'shop', secret: 's', dataDir, ...options }));
+  const node = await within(
+    'an instance starts',
+    createEnsembleNode({ name: 'shop', secret: 's', dataDir, ...options }),
+  );
   nodes.push(node);
   return node;
 }
 
-/** Starts a copy and cancels it when it logs why it waits. */
+/** Starts an instance and cancels it when it logs why it waits. */
 async function waitReason(directory: string, options: Omit<FleetOptions, 'dataDir'>): Promise<string> {
   const ending = new AbortController();
   const logger = (_level: string, text: string) => text.includes('waiting to start') && ending.abort(text);
@@ -49,7 +52,7 @@ async function waitReason(directory: string, options: Omit<FleetOptions, 'dataDi
   return ending.signal.reason;
 }
 
-test('copies on one machine each take an entry of the list, and restart in another order', async () => {
+test('instances on one machine each take an entry of the list, and restart in another order', async () => {
   const discover = listOf(await slots(4));
   const before = await Promise.all([0, 1, 2, 3].map((i) => start(i, { discover, thread: i === 0 })));
   await before[0].session.create('/kept');
@@ -62,7 +65,7 @@ test('copies on one machine each take an entry of the list, and restart in anoth
   );
 });
 
-test('copies find their own addresses, use TLS, and repair a corrupt member', async () => {
+test('instances find their own addresses, use TLS, and repair a corrupt member', async () => {
   const [ports, [metricsPort]] = [await slots(3), await freePorts(1)];
   const authority = new Authority('fleet');
   const quorumTls = {
@@ -88,7 +91,7 @@ test('copies find their own addresses, use TLS, and repair a corrupt member', as
   await eventually('the gauge is exported', async () => /^failures_tolerated 1/m.test(await metrics()));
 });
 
-test('a copy with another secret or name neither joins nor founds an ensemble', async () => {
+test('an instance with another secret or name neither joins nor founds an ensemble', async () => {
   const ports = await slots(3);
   const member = await start(0, { discover: listOf([ports[0]]), voters: 1 });
   const reasons = await Promise.all(
@@ -139,7 +142,7 @@ test('a secret does not bypass a wrapper of the sockets', async () => {
   });
 });
 
-test('a directory that does not belong to this copy is refused and left alone', async () => {
+test('a directory that does not belong to this instance is refused and left alone', async () => {
   const ports = await slots(2);
   const alone = { discover: listOf([ports[0]]), voters: 1 };
   const member = await start('member', alone);
@@ -178,7 +181,7 @@ test('bad input on the discovery port closes only that connection', async () => 
       Exchange.dial(
         { ...parts, login },
         { host: '127.0.0.1', port },
-        () => request as CopyStatus,
+        () => request as InstanceStatus,
         resolve,
         () => {},
       );
@@ -196,7 +199,7 @@ test('bad input on the discovery port closes only that connection', async () => 
   expect(await send(valid)).toMatchObject({ id: node.id, leader: { failuresTolerated: 0 } });
 });
 
-test('copies of two ensembles with one name report each other', async () => {
+test('instances of two ensembles with one name report each other', async () => {
   const ports = await slots(2);
   const first = await start(0, { discover: listOf([ports[0]]), voters: 1 });
   await (await start(1, { discover: listOf([ports[1]]), voters: 1 })).stop();
@@ -212,15 +215,15 @@ test('the survivor of a lost majority is forced, and the fleet grows back around
   const survivor = before.findIndex(({ role }) => role === 'leading');
   await before[survivor].session.create('/kept');
   await Promise.all(before.map((node) => node.stop()));
-  await writeFile(join(root, 'copy.cfg'), `dataDir=${join(root, `${survivor}`)}`);
-  const { options: stopped } = await readZooCfg(join(root, 'copy.cfg'));
+  await writeFile(join(root, 'instance.cfg'), `dataDir=${join(root, `${survivor}`)}`);
+  const { options: stopped } = await readZooCfg(join(root, 'instance.cfg'));
   const parts = { storage: fileStorage({ dataDir: stopped.dataDir! }), clock: systemClock(), logger: () => {} };
   await forceMembers({ ...stopped, ...parts }, [stopped.id], true);
 
   // Its discovery returns only when the others have stored an ensemble, so they ask it before it has loaded its data.
   const hasChosen = (name: string) => existsSync(join(root, name, 'zab-ensemble.copy'));
   const discover = () =>
-    eventually('a copy has chosen', () => ['new1', 'new2'].some(hasChosen)).then(() => options.discover);
+    eventually('an instance has chosen', () => ['new1', 'new2'].some(hasChosen)).then(() => options.discover);
   const [own, ...free] = ports.map((port) => ({ host: '127.0.0.1', port }));
   const [first, ...others] = await Promise.all([
     start(survivor, { discover, ...own }),
@@ -245,7 +248,7 @@ test.each<[object, string]>([
   [{ discover: '' }, 'option discover: must name at least one host'],
   [{ discover: 'http://app' }, 'option discover: '],
   [{ discover: [1] }, 'option discover: must be a string or a list of strings'],
-  [{ discover: '127.0.0.1:3001,127.0.0.1:3002' }, 'overlap, because each copy uses 3 consecutive ports'],
+  [{ discover: '127.0.0.1:3001,127.0.0.1:3002' }, 'overlap, because each instance uses 3 consecutive ports'],
   [{ voters: 0 }, 'option voters: '],
   [{ voters: '3' }, 'option voters: must be a number'],
   [{ secret: '' }, 'option secret: must not be empty'],
@@ -254,7 +257,7 @@ test.each<[object, string]>([
   [{ host: '0.0.0.0' }, 'option host: '],
   [{ id: 1 }, 'option id: not available with discover'],
   [{ dataDir: undefined }, 'option dataDir: required with discover'],
-  [{ admin: { port: 2882 } }, "option admin.port: must be outside a copy's ports 2880 to 2882"],
+  [{ admin: { port: 2882 } }, "option admin.port: must be outside an instance's ports 2880 to 2882"],
   [{ tickTime: -1 }, 'option tickTime: '],
 ])('%j is refused before anything starts', async (wrong, message) => {
   await expect(start(0, { discover: '127.0.0.1', ...wrong })).rejects.toMatchObject({

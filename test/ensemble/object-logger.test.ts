@@ -33,7 +33,7 @@ const line = (level: LogLevel, text: string, fields: object = {}): unknown[] => 
   expect.stringContaining(text),
 ];
 
-test.for([false, true])('a copy logs to an object, with thread: %s', async (thread) => {
+test.for([false, true])('an instance logs to an object, with thread: %s', async (thread) => {
   const logger = new Recorder();
   const [port] = await freePortRanges(1, 3);
   const fleet = { discover: `127.0.0.1:${port}`, voters: 1, secret: randomBytes(32).toString('hex') };
@@ -42,7 +42,7 @@ test.for([false, true])('a copy logs to an object, with thread: %s', async (thre
   node.watch('/watched', () => Promise.reject(error));
   await node.session.create('/watched');
   await eventually('the audit line', () => logger.calls.some(([, , text]) => `${text}`.includes('znode=/watched')));
-  expect(logger.calls).toContainEqual(line('info', 'starting as a copy', { server: node.id }));
+  expect(logger.calls).toContainEqual(line('info', 'starting as an instance', { server: node.id }));
   expect(logger.calls).toContainEqual(line('info', 'recovered to', { server: node.id }));
   expect(logger.calls).toContainEqual(line('error', 'a listener of the application failed', { err: error }));
 });

@@ -17,10 +17,10 @@ const REFUSAL = {
 
 type Start = (more?: Partial<FleetOptions>, create?: typeof createEnsembleNode) => Promise<EnsembleNode>;
 
-describe.each(['a single server', 'a copy'])('%s', (kind) => {
+describe.each(['a single server', 'an instance'])('%s', (kind) => {
   async function starter(dataDir = scratch()('data')): Promise<Start> {
     const [port] = await freePortRanges(1, 3);
-    const fleet = kind === 'a copy' && {
+    const fleet = kind === 'an instance' && {
       discover: `127.0.0.1:${port}`,
       voters: 1,
       secret: randomBytes(32).toString('hex'),

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import type { Sockets } from '../../src/seams/sockets.ts';
-import { type SimCopy, World } from '../sim/fleet/world.ts';
+import { type SimInstance, World } from '../sim/fleet/world.ts';
 
-/* How copies find each other and their own addresses, in simulated time. */
+/* How instances find each other and their own addresses, in simulated time. */
 
-async function started(size: number, seed = 1, prepare = (_copy: SimCopy): void => {}): Promise<World> {
+async function started(size: number, seed = 1, prepare = (_instance: SimInstance): void => {}): Promise<World> {
   const world = new World({ seed, voters: 3, writes: true });
-  const copies = Array.from({ length: size }, () => world.add());
-  copies.forEach(prepare);
-  for (const copy of copies) world.boot(copy);
+  const instances = Array.from({ length: size }, () => world.add());
+  instances.forEach(prepare);
+  for (const instance of instances) world.boot(instance);
   await world.settle();
   return world;
 }
@@ -16,10 +16,10 @@ async function started(size: number, seed = 1, prepare = (_copy: SimCopy): void 
 const until = (world: World, condition: () => boolean, within = 60_000) =>
   world.kernel.until(condition, within, () => `${condition}`);
 const hasLine = (world: World, pattern: RegExp): boolean => world.lines.some((line) => pattern.test(line));
-const follower = (world: World): SimCopy => world.copies.find(({ node }) => node?.role === 'following')!;
+const follower = (world: World): SimInstance => world.instances.find(({ node }) => node?.role === 'following')!;
 
-/** The hosts to which a copy connects from its next start on. */
-function dialledBy({ sockets }: SimCopy): string[] {
+/** The hosts to which an instance connects from its next start on. */
+function dialledBy({ sockets }: SimInstance): string[] {
   const hosts: string[] = [];
   const { connect } = sockets;
   sockets.connect = (host, ...rest) => {
@@ -29,7 +29,7 @@ function dialledBy({ sockets }: SimCopy): string[] {
   return hosts;
 }
 
-test('30 copies form one ensemble without a reconfiguration', async () => {
+test('30 instances form one ensemble without a reconfiguration', async () => {
   using world = new World({ seed: 1, voters: 3 });
   for (let i = 0; i < 30; i++) world.boot(world.add());
   await world.settle(3000);
@@ -37,12 +37,12 @@ test('30 copies form one ensemble without a reconfiguration', async () => {
 });
 
 test.each([1, 2, 3, 4, 5, 6])(
-  '10 copies that start at random times all tolerate a failure soon (seed %i)',
+  '10 instances that start at random times all tolerate a failure soon (seed %i)',
   async (seed) => {
     using world = new World({ seed, voters: 3 });
     for (let i = 0; i < 10; i++) {
-      const copy = world.add();
-      world.kernel.after(world.chance.below(300), null, 'start', () => world.boot(copy));
+      const instance = world.add();
+      world.kernel.after(world.chance.below(300), null, 'start', () => world.boot(instance));
     }
     await world.settle(3000);
   },
@@ -62,14 +62,14 @@ test('a refused clone does not become the address of its original', async () => 
   await until(world, () => world.leader !== undefined, 1000);
 });
 
-/** Starts a fleet, and a single copy of another with the same name and secret. */
-async function twoFleets(): Promise<{ world: World; own: string[]; stranger: SimCopy; dialled: string[] }> {
+/** Starts a fleet, and a single instance of another with the same name and secret. */
+async function twoFleets(): Promise<{ world: World; own: string[]; stranger: SimInstance; dialled: string[] }> {
   const world = await started(3);
-  const own = world.copies.map(({ address }) => address);
+  const own = world.instances.map(({ address }) => address);
   const stranger = world.add();
   const dialled = dialledBy(stranger);
-  world.copies.pop();
-  world.dns = (copy) => (copy === stranger ? [stranger.address] : own);
+  world.instances.pop();
+  world.dns = (instance) => (instance === stranger ? [stranger.address] : own);
   const { ensembleId } = world;
   // The invariants of the world are those of one ensemble.
   const fail = world.kernel.fail.bind(world.kernel);
@@ -82,14 +82,14 @@ async function twoFleets(): Promise<{ world: World; own: string[]; stranger: Sim
   return { world, own, stranger, dialled };
 }
 
-test('a new copy joins the ensemble at most of its addresses, and the two fleets forget each other', async () => {
+test('a new instance joins the ensemble at most of its addresses, and the two fleets forget each other', async () => {
   const { world, own, stranger, dialled } = await twoFleets();
   using _ = world;
   const fresh = world.add();
   const accurate = world.dns;
-  world.dns = (copy) => (copy === fresh ? [stranger.address, ...own] : accurate(copy));
+  world.dns = (instance) => (instance === fresh ? [stranger.address, ...own] : accurate(instance));
   // The stranger responds first.
-  for (const { machine } of world.copies.slice(0, 3)) machine.pause(300);
+  for (const { machine } of world.instances.slice(0, 3)) machine.pause(300);
   world.boot(fresh);
   await until(world, () => fresh.isReady);
   expect(fresh.node!.ensembleId).toBe(world.ensembleId);
@@ -101,12 +101,12 @@ test('a new copy joins the ensemble at most of its addresses, and the two fleets
   expect(new Set(dialled)).toEqual(new Set([stranger.address]));
 });
 
-test('a new copy waits while its addresses are divided between two ensembles', async () => {
+test('a new instance waits while its addresses are divided between two ensembles', async () => {
   const { world, own, stranger } = await twoFleets();
   using _ = world;
   const fresh = world.add();
   const accurate = world.dns;
-  world.dns = (copy) => (copy === fresh ? [stranger.address, own[0]] : accurate(copy));
+  world.dns = (instance) => (instance === fresh ? [stranger.address, own[0]] : accurate(instance));
   world.boot(fresh);
   await until(world, () => hasLine(world, /waiting to start: discovery leads to the ensembles \w+ and \w+/));
   expect(fresh.node).toBeNull();
@@ -115,12 +115,12 @@ test('a new copy waits while its addresses are divided between two ensembles', a
   expect(fresh.node!.ensembleId).toBe(world.ensembleId);
 });
 
-test('a new copy with a slow lookup does not join a fleet that remembers its address', async () => {
+test('a new instance with a slow lookup does not join a fleet that remembers its address', async () => {
   const { world, stranger } = await twoFleets();
   using _ = world;
   const fresh = world.add();
   const accurate = world.dns;
-  world.dns = (copy) => [...accurate(copy)!, ...(copy === stranger ? [fresh.address] : [])];
+  world.dns = (instance) => [...accurate(instance)!, ...(instance === stranger ? [fresh.address] : [])];
   fresh.lookupDelay = 7000;
   world.boot(fresh);
   await until(world, () => fresh.node !== null);
@@ -128,34 +128,34 @@ test('a new copy with a slow lookup does not join a fleet that remembers its add
   expect(fresh.node!.ensembleId).toBe(world.ensembleId);
 });
 
-/** Makes every incoming connection of a copy arrive from `source`, as behind a proxy on its machine. */
+/** Makes every incoming connection of an instance arrive from `source`, as behind a proxy on its machine. */
 const behindProxy =
-  (source: (copy: SimCopy) => string) =>
-  (copy: SimCopy): void => {
-    const { listen, connect } = copy.sockets;
+  (source: (instance: SimInstance) => string) =>
+  (instance: SimInstance): void => {
+    const { listen, connect } = instance.sockets;
     const proxied: Pick<Sockets, 'listen' | 'connect'> = {
       listen: (host, port, accept, ...rest) =>
-        listen(host, port, (socket) => accept(Object.assign(socket, { remote: `${source(copy)}:40000` })), ...rest),
-      connect: (...route) => Object.assign(connect(...route), { localAddress: copy.address }),
+        listen(host, port, (socket) => accept(Object.assign(socket, { remote: `${source(instance)}:40000` })), ...rest),
+      connect: (...route) => Object.assign(connect(...route), { localAddress: instance.address }),
     };
-    Object.assign(copy.sockets, proxied);
+    Object.assign(instance.sockets, proxied);
   };
 
 test.each([
   ['loopback', behindProxy(() => '127.0.0.6')],
   ['the address of their receiver', behindProxy(({ address }) => address)],
-])('unlisted copies join at their own addresses if connections arrive from %s', async (_, prepare) => {
+])('unlisted instances join at their own addresses if connections arrive from %s', async (_, prepare) => {
   using world = await started(3, 1, prepare);
-  const listed = world.copies.map(({ address }) => address);
+  const listed = world.instances.map(({ address }) => address);
   world.dns = () => listed;
   // The server with the lower id asks the other to connect to it.
-  const lowest = Math.min(...world.copies.map(({ id }) => id!));
+  const lowest = Math.min(...world.instances.map(({ id }) => id!));
   do {
-    const copy = world.add();
-    prepare(copy);
-    world.boot(copy);
+    const instance = world.add();
+    prepare(instance);
+    world.boot(instance);
     await world.settle(5000);
-  } while (world.copies.at(-1)!.id! > lowest);
+  } while (world.instances.at(-1)!.id! > lowest);
 });
 
 test.each([30_000, 31_000, 32_000, 33_000, 34_000, 120_500])(
@@ -164,12 +164,12 @@ test.each([30_000, 31_000, 32_000, 33_000, 34_000, 120_500])(
     using world = await started(3);
     const accurate = world.dns;
     world.network.backoff = true;
-    world.dns = (copy) => [...accurate(copy)!, '10.9.9.9'];
-    for (const copy of world.copies) {
-      world.crash(copy, 'power');
-      world.move(copy, world.newAddress());
-      world.network.isolate(copy.machine.id);
-      world.boot(copy);
+    world.dns = (instance) => [...accurate(instance)!, '10.9.9.9'];
+    for (const instance of world.instances) {
+      world.crash(instance, 'power');
+      world.move(instance, world.newAddress());
+      world.network.isolate(instance.machine.id);
+      world.boot(instance);
     }
     await world.kernel.sleep(outage);
     world.network.heal();
@@ -180,7 +180,7 @@ test.each([30_000, 31_000, 32_000, 33_000, 34_000, 120_500])(
 
 test('an announcement that is lost is repeated', async () => {
   using world = await started(4);
-  const observer = world.copies.find(({ node }) => node?.role === 'observing')!;
+  const observer = world.instances.find(({ node }) => node?.role === 'observing')!;
   const tolerated = () => observer.node!.metrics().failuresTolerated;
   const victim = follower(world);
   world.crash(victim);
@@ -193,10 +193,10 @@ test('an announcement that is lost is repeated', async () => {
   await until(world, () => tolerated() === 1, 1000);
 });
 
-test('a serving copy logs that discovery hangs, and that it has recovered', async () => {
+test('a serving instance logs that discovery hangs, and that it has recovered', async () => {
   using world = await started(3);
   world.dnsDelay = () => 1e9;
-  await until(world, () => hasLine(world, /^discovery finds no copies: discover is not returning$/));
+  await until(world, () => hasLine(world, /^discovery finds no instances: discover is not returning$/));
   world.dnsDelay = () => 1;
   await until(world, () => hasLine(world, /^discovery works again$/));
 });

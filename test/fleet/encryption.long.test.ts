@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { rotation } from '../sim/fleet/rollout.ts';
-import { type Deployment, type SimCopy, World } from '../sim/fleet/world.ts';
+import { type Deployment, type SimInstance, World } from '../sim/fleet/world.ts';
 
 /* The upgrade to encryption and the rotation of secrets, in simulated time. */
 
@@ -17,68 +17,68 @@ async function started(deployment: Deployment, size = 3, thread = false): Promis
   return world;
 }
 
-function restart(world: World, copy: SimCopy, deployment: Deployment): void {
+function restart(world: World, instance: SimInstance, deployment: Deployment): void {
   world.deployment = deployment;
-  world.crash(copy);
-  world.boot(copy);
+  world.crash(instance);
+  world.boot(instance);
 }
 
-/** Does not wait for the other copies. */
-function restarted(world: World, copy: SimCopy, deployment: Deployment): Promise<unknown> {
-  restart(world, copy, deployment);
+/** Does not wait for the other instances. */
+function restarted(world: World, instance: SimInstance, deployment: Deployment): Promise<unknown> {
+  restart(world, instance, deployment);
   return world.kernel.until(
-    () => copy.isReady,
+    () => instance.isReady,
     15_000,
     () => 'ready',
   );
 }
 
-async function roll(world: World, deployment: Deployment, copies = world.copies): Promise<void> {
-  for (const copy of copies) {
-    restart(world, copy, deployment);
+async function roll(world: World, deployment: Deployment, instances = world.instances): Promise<void> {
+  for (const instance of instances) {
+    restart(world, instance, deployment);
     await world.settle(15_000);
   }
 }
 
 const count = (world: World, pattern: RegExp): number => world.lines.filter((line) => pattern.test(line)).length;
-const isSealed = ({ disk }: SimCopy): boolean =>
+const isSealed = ({ disk }: SimInstance): boolean =>
   Buffer.from(disk.get('/data/zab-ensemble.copy')!).includes('"isSealed":true');
 
 const sealed = (world: World) =>
   world.kernel.until(
-    () => world.copies.every(isSealed),
+    () => world.instances.every(isSealed),
     50_000,
     () => 'sealed',
   );
 
-/** Starts one more copy, and expects that it does not get in. */
+/** Starts one more instance, and expects that it does not get in. */
 async function expectRefused(world: World, deployment: Deployment): Promise<void> {
   const before = world.deployment;
-  const copy = world.add();
+  const instance = world.add();
   world.deployment = deployment;
-  world.boot(copy);
+  world.boot(instance);
   world.deployment = before;
   await world.kernel.sleep(45_000);
-  expect(copy.node).toBeNull();
-  world.destroy(copy);
+  expect(instance.node).toBeNull();
+  world.destroy(instance);
   await world.settle();
 }
 
-test('a new fleet never uses plaintext, and refuses an old copy', async () => {
+test('a new fleet never uses plaintext, and refuses an old instance', async () => {
   using world = await started(NEW, 4);
-  expect(world.copies.map(isSealed)).toEqual([true, true, true, true]);
+  expect(world.instances.map(isSealed)).toEqual([true, true, true, true]);
   expect(world.plaintextConnections).toBe(0);
   await expectRefused(world, OLD);
   expect(count(world, /does not encrypt: .*release 0\.3\.0/)).toBeGreaterThan(0);
 });
 
-test.each([false, true])('an upgrade ends plaintext with its last copy, for good (thread: %s)', async (thread) => {
+test.each([false, true])('an upgrade ends plaintext with its last instance, for good (thread: %s)', async (thread) => {
   using world = await started(OLD, 4, thread);
   world.lines.length = 0;
-  await roll(world, NEW, world.copies.slice(1));
+  await roll(world, NEW, world.instances.slice(1));
   await world.kernel.sleep(60_000);
   expect([count(world, SEALED), count(world, /does not encrypt, so plaintext is accepted/)]).toEqual([0, 3]);
-  await roll(world, NEW, world.copies.slice(0, 1));
+  await roll(world, NEW, world.instances.slice(0, 1));
   await sealed(world);
   await world.kernel.until(
     () => count(world, SEALED) === 4,
@@ -89,14 +89,14 @@ test.each([false, true])('an upgrade ends plaintext with its last copy, for good
   // Every handshake is now broken off, as by an attacker or by the old release.
   const before = world.plaintextConnections;
   world.breaksHandshakes = true;
-  for (const copy of world.copies) restart(world, copy, NEW);
+  for (const instance of world.instances) restart(world, instance, NEW);
   await world.kernel.sleep(30_000);
   expect([world.plaintextConnections - before, world.leader]).toEqual([0, undefined]);
   world.breaksHandshakes = false;
   await world.settle();
 });
 
-test('copies that have met no old copy do not fall back to plaintext with each other', async () => {
+test('instances that have met no old instance do not fall back to plaintext with each other', async () => {
   using world = new World({ seed: 1, voters: 3 });
   world.breaksHandshakes = true;
   for (let i = 0; i < 3; i++) world.boot(world.add());
@@ -108,7 +108,7 @@ test('copies that have met no old copy do not fall back to plaintext with each o
 
 test('connections that were downgraded during an upgrade are closed at its end', async () => {
   using world = await started(OLD, 4);
-  const [last, ...others] = world.copies.toSorted((a) => (a.node!.role === 'observing' ? -1 : 1));
+  const [last, ...others] = world.instances.toSorted((a) => (a.node!.role === 'observing' ? -1 : 1));
   world.breaksHandshakes = true;
   await roll(world, NEW, others);
   world.breaksHandshakes = false;
@@ -118,14 +118,14 @@ test('connections that were downgraded during an upgrade are closed at its end',
   expect(world.openPlaintextConnections).toBe(0);
 });
 
-test('an upgrade by replacement admits an old copy that was removed while it restarted', async () => {
+test('an upgrade by replacement admits an old instance that was removed while it restarted', async () => {
   using world = await started(OLD);
-  const old = [...world.copies];
+  const old = [...world.instances];
   world.deployment = NEW;
   world.boot(world.add());
   await world.settle();
-  for (const copy of old.slice(0, 2)) {
-    world.destroy(copy);
+  for (const instance of old.slice(0, 2)) {
+    world.destroy(instance);
     world.boot(world.add());
     await world.settle();
   }
@@ -148,24 +148,24 @@ test('an upgrade by replacement admits an old copy that was removed while it res
 test('a rollback takes one round with allowPlaintext', async () => {
   using world = await started(NEW);
   await roll(world, { ...NEW, allowPlaintext: true });
-  expect([world.copies.some(isSealed), world.plaintextConnections]).toEqual([false, 0]);
+  expect([world.instances.some(isSealed), world.plaintextConnections]).toEqual([false, 0]);
   await roll(world, OLD);
   await roll(world, NEW);
   await sealed(world);
 });
 
-test('a copy that has missed a rollback does not end plaintext for the others', async () => {
+test('an instance that has missed a rollback does not end plaintext for the others', async () => {
   using world = await started(NEW, 4);
-  const [stale, first, ...others] = world.copies.toSorted((a) => (a.node!.role === 'observing' ? -1 : 1));
+  const [stale, first, ...others] = world.instances.toSorted((a) => (a.node!.role === 'observing' ? -1 : 1));
   world.crash(stale);
   for (const deployment of [{ ...NEW, allowPlaintext: true }, OLD])
-    for (const copy of [first, ...others]) await restarted(world, copy, deployment);
+    for (const instance of [first, ...others]) await restarted(world, instance, deployment);
   world.deployment = NEW;
   world.boot(stale);
   await restarted(world, first, NEW);
   await world.kernel.sleep(60_000);
   expect([isSealed(first), first.node?.serving]).toEqual([false, true]);
-  for (const copy of others) await restarted(world, copy, NEW);
+  for (const instance of others) await restarted(world, instance, NEW);
   await sealed(world);
   await world.settle();
 });
@@ -173,18 +173,18 @@ test('a copy that has missed a rollback does not end plaintext for the others', 
 test.each<[Deployment['secret'], string]>([
   [['old', 'new'], 'new'],
   [['new', 'old'], 'old'],
-])('next to %j, no copy with only %j becomes ready, although it can connect', async (secret, skipped) => {
+])('next to %j, no instance with only %j becomes ready, although it can connect', async (secret, skipped) => {
   using world = await started({ secret });
-  for (const copy of world.copies) {
+  for (const instance of world.instances) {
     world.lines.length = 0;
-    world.crash(copy);
+    world.crash(instance);
     await world.kernel.sleep(3000);
     world.deployment = { secret: skipped };
-    world.boot(copy);
+    world.boot(instance);
     await world.kernel.sleep(20_000);
-    expect(copy.isReady).toBe(false);
-    expect(count(world, /waiting to start: the leader .* uses a secret that this copy does not have/)).not.toBe(0);
-    await roll(world, { secret }, [copy]);
+    expect(instance.isReady).toBe(false);
+    expect(count(world, /waiting to start: the leader .* uses a secret that this instance does not have/)).not.toBe(0);
+    await roll(world, { secret }, [instance]);
   }
 });
 
@@ -196,9 +196,9 @@ test.each([
   using world = await started({ secret });
   for (const deployment of rotation(from, to)) {
     const before = count(world, UNUSED);
-    await roll(world, deployment, world.copies.slice(1));
+    await roll(world, deployment, world.instances.slice(1));
     expect(count(world, UNUSED)).toBe(before);
-    await roll(world, deployment, world.copies.slice(0, 1));
+    await roll(world, deployment, world.instances.slice(0, 1));
     expect(count(world, UNUSED) - before).toBe(Array.isArray(deployment.secret) ? 3 : 0);
   }
   await expectRefused(world, { secret });
@@ -206,10 +206,10 @@ test.each([
 
 test.each<[Deployment, Deployment, RegExp]>([
   [NEW, { secret: 'other' }, /authentication failed, so check the options name and secret$/],
-  [NEW, { secret: ['other', 'more'] }, /a new secret can come first only once every copy accepts it/],
+  [NEW, { secret: ['other', 'more'] }, /a new secret can come first only once every instance accepts it/],
   [NEW, { secret: 'secret\n' }, /the secrets differ only in surrounding white space, such as a trailing newline/],
   [OLD, { secret: 'secret\n' }, /check the options name and secret, including .* a trailing newline/],
-])('next to %j, a copy with %j is refused with the cause', async (members, wrong, cause) => {
+])('next to %j, an instance with %j is refused with the cause', async (members, wrong, cause) => {
   using world = await started(members);
   await expectRefused(world, wrong);
   expect(world.lines.filter((line) => line.includes('waiting to start')).at(-1)).toMatch(cause);

@@ -43,7 +43,7 @@ async function fleet(seed: number, size: number): Promise<World> {
   return world;
 }
 
-/** Waits for the copy to close the connection, and returns whether it has responded. */
+/** Waits for the instance to close the connection, and returns whether it has responded. */
 async function isAnswered(world: World, conversation: Conversation): Promise<boolean> {
   const isClosed = (): boolean => conversation.isClosed;
   await world.kernel.until(isClosed, 5000, () => 'the connection closes');
@@ -65,13 +65,13 @@ function mutated(chance: Chance, original: Uint8Array): Uint8Array {
 }
 
 /**
- * A status whose fields are extreme, or contradict each other and the real copies. It names a usable ensemble only if
- * one exists: an empty copy has to believe a holder of the secret who says that there is one.
+ * A status whose fields are extreme, or contradict each other and the real instances. It names a usable ensemble only
+ * if one exists: an empty instance has to believe a holder of the secret who says that there is one.
  */
 function oddStatus(world: World, chance: Chance, own: Address): Uint8Array {
   const maybe = <T>(make: () => T, p = 0.4): T | undefined => (chance.chance(p) ? make() : undefined);
-  const id = (): number => chance.pick([0, 7, 0xffffffff, ...world.copies.flatMap(({ id }) => id ?? [])]);
-  const real = (): string => chance.pick(world.copies).address;
+  const id = (): number => chance.pick([0, 7, 0xffffffff, ...world.instances.flatMap(({ id }) => id ?? [])]);
+  const real = (): string => chance.pick(world.instances).address;
   const host = (): string => chance.pick([own.host, own.host, real(), '::', '127.0.0.1', '%', 'x'.repeat(255)]);
   const port = (): number => chance.pick([PORT, PORT, PORT, PORT + 1, PORT + 2, 1, MAX_PORT]);
   const ballot = () => ({ round: chance.pick([1, 2, 2 ** 31, 2 ** 32 - 1, 2 ** 32, MAX - 1, MAX]), by: id() });
@@ -105,16 +105,16 @@ async function sendOddStatuses(world: World, stranger: Stranger): Promise<void> 
   const next = (): Uint8Array => oddStatus(world, chance, stranger.address);
   stranger.listen(next);
   for (let i = 0; i < 60; i++) {
-    await isAnswered(world, stranger.send(chance.pick(world.copies), next()));
+    await isAnswered(world, stranger.send(chance.pick(world.instances), next()));
     await world.kernel.sleep(chance.below(200));
   }
   stranger.vanish();
 }
 
-/** Nothing that a copy has stored may prevent its next start. */
+/** Nothing that an instance has stored may prevent its next start. */
 async function restart(world: World): Promise<void> {
-  for (const copy of world.copies) world.crash(copy);
-  for (const copy of world.copies) world.boot(copy);
+  for (const instance of world.instances) world.crash(instance);
+  for (const instance of world.instances) world.boot(instance);
   await world.settle();
 }
 
@@ -140,17 +140,17 @@ test('a status within the limits is answered, and one beyond them only closes it
   expect(world.defect).toBeNull();
 });
 
-test.each(SEEDS)('bad bytes before, during and after authentication disturb no copy: seed %i', async (seed) => {
+test.each(SEEDS)('bad bytes before, during and after authentication disturb no instance: seed %i', async (seed) => {
   using world = await fleet(seed, 3);
   const [stranger, chance] = [new Stranger(world), new Chance(seed, 'bytes')];
   const text = JSON.stringify(PLAIN);
   const status = framed(text);
   const lengths = [-(2 ** 31), -1, 0, 1, text.length - 1, text.length + 1, 1 << 20, 2 ** 31 - 1];
   const sometimes = (bytes: Uint8Array): Uint8Array => (chance.chance(0.5) ? mutated(chance, bytes) : bytes);
-  const history = (): unknown => world.copies.map(({ interruptions, node }) => [interruptions, node!.members]);
+  const history = (): unknown => world.instances.map(({ interruptions, node }) => [interruptions, node!.members]);
   const before = history();
   const conversations = times(200, () => {
-    const to = chance.pick(world.copies);
+    const to = chance.pick(world.instances);
     return chance.pick([
       () => stranger.sendUnauthenticated(to, sometimes(status)),
       () => stranger.sendTampered(to, status, sometimes),
@@ -168,7 +168,7 @@ test.each(SEEDS)('bad bytes before, during and after authentication disturb no c
 test.each(SEEDS)('odd statuses interrupt no member, and prevent no later join: seed %i', async (seed) => {
   using world = await fleet(seed, 3);
   await sendOddStatuses(world, new Stranger(world));
-  expect(world.copies.map(({ interruptions }) => interruptions)).toEqual([0, 0, 0]);
+  expect(world.instances.map(({ interruptions }) => interruptions)).toEqual([0, 0, 0]);
   world.boot(world.add());
   await world.settle();
   await restart(world);
@@ -176,16 +176,16 @@ test.each(SEEDS)('odd statuses interrupt no member, and prevent no later join: s
 
 test('a ballot with the highest possible round leaves no record that prevents a start', async () => {
   using world = new World({ seed: 1, voters: 3 });
-  const copies = [world.add(), world.add(), world.add()];
-  world.boot(copies[0]);
+  const instances = [world.add(), world.add(), world.add()];
+  world.boot(instances[0]);
   await world.kernel.sleep(100);
-  const status = { ...PLAIN, host: copies[0].address, promised: { round: MAX, by: 7 } };
-  await isAnswered(world, new Stranger(world).send(copies[0], framed(JSON.stringify(status))));
-  for (const copy of copies) world.boot(copy);
+  const status = { ...PLAIN, host: instances[0].address, promised: { round: MAX, by: 7 } };
+  await isAnswered(world, new Stranger(world).send(instances[0], framed(JSON.stringify(status))));
+  for (const instance of instances) world.boot(instance);
   await world.kernel.sleep(5000);
-  for (const copy of copies) world.crash(copy);
+  for (const instance of instances) world.crash(instance);
   const failures: Error[] = [];
-  for (const copy of copies) world.boot(copy, (error) => failures.push(error));
+  for (const instance of instances) world.boot(instance, (error) => failures.push(error));
   await world.kernel.sleep(1000);
   expect(failures).toEqual([]);
 });

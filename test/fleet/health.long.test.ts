@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { voterIds } from '../../src/fleet/policy.ts';
 import { Lock } from '../../src/recipes/index.ts';
 import { Ailments } from '../sim/fleet/ailments.ts';
-import { type SimCopy, World, type WorldOptions } from '../sim/fleet/world.ts';
+import { type SimInstance, World, type WorldOptions } from '../sim/fleet/world.ts';
 
-/* How the autopilot judges copies, and how soon it acts. All times are simulated. */
+/* How the autopilot judges instances, and how soon it acts. All times are simulated. */
 
 /** Returns a fleet whose spares have been up for long enough to get a vote. */
 async function started(size: number, options: Partial<WorldOptions> = {}): Promise<World> {
@@ -15,30 +15,34 @@ async function started(size: number, options: Partial<WorldOptions> = {}): Promi
   return world;
 }
 
-const withRole = (world: World, role: string): SimCopy => world.copies.find(({ server }) => server?.role === role)!;
+const withRole = (world: World, role: string): SimInstance =>
+  world.instances.find(({ server }) => server?.role === role)!;
 const within = (world: World, ms: number, condition: () => boolean) =>
   world.kernel.until(condition, ms, () => `${condition}`);
-const tolerated = ({ server }: SimCopy): number => server!.metrics().failuresTolerated;
+const tolerated = ({ server }: SimInstance): number => server!.metrics().failuresTolerated;
 /** True while there is no leader. */
-const hasVote = (world: World, { id }: SimCopy): boolean =>
+const hasVote = (world: World, { id }: SimInstance): boolean =>
   world.leader === undefined || voterIds(world.leader.server!.members.servers).includes(id!);
 
 async function writesAgain(world: World): Promise<void> {
   const before = world.acknowledged.length;
-  await within(world, 5000, () => world.acknowledged.length > before + world.copies.length);
+  await within(world, 5000, () => world.acknowledged.length > before + world.instances.length);
 }
 
-test.each(['following', 'leading'])('a %s copy whose disk hangs counts as failed, and loses its vote', async (role) => {
-  using world = await started(5);
-  const [hung, witness] = [withRole(world, role), withRole(world, 'observing')];
-  hung.disk.hang();
-  await within(world, 4000, () => tolerated(witness) === 0);
-  await within(world, 7000, () => !hasVote(world, hung) && tolerated(witness) === 1);
-  world.destroy(world.leader!);
-  await writesAgain(world);
-});
+test.each(['following', 'leading'])(
+  'a %s instance whose disk hangs counts as failed, and loses its vote',
+  async (role) => {
+    using world = await started(5);
+    const [hung, witness] = [withRole(world, role), withRole(world, 'observing')];
+    hung.disk.hang();
+    await within(world, 4000, () => tolerated(witness) === 0);
+    await within(world, 7000, () => !hasVote(world, hung) && tolerated(witness) === 1);
+    world.destroy(world.leader!);
+    await writesAgain(world);
+  },
+);
 
-test.each(['following', 'leading'])('a %s copy whose disk hangs loses its vote in an idle fleet', async (role) => {
+test.each(['following', 'leading'])('a %s instance whose disk hangs loses its vote in an idle fleet', async (role) => {
   using world = await started(4, { writes: false });
   const [hung, witness] = [withRole(world, role), withRole(world, 'observing')];
   const { lastZxid } = witness.server!.tree;
@@ -52,7 +56,7 @@ test.each(['following', 'leading'])('a %s copy whose disk hangs loses its vote i
 test('a leader that shuts down keeps its vote if the others reach only it', async () => {
   using world = await started(4);
   const hub = world.leader!;
-  const others = world.copies.filter((copy) => copy !== hub).map(({ machine }) => machine.id);
+  const others = world.instances.filter((instance) => instance !== hub).map(({ machine }) => machine.id);
   for (const [i, id] of others.entries()) world.network.partition([id], others.slice(i + 1));
   await world.kernel.sleep(8000);
   await world.kernel.keepRunning(hub.node!.shutdown());
@@ -62,13 +66,13 @@ test('a leader that shuts down keeps its vote if the others reach only it', asyn
   expect(hasVote(world, hub)).toBe(true);
 });
 
-test('a uniformly slow disk costs no copy its vote', async () => {
+test('a uniformly slow disk costs no instance its vote', async () => {
   using world = await started(4);
   const changes = world.proposals.length;
   for (let i = 0; i < 5; i++) {
-    for (const { disk } of world.copies) disk.hang();
+    for (const { disk } of world.instances) disk.hang();
     await world.kernel.sleep(4000);
-    for (const { disk } of world.copies) disk.resume();
+    for (const { disk } of world.instances) disk.resume();
     await world.kernel.sleep(500);
   }
   await world.settle();
@@ -77,7 +81,7 @@ test('a uniformly slow disk costs no copy its vote', async () => {
 
 test('a vote does not move if the new voters would need a disk that has just hung', async () => {
   using world = await started(4);
-  const [hung, leaving] = world.copies.filter(({ server }) => server!.role === 'following');
+  const [hung, leaving] = world.instances.filter(({ server }) => server!.role === 'following');
   const changes = world.proposals.length;
   hung.disk.hang();
   void leaving.node!.shutdown();
@@ -85,10 +89,10 @@ test('a vote does not move if the new voters would need a disk that has just hun
   expect(world.proposals).toHaveLength(changes);
 });
 
-async function restart(world: World, copy: SimCopy): Promise<void> {
-  world.crash(copy);
-  world.boot(copy);
-  await within(world, 5000, () => copy.isReady);
+async function restart(world: World, instance: SimInstance): Promise<void> {
+  world.crash(instance);
+  world.boot(instance);
+  await within(world, 5000, () => instance.isReady);
   await world.kernel.sleep(500);
 }
 
@@ -115,18 +119,18 @@ test('a voter loses its vote if its event loop is blocked for leaderTimeout agai
 
 test('voters that crash whenever they lead lose their votes', async () => {
   using world = await started(5);
-  const founders = world.copies.filter((copy) => hasVote(world, copy));
-  for (let i = 0; i < 6 && founders.every((copy) => hasVote(world, copy)); i++) {
+  const founders = world.instances.filter((instance) => hasVote(world, instance));
+  for (let i = 0; i < 6 && founders.every((instance) => hasVote(world, instance)); i++) {
     await restart(world, world.leader!);
     await world.kernel.sleep(1000);
   }
-  expect(founders.every((copy) => hasVote(world, copy))).toBe(false);
+  expect(founders.every((instance) => hasVote(world, instance))).toBe(false);
 });
 
 test('a leader that resumes from a pause does not rely on what it heard before', async () => {
   using world = await started(3);
   const leader = world.leader!;
-  for (const copy of world.copies) if (copy !== leader) world.crash(copy, 'power');
+  for (const instance of world.instances) if (instance !== leader) world.crash(instance, 'power');
   leader.machine.pause(8000);
   await within(world, 8300, () => tolerated(leader) === 0);
 });
@@ -141,7 +145,7 @@ test('a flapping spare gets a vote only when it has stayed up', async () => {
   await within(world, 3000, () => hasVote(world, spare));
 });
 
-test('a copy that does not hear from the leader tolerates no failure', async () => {
+test('an instance that does not hear from the leader tolerates no failure', async () => {
   using world = await started(3);
   const follower = withRole(world, 'following');
   world.network.isolate(follower.machine.id);
@@ -150,7 +154,7 @@ test('a copy that does not hear from the leader tolerates no failure', async () 
 
 test('two followers that are cut off from each other tolerate no failure, until a spare replaces one', async () => {
   using world = await started(4);
-  const [a, b] = world.copies.filter(({ server }) => server!.role === 'following');
+  const [a, b] = world.instances.filter(({ server }) => server!.role === 'following');
   const leader = world.leader!;
   world.network.partition([a.machine.id], [b.machine.id]);
   await within(world, 6000, () => tolerated(leader) === 0);
@@ -161,7 +165,7 @@ test('two followers that are cut off from each other tolerate no failure, until 
 
 test.each([false, true])('voters that are killed 1.5 s apart are replaced in time (thread: %s)', async (thread) => {
   using world = await started(6, { thread });
-  for (const voter of world.copies.filter((copy) => hasVote(world, copy))) {
+  for (const voter of world.instances.filter((instance) => hasVote(world, instance))) {
     world.destroy(voter);
     await world.kernel.sleep(1500);
     expect(hasVote(world, voter)).toBe(false);
@@ -181,17 +185,17 @@ test('a voter that is only silent keeps its vote for replaceAfter', async () => 
 test('the autopilot works while all applications hang', async () => {
   using world = await started(5, { thread: true });
   const ailments = new Ailments(world);
-  for (const copy of world.copies) ailments.inflict(copy, 'hung application');
-  const witness = world.copies.findLast(({ server }) => server!.role === 'observing')!;
+  for (const instance of world.instances) ailments.inflict(instance, 'hung application');
+  const witness = world.instances.findLast(({ server }) => server!.role === 'observing')!;
   for (const role of ['following', 'leading']) {
-    const voter = world.copies.find((copy) => copy !== witness && copy.server?.role === role)!;
+    const voter = world.instances.find((instance) => instance !== witness && instance.server?.role === role)!;
     world.destroy(voter);
     await within(world, 300, () => tolerated(witness) === 0);
     await within(world, 1500, () => !hasVote(world, voter) && tolerated(witness) === 1);
   }
 });
 
-test("copies join and leave while the leader's application hangs", async () => {
+test("instances join and leave while the leader's application hangs", async () => {
   using world = await started(3, { thread: true });
   new Ailments(world).inflict(world.leader!, 'hung application');
   const spare = world.add();
@@ -203,7 +207,7 @@ test("copies join and leave while the leader's application hangs", async () => {
   expect(hasVote(world, spare)).toBe(true);
 });
 
-test.each(['following', 'leading'])('a %s copy passes its vote on before it waits for its jobs', async (role) => {
+test.each(['following', 'leading'])('a %s instance passes its vote on before it waits for its jobs', async (role) => {
   using world = await started(4);
   const voter = withRole(world, role);
   const node = voter.node!;

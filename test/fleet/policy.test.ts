@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { type CopyHealth, type FleetView, failuresTolerated, nextChange } from '../../src/fleet/policy.ts';
+import { type FleetView, failuresTolerated, type InstanceHealth, nextChange } from '../../src/fleet/policy.ts';
 import { specOf } from '../../src/fleet/status.ts';
 import { resolveServers } from '../../src/membership/resolve-servers.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 
-type Row = Partial<CopyHealth> & { role?: 'voter' | 'observer'; listedAt?: number; at?: number };
+type Row = Partial<InstanceHealth> & { role?: 'voter' | 'observer'; listedAt?: number; at?: number };
 
 const spec = (id: number, at: number) => specOf(id, { host: `10.0.0.${at}`, port: 2880 });
 const voter: Row = { role: 'voter' };
@@ -27,7 +27,7 @@ function viewOf(rows: readonly Row[], voters = 3): FleetView {
     members: all
       .filter(({ role }) => role !== undefined)
       .map(({ id, role, listedAt = id }) => ({ ...spec(id, listedAt), role: role === 'voter' ? 'participant' : role })),
-    copies: all.map((row) => ({
+    instances: all.map((row) => ({
       isUp: true,
       duration: 60_000,
       isFollower: row.role !== 'observer',
@@ -56,7 +56,7 @@ function next(rows: readonly Row[], voters?: number): string | undefined {
 
 test.each<[string, Row[], string | undefined, number?]>([
   ['leaves a healthy ensemble alone', [voter, voter, voter, observer], undefined],
-  ['admits a further copy as an observer', [voter, voter, voter, outsider, outsider], '1 2 3 4o'],
+  ['admits a further instance as an observer', [voter, voter, voter, outsider, outsider], '1 2 3 4o'],
   ['waits for a voter that has just gone down', [voter, voter, down(voter, 4999), observer], undefined],
   [
     'keeps an observer that synchronises',
@@ -70,9 +70,13 @@ test.each<[string, Row[], string | undefined, number?]>([
     [voter, voter, down(voter), { ...observer, duration: 2000 }, observer],
     '1 2 4o 5',
   ],
-  ['does not promote an unstable copy', [voter, voter, down(voter), { ...observer, duration: 999 }], undefined],
-  ['does not promote a copy that is down', [voter, voter, down(voter), down(observer, 10)], undefined],
-  ['does not promote a copy that is leaving', [voter, voter, down(voter), { ...observer, isLeaving: true }], undefined],
+  ['does not promote an unstable instance', [voter, voter, down(voter), { ...observer, duration: 999 }], undefined],
+  ['does not promote an instance that is down', [voter, voter, down(voter), down(observer, 10)], undefined],
+  [
+    'does not promote an instance that is leaving',
+    [voter, voter, down(voter), { ...observer, isLeaving: true }],
+    undefined,
+  ],
   ['replaces a voter early that has closed its connection', [voter, voter, departed(1000), observer], '1 2 4'],
   ['gives such a voter a moment to reconnect', [voter, voter, departed(999), observer], undefined],
   ['does not remove such a voter early', [voter, voter, voter, voter, departed(1000)], undefined, 5],
@@ -85,9 +89,9 @@ test.each<[string, Row[], string | undefined, number?]>([
     5,
   ],
   ['does not remove a flapping voter', [voter, voter, voter, voter, flapping(voter)], undefined, 5],
-  ['does not promote a flapping copy', [voter, voter, down(voter), flapping(observer)], undefined],
+  ['does not promote a flapping instance', [voter, voter, down(voter), flapping(observer)], undefined],
   [
-    'gives the vote of a leaving voter to a flapping copy last',
+    'gives the vote of a leaving voter to a flapping instance last',
     [voter, voter, leaving, flapping(observer), { ...observer, duration: 0 }],
     '1 2 4o 5',
   ],
@@ -129,7 +133,7 @@ test.each<[string, Row[], string | undefined, number?]>([
     [{ ...voter, isLeaving: true }, voter, voter, { ...observer, duration: 0 }],
     '2 3 4',
   ],
-  ['promotes one copy at a time', [voter, voter, voter, observer, observer], '1 2 3 4 5o', 5],
+  ['promotes one instance at a time', [voter, voter, voter, observer, observer], '1 2 3 4 5o', 5],
   ['demotes a surplus voter that is down first', [voter, voter, down(voter, 10), voter], '1 2 3o 4'],
   ['does not demote the leader', [voter, voter], '1 2o', 1],
   ['releases an observer whose acknowledgement a single voter needs', [voter, observer], '1'],
@@ -176,7 +180,7 @@ test('every change is a valid configuration, alters one voter at most, and keeps
     );
     expect(before.filter((id) => !after.includes(id)).length).toBeLessThan(2);
     expect(after.filter((id) => !before.includes(id)).length).toBeLessThan(2);
-    expect(after.filter((id) => view.copies[id - 1].isUp).length).toBeGreaterThan(after.length / 2);
+    expect(after.filter((id) => view.instances[id - 1].isUp).length).toBeGreaterThan(after.length / 2);
   }
   expect(changes).toBeGreaterThan(300);
 });

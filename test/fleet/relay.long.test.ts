@@ -9,7 +9,7 @@ import { createEnsembleNode, type EnsembleNode } from '../../src/index.ts';
 import { has } from '../prerequisites.ts';
 import { DIRECTIONS, FAULTS, HANDSHAKE_RECORDS, type Link, PORTS, type Port, Relay, recordsOf } from './relay.ts';
 
-/* What someone on the network path between the copies can see and do. */
+/* What someone on the network path between the instances can see and do. */
 
 const IDS = [1, 2, 3];
 const NAME = 'the-fleet-name';
@@ -59,7 +59,7 @@ beforeAll(async () => {
   await serving();
 });
 
-// Whatever the relay has done, the copies serve and agree, and it has seen nothing.
+// Whatever the relay has done, the instances serve and agree, and it has seen nothing.
 afterEach(async () => {
   Object.assign(relay, { resets: [], onLink() {} });
   for (const { planned } of relay.links) for (const direction of DIRECTIONS) planned[direction] = undefined;
@@ -71,7 +71,7 @@ afterEach(async () => {
     expect(node.tree.getChildren('/')).toHaveLength(paths.length + 1);
     expect(paths.map((path) => node.tree.getData(path)?.text())).toEqual(paths.map(() => VALUE));
   }
-  // A new copy asks in plaintext whether a port that has closed is an old copy. That gets no response.
+  // A new instance asks in plaintext whether a port that has closed is an old instance. That gets no response.
   const plaintext = relay.links.filter((link, i) => link.isPlaintext && (i >= early || link.seen.down.length > 0));
   expect(plaintext.map((link) => link.port)).toEqual([]);
   const seen = Buffer.concat(relay.links.flatMap(({ seen }) => [seen.up, seen.down]));
@@ -143,7 +143,7 @@ test.for(PORTS)('a recorded connection to the %s port fails in the handshake', a
   expect(recordsOf(Buffer.concat(received)).length).toBeLessThan(HANDSHAKE_RECORDS.down);
 });
 
-/** Waits until the copies have tried each port again several times. */
+/** Waits until the instances have tried each port again several times. */
 async function retried(ports: readonly Port[]): Promise<void> {
   const before = relay.links.length;
   const attempts = (name: Port): Link[] => relay.links.slice(before).filter((link) => link.port === name);
@@ -159,7 +159,7 @@ test('nobody falls back to plaintext if TLS handshakes are reset', async () => {
   }
 });
 
-test('nobody falls back to plaintext if TLS handshakes are reset while all copies restart', async () => {
+test('nobody falls back to plaintext if TLS handshakes are reset while all instances restart', async () => {
   await Promise.all(nodes.map((node) => node.stop()));
   relay.resets = PORTS;
   const started = Promise.all(IDS.map(start));

@@ -76,7 +76,9 @@ export class Link {
   }
 }
 
-/** Stands between the copies of a fleet, as a NAT does: copy N is known as 127.0.1.N, and listens on 127.0.2.N. */
+/**
+ * Stands between the instances of a fleet, as a NAT does: instance N is known as 127.0.1.N, and listens on 127.0.2.N.
+ */
 export class Relay {
   readonly links: Link[] = [];
   /** The ports on which it resets every TLS handshake, but lets plaintext pass. */
@@ -84,16 +86,16 @@ export class Relay {
   onLink = (_link: Link): void => {};
   readonly #servers: Server[] = [];
 
-  async listen(copy: number, firstPort: number): Promise<void> {
+  async listen(instance: number, firstPort: number): Promise<void> {
     for (const [i, name] of PORTS.entries()) {
-      const target = { host: `127.0.2.${copy}`, port: firstPort + i };
+      const target = { host: `127.0.2.${instance}`, port: firstPort + i };
       const server = createServer({ noDelay: true }, (near) => {
         const link = new Link(name, target, near, () => this.resets.includes(name));
         this.links.push(link);
         this.onLink(link);
       });
       this.#servers.push(server);
-      await once(server.listen(target.port, `127.0.1.${copy}`), 'listening');
+      await once(server.listen(target.port, `127.0.1.${instance}`), 'listening');
     }
   }
 

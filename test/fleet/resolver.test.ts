@@ -58,7 +58,7 @@ test('no lookup starts after the stop', async () => {
   const results = ['a', 'b', 'c'].map((host) => dns.resolver.resolve(host));
   await dns.kernel.sleep(1);
   dns.resolver.stop();
-  expect(await Promise.all(results)).toEqual(Array(3).fill('this copy has stopped'));
+  expect(await Promise.all(results)).toEqual(Array(3).fill('this instance has stopped'));
   dns.lookups[0].done(new Error('EAI_AGAIN'));
   expect(dns.hosts()).toEqual(['a', 'b']);
 });

@@ -6,24 +6,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePortRanges } from '../../examples/support/ports.ts';
 import { bundle } from '../bundle.ts';
-import { COPY_PROGRAM, CopyProcess, healthy, Ledger, until } from './copy-process.ts';
+import { healthy, INSTANCE_PROGRAM, InstanceProcess, Ledger, until } from './instance-process.ts';
 
 const SIZE = 3;
-/** Between two writes of a copy, in ms, so that several fleets can share a small machine. */
+/** Between two writes of an instance, in ms, so that several fleets can share a small machine. */
 const PAUSE = 10;
 
-const program = fileURLToPath(await bundle(COPY_PROGRAM));
+const program = fileURLToPath(await bundle(INSTANCE_PROGRAM));
 
 /** Three processes that each write through `node.session` for as long as they run. No write may fail or be lost. */
 export class RollingFleet {
   static readonly NAME = 'shop';
   readonly #folder = mkdtempSync(join(tmpdir(), 'zab-rolling-'));
-  /** The last one is for a copy that must be refused. */
+  /** The last one is for an instance that must be refused. */
   readonly #ports: readonly number[];
   readonly #ledger = new Ledger();
-  readonly #copies: CopyProcess[] = [];
-  readonly #all: CopyProcess[] = [];
-  /** Each stops the writes of a copy, and waits for the last one. */
+  readonly #instances: InstanceProcess[] = [];
+  readonly #all: InstanceProcess[] = [];
+  /** Each stops the writes of an instance, and waits for the last one. */
   readonly #writers: (() => Promise<void>)[] = [];
   readonly #failures: unknown[] = [];
 
@@ -40,32 +40,32 @@ export class RollingFleet {
       for (const [i, { log }] of fleet.#all.entries()) console.error(`--- process ${i}\n${log}`);
       throw error;
     } finally {
-      await Promise.all(fleet.#all.map((copy) => copy.kill()));
+      await Promise.all(fleet.#all.map((instance) => instance.kill()));
       rmSync(fleet.#folder, { recursive: true });
     }
   }
 
-  /** Restarts one copy after the other. */
+  /** Restarts one instance after the other. */
   async roll(library: string, options: object, disks: 'kept' | 'empty' = 'kept'): Promise<void> {
     for (let i = 0; i < SIZE; i++) {
       await this.#writers[i]();
-      await this.#copies[i].stop();
+      await this.#instances[i].stop();
       if (disks === 'empty') rmSync(join(this.#folder, `${i}`), { recursive: true });
       await this.#progress();
-      this.#copies[i] = this.#start(i, library, options);
-      await healthy(this.#copies);
+      this.#instances[i] = this.#start(i, library, options);
+      await healthy(this.#instances);
       this.#write(i);
       await this.#progress();
     }
   }
 
   async logged(text: string): Promise<void> {
-    for (const copy of this.#copies) await copy.logged(text);
+    for (const instance of this.#instances) await instance.logged(text);
   }
 
-  /** Starts a further copy, until every member has refused it with `reason`. */
+  /** Starts a further instance, until every member has refused it with `reason`. */
   async refuses(library: string, options: object, reason: string): Promise<void> {
-    for (const copy of this.#copies) copy.log = copy.log.replaceAll(reason, '');
+    for (const instance of this.#instances) instance.log = instance.log.replaceAll(reason, '');
     const stranger = this.#start(SIZE, library, options);
     await this.logged(reason);
     assert.equal(await stranger.call('status'), null);
@@ -73,36 +73,36 @@ export class RollingFleet {
   }
 
   async #run(library: string, options: object, steps: (fleet: RollingFleet) => Promise<void>): Promise<void> {
-    for (let i = 0; i < SIZE; i++) this.#copies[i] = this.#start(i, library, options);
-    await healthy(this.#copies);
+    for (let i = 0; i < SIZE; i++) this.#instances[i] = this.#start(i, library, options);
+    await healthy(this.#instances);
     for (let i = 0; i < SIZE; i++) this.#write(i);
     await this.#progress();
     await steps(this);
     await Promise.all(this.#writers.map((stop) => stop()));
     assert.deepEqual(this.#failures, []);
-    await this.#ledger.verify(this.#copies);
+    await this.#ledger.verify(this.#instances);
     console.log(`${this.#all.length} processes, ${this.#ledger.size} writes, none failed or lost`);
   }
 
-  #start(i: number, library: string, options: object): CopyProcess {
+  #start(i: number, library: string, options: object): InstanceProcess {
     const discover = this.#ports.slice(0, SIZE).map((port) => `127.0.0.1:${port}`);
     const own = { host: '127.0.0.1', port: this.#ports[i], dataDir: join(this.#folder, `${i}`) };
-    const copy = new CopyProcess([process.execPath, program, library], {
+    const instance = new InstanceProcess([process.execPath, program, library], {
       name: RollingFleet.NAME,
       discover,
       ...own,
       ...options,
     });
-    this.#all.push(copy);
-    return copy;
+    this.#all.push(instance);
+    return instance;
   }
 
   #write(i: number): void {
     let isStopped = false;
-    const loop = async (copy: CopyProcess): Promise<void> => {
-      for (; !isStopped; await sleep(PAUSE)) await this.#ledger.write(copy);
+    const loop = async (instance: InstanceProcess): Promise<void> => {
+      for (; !isStopped; await sleep(PAUSE)) await this.#ledger.write(instance);
     };
-    const running = loop(this.#copies[i]).catch((error) => void this.#failures.push(error));
+    const running = loop(this.#instances[i]).catch((error) => void this.#failures.push(error));
     this.#writers[i] = () => {
       isStopped = true;
       return running;

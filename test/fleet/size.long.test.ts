@@ -9,6 +9,6 @@ test('the connections and bytes of a fleet grow linearly with its size', async (
   // Quadratic growth would be 9.
   expect(growth('founding, connections')).toBeLessThan(4.5);
   expect(growth('idle, connections')).toBeLessThan(4);
-  // A status lists every copy, so its size grows too.
+  // A status lists every instance, so its size grows too.
   expect(growth('idle, kB')).toBeLessThan(5.5);
 });

@@ -3,7 +3,7 @@ import type { ByteSocket, SocketHandler, Sockets } from '../../src/seams/sockets
 import { FleetSockets } from '../../src/transport/fleet-sockets.ts';
 import { QuorumHandshake } from '../../src/transport/quorum-handshake.ts';
 import { encrypting } from '../sim/fleet/secret-sockets.ts';
-import type { SimCopy, World } from '../sim/fleet/world.ts';
+import type { SimInstance, World } from '../sim/fleet/world.ts';
 
 export const PORT = 2880;
 const LOGIN = { username: 'shop', password: 'secret' };
@@ -25,12 +25,12 @@ export interface Conversation {
 /** A machine that `discover` does not list, and that sends any bytes to discovery ports. */
 export class Stranger {
   readonly #world: World;
-  readonly #host: SimCopy;
+  readonly #host: SimInstance;
   readonly #sockets: Sockets;
 
   constructor(world: World) {
     this.#world = world;
-    this.#host = world.clone(world.copies[0]);
+    this.#host = world.clone(world.instances[0]);
     this.#host.machine.boot();
     const login = { name: LOGIN.username, secrets: [LOGIN.password] };
     this.#sockets = new FleetSockets(login).over(encrypting(this.#host.sockets, this.#host.machine.clock));
@@ -41,21 +41,21 @@ export class Stranger {
   }
 
   /** Sends the bytes after it has authenticated. */
-  send(to: SimCopy, bytes: Uint8Array): Conversation {
+  send(to: SimInstance, bytes: Uint8Array): Conversation {
     return this.#converse(to, bytes);
   }
 
   /** Sends the bytes instead of authenticating. */
-  sendUnauthenticated(to: SimCopy, bytes: Uint8Array): Conversation {
+  sendUnauthenticated(to: SimInstance, bytes: Uint8Array): Conversation {
     return this.#converse(to, bytes, (socket) => socket.write(bytes));
   }
 
   /** Runs a real authentication, in which `change` can replace each of its own messages. */
-  sendTampered(to: SimCopy, bytes: Uint8Array, change: (written: Uint8Array) => Uint8Array): Conversation {
+  sendTampered(to: SimInstance, bytes: Uint8Array, change: (written: Uint8Array) => Uint8Array): Conversation {
     return this.#converse(to, bytes, undefined, change);
   }
 
-  /** Responds to every copy that connects. */
+  /** Responds to every instance that connects. */
   listen(response: () => Uint8Array): void {
     const accept = (socket: ByteSocket): SocketHandler => {
       const data = this.#authenticate(socket, 'accept', response, () => {});
@@ -75,7 +75,7 @@ export class Stranger {
   }
 
   #converse(
-    to: SimCopy,
+    to: SimInstance,
     bytes: Uint8Array,
     instead?: (socket: ByteSocket) => void,
     change = (written: Uint8Array): Uint8Array => written,

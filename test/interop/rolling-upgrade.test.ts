@@ -125,7 +125,7 @@ test.for([
   console.log(`${release}, leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
 });
 
-// Most of their time passes while the copies wait before they refuse plaintext.
+// Most of their time passes while the instances wait before they refuse plaintext.
 describe.concurrent('a fleet of processes under load', () => {
   const [RELEASED, CURRENT] = [join(folder, COMMITS['0.3.0'], 'dist/index.cjs'), join(ROOT, 'dist/index.js')].map(
     (path) => pathToFileURL(path).href,
@@ -137,7 +137,7 @@ describe.concurrent('a fleet of processes under load', () => {
     RollingFleet.run(RELEASED, { secret: OLD }, async (fleet) => {
       await fleet.roll(CURRENT, { secret: OLD }, disks);
       await fleet.logged(SEALED);
-      await fleet.refuses(RELEASED, { secret: OLD }, 'does not encrypt: it is not a copy');
+      await fleet.refuses(RELEASED, { secret: OLD }, 'does not encrypt: it is not an instance');
       await fleet.roll(CURRENT, { secret: OLD, allowPlaintext: true }, disks);
       await fleet.roll(RELEASED, { secret: OLD }, disks);
     }),
@@ -150,9 +150,9 @@ describe.concurrent('a fleet of processes under load', () => {
         [OLD, NEW],
       ]) {
         await fleet.roll(CURRENT, { secret: [old, next] });
-        await fleet.logged('every copy accepts all secrets of this copy');
+        await fleet.logged('every instance accepts all secrets of this instance');
         await fleet.roll(CURRENT, { secret: [next, old] });
-        await fleet.logged('every copy uses the first secret');
+        await fleet.logged('every instance uses the first secret');
         await fleet.roll(CURRENT, { secret: [next] });
         await fleet.refuses(CURRENT, { secret: old }, 'different name or secret');
       }

@@ -65,8 +65,8 @@ async function startNewcomer(ports: Ports): Promise<void> {
 /** A weak one would cause a warning, which fails an example. */
 const SECRET = '7c1f09be52a4d8e6613be90a44d17bc2';
 
-/** Starts two copies, which wait for the third. */
-async function startCopies(): Promise<void> {
+/** Starts two instances, which wait for the third. */
+async function startInstances(): Promise<void> {
   const discover = (await freePortRanges(3, 3)).map((port) => `${host}:${port}`).join();
   Object.assign(process.env, { DISCOVER: discover, SECRET });
   for (const dataDir of ['./data/1', './data/2'])
@@ -98,8 +98,8 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
     writeFileSync('procedures.js', 'export const procedures = { nothing: () => [] };'),
   'docs/guides/recipes/locks.md#in-sql': () =>
     Object.assign(globalThis, { db: { query: async () => ({ rowCount: 1 }) } }),
-  'README.md#in-production': startCopies,
-  'docs/operations/fleet.md#identical-copies': startCopies,
+  'README.md#in-production': startInstances,
+  'docs/operations/fleet.md#identical-instances': startInstances,
   'docs/operations/history.md#read-a-past-tree': writeHistory,
   'docs/operations/history.md#read-the-changes-of-a-znode': writeHistory,
   'docs/operations/membership.md#join': startServer,

@@ -40,7 +40,7 @@ async function joined(): Promise<EnsembleNode> {
   return createEnsembleNode({ join: `127.0.0.1:${first.electionPort}`, self, dataDir, ...closed, clientPort });
 }
 
-async function copy(): Promise<EnsembleNode> {
+async function instance(): Promise<EnsembleNode> {
   const [port] = await freePortRanges(1, 3);
   const [clientPort] = await freePorts(1);
   const fleet = { discover: `127.0.0.1:${port}`, voters: 1, secret: 'e90a44d17bc2f5386d0e' };
@@ -51,7 +51,7 @@ test.each<[string, () => Promise<EnsembleNode>]>([
   ['a single server', () => createEnsembleNode({ dataDir, ...closed })],
   ['a server with a thread', () => createEnsembleNode({ dataDir, thread: true, ...closed })],
   ['a server that has joined', joined],
-  ['a copy of a fleet', copy],
+  ['an instance of a fleet', instance],
 ])('%s admits only network clients with the secret, and its own sessions', async (_, create) => {
   const node = await create();
   nodes.push(node);

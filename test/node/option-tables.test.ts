@@ -32,7 +32,7 @@ import {
   TCP_TRANSPORT_RULES,
 } from '../../src/node/option-tables.ts';
 import { reconfigureWithRetry } from '../../src/node/reconfiguration.ts';
-import { FLEET_ONLY } from '../../src/nodejs/create-copy.ts';
+import { FLEET_ONLY } from '../../src/nodejs/create-instance.ts';
 import { renewable, string } from '../../src/session/option-rules.ts';
 import { sharedOptionsOf } from '../../src/testing/simulation-options.ts';
 import { emitHostWarning } from '../../src/util/host-warning.ts';

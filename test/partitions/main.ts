@@ -18,7 +18,7 @@ npm run partitions -- [--only TEXT] [--outage SECONDS] [--lasting SECONDS]
 --outage   how long the whole network is down (30)
 --lasting  how long every other fault lasts (12)`;
 
-/** The bounds of a fleet, ms: for a gap while a quorum is connected, and for every copy after a heal. */
+/** The bounds of a fleet, ms: for a gap while a quorum is connected, and for every instance after a heal. */
 const [DESPITE_FAULT, AFTER_HEAL] = [5000, 3000];
 
 const { values } = parseArgs({
@@ -131,6 +131,6 @@ function missedBounds({ kind }: Fault, { gap, afterHeal, lateElections }: Outcom
   return [
     kind !== 'outage' && gap > DESPITE_FAULT && `no write for more than ${seconds(DESPITE_FAULT)}`,
     kind !== 'outage' && lateElections > 0 && `an election after more than ${seconds(DESPITE_FAULT)}`,
-    kind !== 'kill' && afterHeal > AFTER_HEAL && `a copy wrote only ${seconds(afterHeal)} after the heal`,
+    kind !== 'kill' && afterHeal > AFTER_HEAL && `an instance wrote only ${seconds(afterHeal)} after the heal`,
   ].filter((missed) => missed !== false);
 }

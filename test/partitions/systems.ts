@@ -48,7 +48,7 @@ function call<T>({ address }: Host, port: number, path: string, body: object = {
 }
 
 export async function fleet(): Promise<System> {
-  const program = fileURLToPath(await bundle(new URL('./copy.ts', import.meta.url)));
+  const program = fileURLToPath(await bundle(new URL('./instance.ts', import.meta.url)));
   return {
     name: 'zab-ensemble',
     ports: { quorum: 2881, election: 2882 },

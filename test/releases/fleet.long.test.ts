@@ -9,7 +9,7 @@ import { openAt } from '../../src/index.ts';
 import { Queue, text } from '../../src/recipes/index.ts';
 import { run } from '../cli/in-process.ts';
 import { has } from '../prerequisites.ts';
-import { copyIn, type ExpectedFleet, FLEET_FILE, packFleet, votersOf } from './fleet.ts';
+import { type ExpectedFleet, FLEET_FILE, instanceIn, packFleet, votersOf } from './fleet.ts';
 import { serverWith, treeOf } from './release.ts';
 
 /* The fleets of released versions keep their identities, watermarks, quarantines, exports and dead letters. */
@@ -37,7 +37,7 @@ describe.runIf(has('tar')).each([...releases, THIS_VERSION])('the fleet of %s', 
   it('starts at other addresses with its identity, members, znodes and dead letters', async ({ onTestFinished }) => {
     const { folder, expected } = unpack();
     const ports = await freePortRanges(4, 3);
-    const nodes = await Promise.all(ports.map((_, i) => copyIn(folder, i, ports, { selfRepair: false })));
+    const nodes = await Promise.all(ports.map((_, i) => instanceIn(folder, i, ports, { selfRepair: false })));
     onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
     expect(nodes.map(({ id }) => id)).toEqual(expected.ids);
     for (const node of nodes) {
@@ -58,7 +58,7 @@ describe.runIf(has('tar')).each([...releases, THIS_VERSION])('the fleet of %s', 
     const { folder } = unpack();
     const files = join(folder, '1', 'version-2');
     for (const name of readdirSync(files)) if (name.startsWith('log.')) rmSync(join(files, name));
-    const started = copyIn(folder, 1, await freePortRanges(4, 3), { selfRepair: false });
+    const started = instanceIn(folder, 1, await freePortRanges(4, 3), { selfRepair: false });
     await expect(started).rejects.toMatchObject({ code: 'CORRUPT' });
   });
 

@@ -20,8 +20,8 @@ export interface ExpectedFleet {
   readonly tree: Expected['tree'];
 }
 
-/** Starts the copy with the directory `index` in `folder`. No voter is replaced while a test runs. */
-export const copyIn = (
+/** Starts the instance with the directory `index` in `folder`. No voter is replaced while a test runs. */
+export const instanceIn = (
   folder: string,
   index: number,
   ports: readonly number[],
@@ -41,19 +41,19 @@ export const votersOf = ({ members }: EnsembleNode): number[] =>
   members.servers.filter(({ role }) => role !== 'observer').map(({ id }) => id);
 
 /**
- * Packs the directories of four running copies on `ports`, with a dead letter in `/app/mails`. Copy 0 has repaired
- * itself, so it has a quarantine. `app.json` is an export of `/app`.
+ * Packs the directories of four running instances on `ports`, with a dead letter in `/app/mails`. Instance 0 has
+ * repaired itself, so it has a quarantine. `app.json` is an export of `/app`.
  */
 export async function packFleet(file: string, ports: readonly number[]): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
   const live = join(folder, 'live');
-  const nodes = await Promise.all(ports.map((_, i) => copyIn(live, i, ports)));
+  const nodes = await Promise.all(ports.map((_, i) => instanceIn(live, i, ports)));
   try {
     await fill(nodes[1]);
     await nodes[0].sync();
     await nodes[0].stop();
     writeFileSync(join(live, '0', 'version-2', 'currentEpoch'), 'garbage');
-    nodes[0] = await copyIn(live, 0, ports);
+    nodes[0] = await instanceIn(live, 0, ports);
     while (nodes.some(({ serving, members }) => !serving || members.servers.length < nodes.length)) await sleep(50);
     await nodes[1].session.create('/after-the-repair');
     await Promise.all(nodes.map((node) => node.sync()));

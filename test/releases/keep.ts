@@ -24,5 +24,5 @@ for (const [name, text] of readDeclarations(join(root, 'dist'))) {
 for (const name of programsOf(version)) writeFileSync(join(folder, `${name}.txt`), runProgram(version, name));
 await makeRelease(join(releases, `${version}.tar.gz`));
 await packEnsemble(join(folder, ENSEMBLE_FILE));
-// Copies dial their former addresses, so those are outside the range that other tests use.
+// Instances dial their former addresses, so those are outside the range that other tests use.
 await packFleet(join(folder, FLEET_FILE), [9880, 9883, 9886, 9889]);

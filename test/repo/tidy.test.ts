@@ -13,7 +13,7 @@ const repository = new Map(listFiles().map((path) => [path, readText(path)]));
 const good: Record<string, string> = {
   'package.json': '{ "dependencies": { "long": "^5.0.0" } }',
   'src/index.ts':
-    "export { a } from './util/a.ts';\nexport { run } from './zab/run.ts';\nexport { open } from './host/file.ts';",
+    "export { a } from './util/a.ts';\nexport { run } from './zab/run.ts';\nexport { open } from './nodejs/file.ts';",
   'src/testing/index.ts': "export { a } from '../util/a.ts';",
   'src/util/a.ts': "import Long from 'long';\nexport const a = Long.ZERO; // Date.now() in a comment is no use of it",
   'src/zab/run.ts':

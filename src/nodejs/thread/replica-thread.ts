@@ -21,7 +21,7 @@ export interface ThreadStart extends SendableOptions {
   readonly logs: boolean;
   /** The destination of audit entries. */
   readonly audit: 'nowhere' | 'log' | 'application';
-  /** Whether the replica is that of a copy in a fleet. */
+  /** Whether the replica is that of an instance in a fleet. */
   readonly hasAutopilot?: boolean;
   /** If set, the thread runs no replica: it searches for the members of an ensemble, and reports them as `config`. */
   readonly search?: SearchTarget;

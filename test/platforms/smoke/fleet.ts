@@ -9,18 +9,18 @@ import { freePortRanges } from '../../../examples/support/ports.ts';
 import { SaslClient } from '../../../src/auth/sasl-client.ts';
 import { keyOf } from '../../../src/tls/secret-key.ts';
 import { AuthStatus, encodeAuthPacket } from '../../../src/wire/quorum-auth.ts';
-import { CopyProcess, healthy, Ledger, until } from '../../fleet/copy-process.ts';
+import { healthy, InstanceProcess, Ledger, until } from '../../fleet/instance-process.ts';
 import { impostorOf } from '../../tls/impostor.ts';
 import type { Runtime } from './runtimes.ts';
 
-/* What depends on the runtime of a fleet: above all its TLS. The copies run on that runtime, and the checks here. */
+/* What depends on the runtime of a fleet: above all its TLS. The instances run on that runtime, and the checks here. */
 
 const HOST = '127.0.0.1';
 const NAME = 'smoke';
 const SCOPE = `fleet ${NAME}`;
 const SECRET = randomBytes(32).toString('hex');
 
-/** Whether a discovery port responds to the first message of a copy. */
+/** Whether a discovery port responds to the first message of an instance. */
 const responds = (port: number, options: ConnectionOptions): Promise<boolean> =>
   new Promise((resolve, reject) => {
     const socket = connectTls({ host: HOST, port, ...options }).on('error', () => {});
@@ -48,7 +48,7 @@ async function refusesClients(port: number): Promise<void> {
   const served: string[] = [];
   for (const [client, options] of Object.entries(clients)) if (await responds(port, options)) served.push(client);
   assert.deepEqual(served, ['the key']);
-  // What an aborted handshake leaves open keeps the copy from exiting.
+  // What an aborted handshake leaves open keeps the instance from exiting.
   for (let i = 0; i < 20; i++) {
     const socket = connect(port, HOST);
     await once(socket, 'connect');
@@ -57,7 +57,7 @@ async function refusesClients(port: number): Promise<void> {
   }
 }
 
-/** Takes the ports of a dead copy, with its certificate but without its key, until the others have tried them. */
+/** Takes the ports of a dead instance, with its certificate but without its key, until the others have tried them. */
 async function refusesServer(port: number): Promise<void> {
   let [attempts, handshakes] = [0, 0];
   const servers = [0, 1, 2].map((i) =>
@@ -74,19 +74,19 @@ async function refusesServer(port: number): Promise<void> {
   );
   try {
     await until('connections to the impostor', () => attempts >= 4);
-    assert.equal(handshakes, 0, 'a copy has sent data to an impostor');
+    assert.equal(handshakes, 0, 'an instance has sent data to an impostor');
   } finally {
     for (const server of servers) server.close();
   }
 }
 
-/** The copies take the runtimes in turn. `program` is copy-program.ts in a project that has the package. */
+/** The instances take the runtimes in turn. `program` is instance-program.ts in a project that has the package. */
 export async function checkFleet(runtimes: readonly Runtime[], program: string): Promise<void> {
   const root = mkdtempSync(join(program, '..', 'fleet-'));
   const ports = await freePortRanges(5, 3);
   const discover = ports.slice(0, 3).map((port) => `${HOST}:${port}`);
-  const all: CopyProcess[] = [];
-  const start = (options: object = {}): CopyProcess => {
+  const all: InstanceProcess[] = [];
+  const start = (options: object = {}): InstanceProcess => {
     const i = all.length;
     const own = {
       host: HOST,
@@ -97,44 +97,44 @@ export async function checkFleet(runtimes: readonly Runtime[], program: string):
       snapCount: 20,
     };
     const command = [...runtimes[i % runtimes.length].command, program, 'zab-ensemble'];
-    all.push(new CopyProcess(command, { name: NAME, discover, secret: SECRET, ...own, ...options }));
+    all.push(new InstanceProcess(command, { name: NAME, discover, secret: SECRET, ...own, ...options }));
     return all[i];
   };
   const ledger = new Ledger();
-  const write = async (copies: readonly CopyProcess[]): Promise<void> => {
-    await Promise.all(copies.map((copy) => ledger.write(copy, randomBytes(450_000).toString('hex'))));
-    await Promise.all(copies.flatMap((copy) => Array.from({ length: 50 }, () => ledger.write(copy))));
-    await ledger.verify(copies);
+  const write = async (instances: readonly InstanceProcess[]): Promise<void> => {
+    await Promise.all(instances.map((instance) => ledger.write(instance, randomBytes(450_000).toString('hex'))));
+    await Promise.all(instances.flatMap((instance) => Array.from({ length: 50 }, () => ledger.write(instance))));
+    await ledger.verify(instances);
   };
   try {
-    const copies = [start(), start(), start()];
-    await healthy(copies);
-    await write(copies);
+    const instances = [start(), start(), start()];
+    await healthy(instances);
+    await write(instances);
 
     const [late, stranger] = [start(), start({ secret: 'another secret' })];
-    copies.push(late);
-    await healthy(copies);
+    instances.push(late);
+    await healthy(instances);
     await late.logged('receiving a snapshot');
     await ledger.verify([late]);
 
     await stranger.logged('authentication failed');
     assert.equal(await stranger.call('status'), null);
     await stranger.stop();
-    for (const port of ports.slice(0, copies.length)) await refusesClients(port);
+    for (const port of ports.slice(0, instances.length)) await refusesClients(port);
 
-    const statuses = await Promise.all(copies.map((copy) => copy.call('status')));
+    const statuses = await Promise.all(instances.map((instance) => instance.call('status')));
     const leader = statuses.findIndex((status) => status?.role === 'leading');
-    await copies.splice(leader, 1)[0].kill();
+    await instances.splice(leader, 1)[0].kill();
     await refusesServer(ports[leader]);
-    await write(copies);
-    await healthy(copies);
+    await write(instances);
+    await healthy(instances);
 
-    for (const copy of copies) await copy.stop();
+    for (const instance of instances) await instance.stop();
     for (const { log } of all) assert.doesNotMatch(log, /^error|does not encrypt, so/im);
   } catch (error) {
-    for (const [i, { log }] of all.entries()) console.error(`--- copy ${i}\n${log}`);
+    for (const [i, { log }] of all.entries()) console.error(`--- instance ${i}\n${log}`);
     throw error;
   } finally {
-    await Promise.all(all.map((copy) => copy.kill()));
+    await Promise.all(all.map((instance) => instance.kill()));
   }
 }

@@ -30,7 +30,7 @@ function installPackage(): void {
 const bundleChecks = (): Promise<void> =>
   build({
     config: false,
-    entry: { checks: 'test/platforms/smoke/checks.ts', copy: 'test/fleet/copy-program.ts' },
+    entry: { checks: 'test/platforms/smoke/checks.ts', instance: 'test/fleet/instance-program.ts' },
     outDir: project,
     outExtension: () => ({ js: '.mjs' }),
     format: 'esm',
@@ -66,12 +66,12 @@ async function runFleets(): Promise<void> {
   Object.assign(process.env, { DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' });
   const provide = (given: string) => provideRuntime(given, join(project, 'runtimes'));
   const [own, ...others] = await Promise.all([process.execPath, ...positionals].map(provide));
-  // Four copies are members at some time, so each mix has up to three other runtimes.
+  // Four instances are members at some time, so each mix has up to three other runtimes.
   const mixes = others.flatMap((_, i) => (i % 3 === 0 ? [[...others.slice(i, i + 3), own]] : []));
   for (const runtimes of others.length === 0 ? [[own]] : [...others.map((runtime) => [runtime]), ...mixes]) {
     const begin = Date.now();
     console.log(`a fleet on ${runtimes.map(({ name }) => name).join(', ')}`);
-    await checkFleet(runtimes, join(project, 'copy.mjs'));
+    await checkFleet(runtimes, join(project, 'instance.mjs'));
     console.log(`  passed in ${Math.round((Date.now() - begin) / 1000)} s`);
   }
 }

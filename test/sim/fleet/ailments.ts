@@ -1,8 +1,8 @@
 import type { Chance } from '../../../src/testing/time/chance.ts';
-import type { SimCopy, World } from './world.ts';
+import type { SimInstance, World } from './world.ts';
 
 /**
- * What a fault means for a copy's vote:
+ * What a fault means for an instance's vote:
  *
  * - `none`: its replica is as good as any other;
  * - `partial`: it might be able to follow one leader and not another;
@@ -11,7 +11,7 @@ import type { SimCopy, World } from './world.ts';
  */
 export type Harm = 'none' | 'partial' | 'unsteady' | 'total';
 
-/** A fault of one copy that lasts until it is cured. */
+/** A fault of one instance that lasts until it is cured. */
 export interface Ailment {
   readonly name: AilmentName;
   readonly harm: Harm;
@@ -22,9 +22,9 @@ export interface Ailment {
 }
 
 interface Course extends Pick<Ailment, 'harm' | 'turn'> {
-  /** Cuts the network. It is repeated whenever the network has been healed for another copy. */
+  /** Cuts the network. It is repeated whenever the network has been healed for another instance. */
   readonly cut?: () => void;
-  /** The machines that it keeps from following this copy. */
+  /** The machines that it keeps from following this instance. */
   readonly severed?: readonly number[];
   readonly end?: () => void;
 }
@@ -40,61 +40,61 @@ const LEADER_TIMEOUT = 1000;
 const DISCOVERY_PORT = 2880;
 const PORTS = [DISCOVERY_PORT, DISCOVERY_PORT + 1, DISCOVERY_PORT + 2];
 
-/** The lasting faults of a fleet, at most one per copy. */
+/** The lasting faults of a fleet, at most one per instance. */
 export class Ailments {
   readonly counts = new Map<string, number>();
   readonly #world: World;
   readonly #chance: Chance;
-  readonly #active = new Map<SimCopy, Ailment & Course>();
+  readonly #active = new Map<SimInstance, Ailment & Course>();
 
   constructor(world: World) {
     this.#world = world;
     this.#chance = world.chance.fork('ailments');
   }
 
-  of(copy: SimCopy): Ailment | undefined {
-    return this.#active.get(copy);
+  of(instance: SimInstance): Ailment | undefined {
+    return this.#active.get(instance);
   }
 
-  harmOf(copy: SimCopy): Harm {
-    return this.of(copy)?.harm ?? 'none';
+  harmOf(instance: SimInstance): Harm {
+    return this.of(instance)?.harm ?? 'none';
   }
 
-  /** Whether a fault of `leader` keeps `copy` from following it. */
-  severs(leader: SimCopy | undefined, copy: SimCopy): boolean {
-    return leader !== undefined && this.#active.get(leader)?.severed?.includes(copy.machine.id) === true;
+  /** Whether a fault of `leader` keeps `instance` from following it. */
+  severs(leader: SimInstance | undefined, instance: SimInstance): boolean {
+    return leader !== undefined && this.#active.get(leader)?.severed?.includes(instance.machine.id) === true;
   }
 
-  /** Replaces the copy's fault, if it has one. */
-  inflict(copy: SimCopy, name: AilmentName): void {
+  /** Replaces the instance's fault, if it has one. */
+  inflict(instance: SimInstance, name: AilmentName): void {
     const { kernel } = this.#world;
-    this.cure(copy);
-    kernel.note(copy.machine.id, `fault: ${name}`);
-    const course = this.#begin(copy, name);
+    this.cure(instance);
+    kernel.note(instance.machine.id, `fault: ${name}`);
+    const course = this.#begin(instance, name);
     course.cut?.();
-    this.#active.set(copy, { ...course, name, since: kernel.now });
+    this.#active.set(instance, { ...course, name, since: kernel.now });
     this.#count(name);
   }
 
-  cure(copy: SimCopy): void {
+  cure(instance: SimInstance): void {
     const { kernel, network } = this.#world;
-    const ailment = this.#active.get(copy);
+    const ailment = this.#active.get(instance);
     if (ailment === undefined) return;
-    kernel.note(copy.machine.id, `end of fault: ${ailment.name}`);
-    this.#active.delete(copy);
+    kernel.note(instance.machine.id, `end of fault: ${ailment.name}`);
+    this.#active.delete(instance);
     ailment.end?.();
     if (ailment.cut === undefined) return;
-    network.heal(copy.machine.id);
+    network.heal(instance.machine.id);
     for (const other of this.#active.values()) other.cut?.();
   }
 
   /** Starts a copy of the directory of `original` on another machine, again and again. Each start must be refused. */
-  clone(original: SimCopy): void {
+  clone(original: SimInstance): void {
     const world = this.#world;
     const clone = world.clone(original);
     this.#count('cloned directory');
     const start = (): void => {
-      // A copy that does not respond cannot expose its clone.
+      // An instance that does not respond cannot expose its clone.
       if (!original.isReady || original.application.isBlocked) return;
       world.boot(clone, (error) => {
         if (!/has the same id/.test(error.message)) return world.kernel.fail(error);
@@ -109,12 +109,14 @@ export class Ailments {
     this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
   }
 
-  #begin(copy: SimCopy, name: AilmentName): Course {
+  #begin(instance: SimInstance, name: AilmentName): Course {
     const world = this.#world;
     const { network } = world;
     const chance = this.#chance;
-    const { id } = copy.machine;
-    const others = chance.shuffle(world.copies.filter((other) => other !== copy).map(({ machine }) => machine.id));
+    const { id } = instance.machine;
+    const others = chance.shuffle(
+      world.instances.filter((other) => other !== instance).map(({ machine }) => machine.id),
+    );
     switch (name) {
       case 'isolation':
         return { harm: 'total', cut: () => network.isolate(id) };
@@ -133,41 +135,41 @@ export class Ailments {
       }
       case 'crash':
       case 'power loss':
-        world.crash(copy, name === 'crash' ? 'process' : 'power');
-        return { harm: 'total', end: () => world.boot(copy) };
+        world.crash(instance, name === 'crash' ? 'process' : 'power');
+        return { harm: 'total', end: () => world.boot(instance) };
       case 'hung disk':
-        copy.disk.hang();
-        return { harm: 'total', end: () => copy.disk.resume() };
+        instance.disk.hang();
+        return { harm: 'total', end: () => instance.disk.resume() };
       case 'crash loop':
-        return this.#crashLoop(copy);
+        return this.#crashLoop(instance);
       case 'busy application':
-        return this.#stall(copy, chance.pick([300, 700, 1500]));
+        return this.#stall(instance, chance.pick([300, 700, 1500]));
       case 'hung application':
-        return this.#stall(copy, null);
+        return this.#stall(instance, null);
       case 'slow lookups':
-        copy.lookupDelay = chance.pick([3000, 30_000, 1e9]);
-        return { harm: 'none', end: () => Object.assign(copy, { lookupDelay: 0 }) };
+        instance.lookupDelay = chance.pick([3000, 30_000, 1e9]);
+        return { harm: 'none', end: () => Object.assign(instance, { lookupDelay: 0 }) };
     }
   }
 
-  #crashLoop(copy: SimCopy): Course {
+  #crashLoop(instance: SimInstance): Course {
     const world = this.#world;
     const [downtime, uptime] = [this.#chance.pick([50, 400, 2000]), this.#chance.pick([700, 2000, 4000])];
-    world.crash(copy);
+    world.crash(instance);
     const stop = this.#repeat(downtime, () => {
-      if (copy.machine.up) world.crash(copy);
-      else world.boot(copy);
-      return copy.machine.up ? uptime : downtime;
+      if (instance.machine.up) world.crash(instance);
+      else world.boot(instance);
+      return instance.machine.up ? uptime : downtime;
     });
     const end = (): void => {
       stop();
-      world.boot(copy);
+      world.boot(instance);
     };
     return { harm: 'unsteady', end };
   }
 
   /** The application's loop turns once every `slice` ms, or never. Without a thread, that is the replica's loop too. */
-  #stall({ machine, application, isReady }: SimCopy, slice: number | null): Course {
+  #stall({ machine, application, isReady }: SimInstance, slice: number | null): Course {
     if (this.#world.hasThreads) {
       // The application's own code runs only once the start has resolved.
       if (!isReady) return { harm: 'none' };

@@ -3,21 +3,22 @@ import { SimDisk } from '../../../src/testing/disk/disk.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { serversIn, versionOf } from '../../../src/zab/ensemble-config.ts';
 import { Rollout } from './rollout.ts';
-import type { SimCopy, World } from './world.ts';
+import type { SimInstance, World } from './world.ts';
 
 /**
  * Injects the faults of a fleet. It keeps two limits, which are those of the manual:
  *
- * - Discovery: either every successful lookup contains one common copy, or fewer than twice `voters` disks ever exist.
- *   Otherwise a lookup can fail, be slow, be up to 30 s old, and omit any copy.
+ * - Discovery: either every successful lookup contains one common instance, or fewer than twice `voters` disks ever
+ * exist.
+ *   Otherwise a lookup can fail, be slow, be up to 30 s old, and omit any instance.
  * - Disks: a majority of the voters keeps its disks, in every membership that is agreed or proposed.
  */
 export class FleetFaults {
   readonly counts = new Map<string, number>();
   readonly #world: World;
   readonly #chance: Chance;
-  /** The copy that every lookup contains; null if lookups are arbitrary. */
-  #anchor: SimCopy | null;
+  /** The instance that every lookup contains; null if lookups are arbitrary. */
+  #anchor: SimInstance | null;
   /** The addresses that DNS had at each time. */
   readonly #history: { readonly at: number; readonly addresses: readonly string[] }[] = [];
   readonly #freeAddresses: string[] = [];
@@ -29,8 +30,8 @@ export class FleetFaults {
     this.#world = world;
     const chance = world.chance.fork('faults');
     this.#chance = chance;
-    const isArbitrary = world.copies.length < 2 * world.voters && chance.chance(0.4);
-    this.#anchor = isArbitrary ? null : chance.pick(world.copies);
+    const isArbitrary = world.instances.length < 2 * world.voters && chance.chance(0.4);
+    this.#anchor = isArbitrary ? null : chance.pick(world.instances);
     const [lag, omitted, failing, delay] = [
       [0, 3000, 30_000],
       [0, 0.3, 0.7],
@@ -39,8 +40,8 @@ export class FleetFaults {
     ].map((x) => chance.pick(x));
     const accurate = world.dns;
     world.dnsDelay = () => (this.#isOver ? 1 : chance.below(delay));
-    world.dns = (copy) => {
-      if (this.#isOver) return accurate(copy);
+    world.dns = (instance) => {
+      if (this.#isOver) return accurate(instance);
       if (chance.chance(failing)) return null;
       const asOf = world.kernel.now - chance.below(lag + 1);
       const stale = this.#history.findLast(({ at }) => at <= asOf)?.addresses ?? [];
@@ -48,12 +49,12 @@ export class FleetFaults {
         ...new Set([...stale.filter(() => !chance.chance(omitted)), ...(this.#anchor ? [this.#anchor.address] : [])]),
       ];
     };
-    const restart = (copy: SimCopy): void => {
-      world.crash(copy);
-      this.#later(1000, () => this.#boot(copy));
+    const restart = (instance: SimInstance): void => {
+      world.crash(instance);
+      this.#later(1000, () => this.#boot(instance));
     };
     this.#rollout = chance.chance(0.4) ? new Rollout(world, restart) : undefined;
-    for (const copy of world.copies) this.#later(chance.pick([10, 1000, 10_000]), () => this.#boot(copy));
+    for (const instance of world.instances) this.#later(chance.pick([10, 1000, 10_000]), () => this.#boot(instance));
   }
 
   async run(duration: number): Promise<void> {
@@ -74,22 +75,22 @@ export class FleetFaults {
   #inject(): void {
     const world = this.#world;
     const chance = this.#chance;
-    const victim = (chance.chance(0.3) ? world.leader : undefined) ?? chance.pick(world.copies);
+    const victim = (chance.chance(0.3) ? world.leader : undefined) ?? chance.pick(world.instances);
     const how = chance.pick(['process', 'power'] as const);
     const faults: Record<string, () => unknown> = {
       crash: () => this.#restart(victim, () => world.crash(victim, how)),
       'lost disk': () => this.#replace(victim, how),
       'lost disk of a voter': () =>
         this.#replace(
-          world.copies.find(({ node }) => node?.role === 'following'),
+          world.instances.find(({ node }) => node?.role === 'following'),
           how,
         ),
       shutdown: () => this.#shutDown(victim),
       'all addresses change': () => this.#moveAll(),
       partition: () => this.#partition(),
       pause: () => victim.machine.pause(chance.below(8000)),
-      'scale up': () => world.copies.length < 9 && this.#hasSpareDisk && this.#addCopy(),
-      'scale down': () => world.copies.length > world.voters && this.#destroy(victim, how),
+      'scale up': () => world.instances.length < 9 && this.#hasSpareDisk && this.#addInstance(),
+      'scale down': () => world.instances.length > world.voters && this.#destroy(victim, how),
     };
     // Each run has its own mix, so that frequent outages do not crowd out the faults that need a serving fleet.
     this.#mix ??= chance.shuffle(Object.keys(faults)).slice(0, chance.between(2, 9));
@@ -106,11 +107,11 @@ export class FleetFaults {
     this.#world.kernel.after(this.#chance.below(within), null, 'fault', action);
   }
 
-  #boot(copy: SimCopy): void {
+  #boot(instance: SimInstance): void {
     const world = this.#world;
-    if (!world.copies.includes(copy)) return;
-    world.boot(copy);
-    const addresses = world.copies.filter(({ machine }) => machine.up).map(({ address }) => address);
+    if (!world.instances.includes(instance)) return;
+    world.boot(instance);
+    const addresses = world.instances.filter(({ machine }) => machine.up).map(({ address }) => address);
     this.#history.push({ at: world.kernel.now, addresses });
   }
 
@@ -121,23 +122,24 @@ export class FleetFaults {
     return free.splice(this.#chance.below(free.length), 1)[0];
   }
 
-  #restart(copy: SimCopy, end: () => void): void {
+  #restart(instance: SimInstance, end: () => void): void {
     end();
     if (this.#chance.chance(0.4)) {
-      const old = copy.address;
-      this.#world.move(copy, this.#address());
+      const old = instance.address;
+      this.#world.move(instance, this.#address());
       this.#freeAddresses.push(old);
     }
-    this.#later(this.#chance.pick([100, 4000, 40_000]), () => this.#boot(copy));
+    this.#later(this.#chance.pick([100, 4000, 40_000]), () => this.#boot(instance));
   }
 
-  #shutDown(copy: SimCopy): boolean {
-    if (!copy.isReady) return false;
-    const { life } = copy.machine;
-    void copy.node!.shutdown().then(() => {
-      if (copy.machine.life !== life) return;
-      this.#world.crash(copy);
-      if (this.#isOver || this.#chance.chance(0.5) || !this.#replace(copy, 'process')) this.#restart(copy, () => {});
+  #shutDown(instance: SimInstance): boolean {
+    if (!instance.isReady) return false;
+    const { life } = instance.machine;
+    void instance.node!.shutdown().then(() => {
+      if (instance.machine.life !== life) return;
+      this.#world.crash(instance);
+      if (this.#isOver || this.#chance.chance(0.5) || !this.#replace(instance, 'process'))
+        this.#restart(instance, () => {});
     });
     return true;
   }
@@ -146,18 +148,18 @@ export class FleetFaults {
     const world = this.#world;
     const isShuffled = this.#chance.chance(0.6);
     const addresses = this.#chance.shuffle(
-      world.copies.map(({ address }) => (isShuffled ? address : world.newAddress())),
+      world.instances.map(({ address }) => (isShuffled ? address : world.newAddress())),
     );
-    for (const [i, copy] of world.copies.entries()) {
-      world.crash(copy, 'power');
-      world.move(copy, addresses[i]);
-      this.#later(5000, () => this.#boot(copy));
+    for (const [i, instance] of world.instances.entries()) {
+      world.crash(instance, 'power');
+      world.move(instance, addresses[i]);
+      this.#later(5000, () => this.#boot(instance));
     }
   }
 
   #partition(): void {
-    const { copies, network } = this.#world;
-    const ids = this.#chance.shuffle(copies.map(({ machine }) => machine.id));
+    const { instances, network } = this.#world;
+    const ids = this.#chance.shuffle(instances.map(({ machine }) => machine.id));
     const side = ids.splice(0, this.#chance.between(1, Math.ceil(ids.length / 2)));
     network.partition(side, ids, { oneWay: this.#chance.chance(0.2) });
     this.#later(this.#chance.pick([3000, 15_000, 60_000]), () => network.heal());
@@ -167,38 +169,38 @@ export class FleetFaults {
     return this.#anchor !== null || this.#world.machines + 1 < 2 * this.#world.voters;
   }
 
-  #addCopy(): void {
-    const copy = this.#world.add(this.#address());
-    this.#later(this.#chance.pick([100, 10_000]), () => this.#boot(copy));
+  #addInstance(): void {
+    const instance = this.#world.add(this.#address());
+    this.#later(this.#chance.pick([100, 10_000]), () => this.#boot(instance));
   }
 
-  #replace(copy: SimCopy | undefined, how: 'process' | 'power'): boolean {
-    if (copy === undefined || !this.#hasSpareDisk || !this.#destroy(copy, how)) return false;
-    this.#addCopy();
+  #replace(instance: SimInstance | undefined, how: 'process' | 'power'): boolean {
+    if (instance === undefined || !this.#hasSpareDisk || !this.#destroy(instance, how)) return false;
+    this.#addInstance();
     return true;
   }
 
-  #destroy(copy: SimCopy, how: 'process' | 'power'): boolean {
+  #destroy(instance: SimInstance, how: 'process' | 'power'): boolean {
     const world = this.#world;
-    const others = world.copies.filter((other) => other !== copy);
-    // Lookups can switch to any copy that has joined.
-    const anchor = this.#anchor === copy ? others.find((other) => storedBy(other).record?.ensemble) : this.#anchor;
-    if (anchor === undefined || !this.#survivesWithout(copy, others)) return false;
+    const others = world.instances.filter((other) => other !== instance);
+    // Lookups can switch to any instance that has joined.
+    const anchor = this.#anchor === instance ? others.find((other) => storedBy(other).record?.ensemble) : this.#anchor;
+    if (anchor === undefined || !this.#survivesWithout(instance, others)) return false;
     this.#anchor = anchor;
-    const { record } = storedBy(copy);
+    const { record } = storedBy(instance);
     if (record !== undefined) world.lostIds.add(record.id);
-    this.#freeAddresses.push(world.destroy(copy, how));
+    this.#freeAddresses.push(world.destroy(instance, how));
     return true;
   }
 
-  #survivesWithout(copy: SimCopy, others: readonly SimCopy[]): boolean {
+  #survivesWithout(instance: SimInstance, others: readonly SimInstance[]): boolean {
     const world = this.#world;
-    // One or two voters tolerate no loss, not even of a copy that is about to get a vote.
-    if (world.voters < 3 && (copy.machine.up || world.kernel.now - copy.downSince < 20_000)) return false;
-    const stored = world.copies.map(storedBy);
-    const lost = new Set([...world.lostIds, stored[world.copies.indexOf(copy)].record?.id]);
+    // One or two voters tolerate no loss, not even of an instance that is about to get a vote.
+    if (world.voters < 3 && (instance.machine.up || world.kernel.now - instance.downSince < 20_000)) return false;
+    const stored = world.instances.map(storedBy);
+    const lost = new Set([...world.lostIds, stored[world.instances.indexOf(instance)].record?.id]);
     const texts = others
-      .map((other) => stored[world.copies.indexOf(other)].config)
+      .map((other) => stored[world.instances.indexOf(other)].config)
       .filter((text) => text !== undefined);
     const version = (text: string): bigint => BigInt(versionOf(text)!.toString());
     const [agreed] = texts.sort((a, b) => Number(version(b) - version(a)));
@@ -214,8 +216,8 @@ export class FleetFaults {
   }
 }
 
-/** The record that a copy has written, and the membership that would survive a power loss. */
-function storedBy({ disk, machine }: SimCopy) {
+/** The record that an instance has written, and the membership that would survive a power loss. */
+function storedBy({ disk, machine }: SimInstance) {
   const textOf = (bytes?: Uint8Array) => bytes && new TextDecoder().decode(bytes);
   const record = textOf(disk.get('/data/zab-ensemble.copy'));
   return {

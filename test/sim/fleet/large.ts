@@ -1,15 +1,15 @@
 import { Violation } from '../../../src/testing/probes/probe.ts';
 import { type FleetResult, resultOf } from './run.ts';
-import { type SimCopy, World } from './world.ts';
+import { type SimInstance, World } from './world.ts';
 
-/** The longest period of anything that an idle copy does, in ms. */
+/** The longest period of anything that an idle instance does, in ms. */
 export const IDLE_TIME = 20_000;
 /** Each phase must end with a healthy fleet within this many ms. */
 const BOUND = 30_000;
 
 /**
- * Takes a fleet of `size` copies, at least 10, through its life: the founding, idleness, the loss of its leader and of
- * a tenth of its copies, their replacement, and a hand-over. Counts the time and the connections of each phase.
+ * Takes a fleet of `size` instances, at least 10, through its life: the founding, idleness, the loss of its leader and
+ * of a tenth of its instances, their replacement, and a hand-over. Counts the time and the connections of each phase.
  */
 export async function runLarge(seed: number, size: number, storyLines = 60): Promise<FleetResult> {
   using world = new World({ seed, voters: 3 });
@@ -17,9 +17,10 @@ export async function runLarge(seed: number, size: number, storyLines = 60): Pro
   const counts = new Map<string, number>();
   const tenth = Math.floor(size / 10);
   const add = (count: number): void => {
-    for (const copy of Array.from({ length: count }, () => world.add())) world.boot(copy);
+    for (const instance of Array.from({ length: count }, () => world.add())) world.boot(instance);
   };
-  const observers = (): SimCopy[] => chance.shuffle(world.copies.filter(({ node }) => node?.role === 'observing'));
+  const observers = (): SimInstance[] =>
+    chance.shuffle(world.instances.filter(({ node }) => node?.role === 'observing'));
   const phase = async (name: string, begin: () => unknown): Promise<void> => {
     const [since, { connections, bytes }] = [kernel.now, { ...network.traffic }];
     await begin();
@@ -27,7 +28,7 @@ export async function runLarge(seed: number, size: number, storyLines = 60): Pro
     counts.set(`${name}, ms`, Math.round(kernel.now - since));
     counts.set(`${name}, connections`, network.traffic.connections - connections);
     counts.set(`${name}, kB`, Math.round((network.traffic.bytes - bytes) / 1000));
-    const writes = world.copies.slice(0, tenth).map(({ node }) => node!.session.create(`/${name}-${node!.id}`));
+    const writes = world.instances.slice(0, tenth).map(({ node }) => node!.session.create(`/${name}-${node!.id}`));
     world.acknowledged.push(...(await kernel.keepRunning(Promise.all(writes))).map(({ path }) => path));
   };
   const life = async (): Promise<void> => {
@@ -38,7 +39,7 @@ export async function runLarge(seed: number, size: number, storyLines = 60): Pro
     if (world.epoch !== epoch || proposals.length !== changes) throw new Violation('Calm', 'an idle fleet has changed');
     await phase('leader lost', () => world.destroy(world.leader!, 'power'));
     await phase('a tenth lost', () => {
-      for (const copy of observers().slice(0, tenth)) world.destroy(copy);
+      for (const instance of observers().slice(0, tenth)) world.destroy(instance);
     });
     await phase('replaced', () => add(tenth + 1));
     await phase('hand-over', async () => {

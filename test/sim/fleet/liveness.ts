@@ -4,21 +4,21 @@ import { Violation } from '../../../src/testing/probes/probe.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { AILMENTS, Ailments } from './ailments.ts';
 import { type FleetResult, resultOf } from './run.ts';
-import { type SimCopy, World } from './world.ts';
+import { type SimInstance, World } from './world.ts';
 
 /** What a fleet with default options must achieve, in ms. */
 export const BOUNDS = {
   /** From the healing of a quorum, or from one more failure, to an acknowledged write. */
   write: 5000,
-  /** Added to that if a copy of the quorum has to start first. */
+  /** Added to that if an instance of the quorum has to start first. */
   start: 2000,
   /** Added for each hung disk, because a server withdraws from elections only when a write is overdue. */
   hungDisk: 11_000,
   /** Added for a replica that shares a busy event loop, as a number of its turns: an election takes that many. */
   turns: 15,
-  /** Until `failuresTolerated` reflects a failure, on every copy. */
+  /** Until `failuresTolerated` reflects a failure, on every instance. */
   detection: 7000,
-  /** From the first write until healthy copies have the votes. A spare that has failed often waits longest. */
+  /** From the first write until healthy instances have the votes. A spare that has failed often waits longest. */
   votes: 45_000,
   /** From the death of a voter's process to its replacement, if a leader and a stable spare exist. */
   replacement: 2000,
@@ -80,10 +80,10 @@ class Liveness {
     const world = this.#world;
     const chance = this.#chance;
     for (let left = chance.between(1, 6); left > 0; left--) {
-      const victim = (chance.chance(0.3) ? world.leader : undefined) ?? chance.pick(world.copies);
+      const victim = (chance.chance(0.3) ? world.leader : undefined) ?? chance.pick(world.instances);
       this.#ailments.inflict(victim, chance.pick(this.#mix));
       await world.kernel.sleep(chance.below(chance.pick([300, 2000, 6000])));
-      if (chance.chance(0.2)) this.#ailments.cure(chance.pick(world.copies));
+      if (chance.chance(0.2)) this.#ailments.cure(chance.pick(world.instances));
     }
   }
 
@@ -95,26 +95,26 @@ class Liveness {
     const core = this.#chooseCore();
     world.kernel.note(0, `the core: machines ${core.map(({ machine }) => machine.id).join(', ')}`);
     // A fault that must not matter stays.
-    for (const copy of core) if (ailments.harmOf(copy) !== 'none') ailments.cure(copy);
-    for (const copy of world.copies) {
-      if (!core.includes(copy) && ailments.of(copy) === undefined && chance.chance(0.7))
-        ailments.inflict(copy, chance.pick(this.#mix));
+    for (const instance of core) if (ailments.harmOf(instance) !== 'none') ailments.cure(instance);
+    for (const instance of world.instances) {
+      if (!core.includes(instance) && ailments.of(instance) === undefined && chance.chance(0.7))
+        ailments.inflict(instance, chance.pick(this.#mix));
     }
-    const original = core.find((copy) => copy.isReady && ailments.of(copy) === undefined);
+    const original = core.find((instance) => instance.isReady && ailments.of(instance) === undefined);
     if (original !== undefined && chance.chance(0.2)) ailments.clone(original);
     return this.#writeBound + (core.every(({ isReady }) => isReady) ? 0 : BOUNDS.start);
   }
 
-  /** A majority of every membership that can still take effect, and most of the other copies. */
-  #chooseCore(): SimCopy[] {
-    const { copies, possibleMemberships } = this.#world;
-    const shuffled = this.#chance.shuffle(copies);
-    const core = new Set<SimCopy>();
+  /** A majority of every membership that can still take effect, and most of the other instances. */
+  #chooseCore(): SimInstance[] {
+    const { instances, possibleMemberships } = this.#world;
+    const shuffled = this.#chance.shuffle(instances);
+    const core = new Set<SimInstance>();
     for (const servers of possibleMemberships) {
-      const voters = shuffled.filter((copy) => isVoter(copy, servers));
-      for (const copy of voters.slice(0, majorityOf(servers))) core.add(copy);
+      const voters = shuffled.filter((instance) => isVoter(instance, servers));
+      for (const instance of voters.slice(0, majorityOf(servers))) core.add(instance);
     }
-    const spares = copies.filter((copy) => !possibleMemberships.some((servers) => isVoter(copy, servers)));
+    const spares = instances.filter((instance) => !possibleMemberships.some((servers) => isVoter(instance, servers)));
     return [...core, ...spares.filter(() => this.#chance.chance(0.7))];
   }
 
@@ -131,15 +131,15 @@ class Liveness {
   get #misplacedVote(): string | null {
     const servers = this.#world.leader?.server?.members.servers;
     if (servers === undefined) return 'there is no leader';
-    const voters = this.#world.copies.filter((copy) => isVoter(copy, servers));
-    const spare = this.#healthy.find((copy) => !voters.includes(copy));
+    const voters = this.#world.instances.filter((instance) => isVoter(instance, servers));
+    const spare = this.#healthy.find((instance) => !voters.includes(instance));
     // A voter with a partial fault can keep its vote while it follows the leader.
-    const isUseful = (copy: SimCopy): boolean =>
-      ['none', 'partial'].includes(this.#ailments.harmOf(copy)) && copy.server?.serving === true;
-    const waiting = this.#healthy.find((copy) => voters.includes(copy) && !isUseful(copy));
+    const isUseful = (instance: SimInstance): boolean =>
+      ['none', 'partial'].includes(this.#ailments.harmOf(instance)) && instance.server?.serving === true;
+    const waiting = this.#healthy.find((instance) => voters.includes(instance) && !isUseful(instance));
     if (waiting !== undefined) return `the healthy voter on machine ${waiting.machine.id} does not serve`;
     if (spare === undefined) return null;
-    const sick = voters.find((copy) => !isUseful(copy));
+    const sick = voters.find((instance) => !isUseful(instance));
     if (sick === undefined && voters.length >= this.#world.voters) return null;
     const holder = sick && `machine ${sick.machine.id} (${this.#ailments.of(sick)?.name}) has a vote`;
     return `${holder ?? 'a vote is missing'}, beside the healthy machine ${spare.machine.id}`;
@@ -165,16 +165,16 @@ class Liveness {
   /** Kills a voter if the fleet claims to tolerate that, which it must do if all its voters are healthy. */
   async #failOnceMore(): Promise<void> {
     const world = this.#world;
-    const votersNow = (): SimCopy[] =>
-      world.copies.filter((copy) => isVoter(copy, world.leader?.server?.members.servers ?? []));
+    const votersNow = (): SimInstance[] =>
+      world.instances.filter((instance) => isVoter(instance, world.leader?.server?.members.servers ?? []));
     const isClaimed = (): boolean => (world.leader?.server?.metrics().failuresTolerated ?? 0) > 0;
-    if (votersNow().every((copy) => this.#ailments.harmOf(copy) === 'none'))
+    if (votersNow().every((instance) => this.#ailments.harmOf(instance) === 'none'))
       await this.#require('Tolerant', BOUNDS.votes, () => (isClaimed() ? null : 'failuresTolerated is 0'));
     if (!isClaimed()) return;
     const voters = votersNow();
     const victim = this.#chance.pick(voters);
-    const isSettled = voters.every((copy) => this.#ailments.harmOf(copy) === 'none');
-    const hasSpare = this.#healthy.some((copy) => !voters.includes(copy) && this.#isStable(copy));
+    const isSettled = voters.every((instance) => this.#ailments.harmOf(instance) === 'none');
+    const hasSpare = this.#healthy.some((instance) => !voters.includes(instance) && this.#isStable(instance));
     const isFollower = victim !== world.leader;
     const how = this.#chance.pick(['crash', 'crash', 'power loss'] as const);
     this.#ailments.inflict(victim, how);
@@ -187,26 +187,28 @@ class Liveness {
 
   // ---- observations ----
 
-  /** The copies that must serve. A leader with a quorum stays in office even if it does not reach all others. */
-  get #healthy(): SimCopy[] {
-    const { copies, leader } = this.#world;
-    return copies.filter((copy) => this.#ailments.harmOf(copy) === 'none' && !this.#ailments.severs(leader, copy));
+  /** The instances that must serve. A leader with a quorum stays in office even if it does not reach all others. */
+  get #healthy(): SimInstance[] {
+    const { instances, leader } = this.#world;
+    return instances.filter(
+      (instance) => this.#ailments.harmOf(instance) === 'none' && !this.#ailments.severs(leader, instance),
+    );
   }
 
-  /** The healthy copies that serve, or else the leader. */
-  get #writers(): SimCopy[] {
+  /** The healthy instances that serve, or else the leader. */
+  get #writers(): SimInstance[] {
     const { leader } = this.#world;
     const serving = this.#healthy.filter(({ server }) => server?.serving);
     return this.#healthy.length > 0 || leader === undefined ? serving : [leader];
   }
 
-  /** Whether a copy has served for some seconds, and has no history of interruptions. */
-  #isStable({ server, servingSince, interruptions }: SimCopy): boolean {
+  /** Whether an instance has served for some seconds, and has no history of interruptions. */
+  #isStable({ server, servingSince, interruptions }: SimInstance): boolean {
     return server?.serving === true && this.#world.kernel.now - servingSince > CALM && interruptions < 2;
   }
 
   get #writeBound(): number {
-    const ailments = this.#world.copies.flatMap((copy) => this.#ailments.of(copy) ?? []);
+    const ailments = this.#world.instances.flatMap((instance) => this.#ailments.of(instance) ?? []);
     const hung = ailments.filter(({ name }) => name === 'hung disk');
     const turn = Math.max(0, ...ailments.map(({ turn = 0 }) => turn));
     return BOUNDS.write + hung.length * BOUNDS.hungDisk + turn * BOUNDS.turns;
@@ -218,7 +220,7 @@ class Liveness {
       if (kernel.now >= deadline) throw new Violation(rule, `after ${bound} ms, ${defect()}`);
   }
 
-  /** Writes at one healthy copy after another, in the thread of its replica. */
+  /** Writes at one healthy instance after another, in the thread of its replica. */
   #write(count = 0): void {
     const { kernel, acknowledged } = this.#world;
     const serving = this.#writers;
@@ -233,30 +235,31 @@ class Liveness {
 
   /** Checks the rules that hold at all times. */
   #watch(): void {
-    const { kernel, copies } = this.#world;
+    const { kernel, instances } = this.#world;
     const fail = (rule: string, text: string): void => kernel.fail(new Violation(rule, text));
-    const isOverdue = (copy: SimCopy): boolean => {
-      const ailment = this.#ailments.of(copy);
+    const isOverdue = (instance: SimInstance): boolean => {
+      const ailment = this.#ailments.of(instance);
       // A hung disk shows only when something is written.
       const now = ailment?.name === 'hung disk' ? this.#writtenAt : kernel.now;
       return ailment?.harm === 'total' && now - ailment.since > BOUNDS.detection;
     };
-    for (const copy of copies) {
-      const { server, node, application, machine } = copy;
+    for (const instance of instances) {
+      const { server, node, application, machine } = instance;
       if (!server?.serving || machine.pausedUntil + REACTION > kernel.now) continue;
       const { servers } = server.members;
-      const sound = copies.filter((other) => isVoter(other, servers) && !isOverdue(other));
+      const sound = instances.filter((other) => isVoter(other, servers) && !isOverdue(other));
       const actual = Math.max(0, sound.length - majorityOf(servers));
       const nodes = application.isBlocked || node === null ? [server] : [server, node];
       const claimed = Math.max(...nodes.map((one) => one.metrics().failuresTolerated));
       if (claimed > actual) fail('Honest', `machine ${machine.id} tolerates ${claimed} failures, not ${actual}`);
-      const moved = servers.find(({ id, host }) => copies.find((other) => other.id === id)?.address !== host);
+      const moved = servers.find(({ id, host }) => instances.find((other) => other.id === id)?.address !== host);
       if (moved !== undefined) fail('OwnAddress', `server ${moved.id} is listed at ${moved.host}`);
     }
     kernel.after(5 * POLL, null, 'watch', () => this.#watch());
   }
 }
 
-const isVoter = ({ id }: SimCopy, servers: readonly ServerSpec[]): boolean => voterIds(servers).includes(id as number);
+const isVoter = ({ id }: SimInstance, servers: readonly ServerSpec[]): boolean =>
+  voterIds(servers).includes(id as number);
 
 const majorityOf = (servers: readonly ServerSpec[]): number => Math.floor(voterIds(servers).length / 2) + 1;

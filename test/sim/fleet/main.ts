@@ -4,20 +4,24 @@ import { runLiveness } from './liveness.ts';
 import { runFleet } from './run.ts';
 
 /*
- * npm run sim:fleet -- [--liveness | --copies 200] [--seeds 100] [--from 1] [--story 60]. With --seed, it prints the
+ * npm run sim:fleet -- [--liveness | --instances 200] [--seeds 100] [--from 1] [--story 60]. With --seed, it prints the
  * story of one run.
  */
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({
-  options: { liveness: { type: 'boolean' }, copies: text, seed: text, seeds: text, from: text, story: text },
+  options: { liveness: { type: 'boolean' }, instances: text, seed: text, seeds: text, from: text, story: text },
 });
-const { copies, liveness } = values;
-if (copies !== undefined && !(Number(copies) >= 10)) throw new RangeError('--copies must be at least 10');
-const large: typeof runFleet = (seed, story) => runLarge(seed, Number(copies), story);
-const [run, mode] = copies ? [large, `--copies ${copies} `] : liveness ? [runLiveness, '--liveness '] : [runFleet, ''];
+const { instances, liveness } = values;
+if (instances !== undefined && !(Number(instances) >= 10)) throw new RangeError('--instances must be at least 10');
+const large: typeof runFleet = (seed, story) => runLarge(seed, Number(instances), story);
+const [run, mode] = instances
+  ? [large, `--instances ${instances} `]
+  : liveness
+    ? [runLiveness, '--liveness ']
+    : [runFleet, ''];
 const from = Number(values.seed ?? values.from ?? 1);
-const seeds = values.seed === undefined ? Number(values.seeds ?? (copies ? 1 : 100)) : 1;
+const seeds = values.seed === undefined ? Number(values.seeds ?? (instances ? 1 : 100)) : 1;
 const totals = new Map<string, number>();
 const failed: number[] = [];
 

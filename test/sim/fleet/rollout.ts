@@ -1,5 +1,5 @@
 import type { Chance } from '../../../src/testing/time/chance.ts';
-import type { Deployment, SimCopy, World } from './world.ts';
+import type { Deployment, SimInstance, World } from './world.ts';
 
 /** The deployments that take a fleet from the secret `from` to `to`. */
 export const rotation = (from: string, to: string): Deployment[] => [
@@ -18,15 +18,15 @@ const STAGES: readonly Deployment[] = [
 
 /**
  * Rolling restarts that continue during the other faults. As the manual requires, a round begins only when no running
- * copy has the options of an earlier one.
+ * instance has the options of an earlier one.
  */
 export class Rollout {
   readonly #world: World;
   readonly #chance: Chance;
-  readonly #restart: (copy: SimCopy) => void;
+  readonly #restart: (instance: SimInstance) => void;
   #stage: number;
 
-  constructor(world: World, restart: (copy: SimCopy) => void) {
+  constructor(world: World, restart: (instance: SimInstance) => void) {
     this.#world = world;
     this.#chance = world.chance.fork('rollout');
     this.#restart = restart;
@@ -34,7 +34,7 @@ export class Rollout {
     world.deployment = STAGES[this.#stage];
   }
 
-  /** Continues until `until`, and calls `count` for each round that has reached every running copy. */
+  /** Continues until `until`, and calls `count` for each round that has reached every running instance. */
   async run(until: number, count: (name: string) => void): Promise<void> {
     const world = this.#world;
     const gap = this.#chance.pick([500, 2000, 6000]);
@@ -48,11 +48,13 @@ export class Rollout {
       }
       await world.kernel.sleep(this.#chance.below(gap));
     }
-    // A rotation can stay unfinished. An old copy cannot, because the others might have removed and forgotten it.
-    if (this.#stage === 1) for (const copy of this.#outdated) this.#restart(copy);
+    // A rotation can stay unfinished. An old instance cannot, because the others might have removed and forgotten it.
+    if (this.#stage === 1) for (const instance of this.#outdated) this.#restart(instance);
   }
 
-  get #outdated(): SimCopy[] {
-    return this.#world.copies.filter(({ machine, deployment }) => machine.up && deployment !== this.#world.deployment);
+  get #outdated(): SimInstance[] {
+    return this.#world.instances.filter(
+      ({ machine, deployment }) => machine.up && deployment !== this.#world.deployment,
+    );
   }
 }

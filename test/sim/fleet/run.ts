@@ -10,7 +10,7 @@ export interface FleetResult {
   readonly counts: Readonly<Record<string, number>>;
 }
 
-/** Runs a fleet of 1 to 9 copies under faults, ends the faults, and requires that it becomes healthy. */
+/** Runs a fleet of 1 to 9 instances under faults, ends the faults, and requires that it becomes healthy. */
 export async function runFleet(seed: number, storyLines = 60): Promise<FleetResult> {
   const chance = new Chance(seed, 'size');
   const size = chance.between(1, 9);
@@ -41,6 +41,6 @@ export async function resultOf(
     reconfigurations: world.proposals.length,
     'voters replaced': world.lines.filter((line) => line.startsWith('autopilot: replacing')).length,
   };
-  const description = `seed ${world.seed}: ${size} copies, ${world.voters} voters${world.hasThreads ? ', threads' : ''}`;
+  const description = `seed ${world.seed}: ${size} instances, ${world.voters} voters${world.hasThreads ? ', threads' : ''}`;
   return { failure, description, story: world.story(storyLines), digest: world.kernel.trace.digest, counts };
 }

@@ -1,7 +1,7 @@
 import type { ServerSpec } from '../../../src/api/members.ts';
 import type { EnsembleNode } from '../../../src/api/node.ts';
 import { AutopilotService } from '../../../src/fleet/autopilot-service.ts';
-import { type CopyHost, startCopy } from '../../../src/fleet/copy.ts';
+import { type InstanceHost, startInstance } from '../../../src/fleet/instance.ts';
 import { resolveFleet } from '../../../src/fleet/options.ts';
 import { LocalNode } from '../../../src/node/ensemble-node.ts';
 import type { Service } from '../../../src/node/service.ts';
@@ -36,7 +36,7 @@ export interface Deployment {
 }
 
 /** A machine with a disk, on which the application runs. */
-export interface SimCopy {
+export interface SimInstance {
   readonly machine: Machine;
   readonly disk: SimDisk;
   readonly sockets: Sockets;
@@ -65,34 +65,34 @@ export interface WorldOptions {
   readonly voters: number;
   readonly thread?: boolean;
   readonly ensembleId?: string;
-  /** Whether each copy writes a znode several times a second. */
+  /** Whether each instance writes a znode several times a second. */
   readonly writes?: boolean;
 }
 
-/** Identical copies on simulated machines, with the invariants of a fleet. */
+/** Identical instances on simulated machines, with the invariants of a fleet. */
 export class World implements Disposable {
   readonly kernel = new Kernel(new Trace(5000), 20_000_000);
   readonly chance: Chance;
   readonly network: SimNetwork;
-  /** The copies whose disks exist. */
-  readonly copies: SimCopy[] = [];
+  /** The instances whose disks exist. */
+  readonly instances: SimInstance[] = [];
   readonly acknowledged: string[] = [];
   /** Every membership that an autopilot has requested, with the version that it was to replace. */
   readonly proposals: { readonly after: bigint; readonly servers: readonly ServerSpec[] }[] = [];
   readonly lostIds = new Set<number>();
   readonly lines: string[] = [];
-  /** The result of a DNS lookup by `copy`; null if it fails. */
-  dns: (copy: SimCopy) => readonly string[] | null = () => this.copies.map(({ address }) => address);
+  /** The result of a DNS lookup by `instance`; null if it fails. */
+  dns: (instance: SimInstance) => readonly string[] | null = () => this.instances.map(({ address }) => address);
   /** Addresses, as `host:port`, to which a firewall refuses connections. */
   readonly blocked = new Set<string>();
   dnsDelay = (): number => 1;
-  /** The target that copies get when they start. */
+  /** The target that instances get when they start. */
   voters: number;
-  /** What copies get when they start. */
+  /** What instances get when they start. */
   deployment: Deployment = { secret: 'secret' };
   /** Whether the network breaks off every TLS handshake. */
   breaksHandshakes = false;
-  /** The connections that copies have begun without TLS. */
+  /** The connections that instances have begun without TLS. */
   plaintextConnections = 0;
   machines = 0;
   ensembleId: string | undefined;
@@ -112,8 +112,8 @@ export class World implements Disposable {
     this.network = new SimNetwork(this.kernel, this.chance.fork('network'));
   }
 
-  get leader(): SimCopy | undefined {
-    const leaders = this.copies.filter(({ server }) => server?.role === 'leading' && server.serving);
+  get leader(): SimInstance | undefined {
+    const leaders = this.instances.filter(({ server }) => server?.role === 'leading' && server.serving);
     return leaders.sort((a, b) => b.server!.epoch - a.server!.epoch)[0];
   }
 
@@ -140,20 +140,20 @@ export class World implements Disposable {
   }
 
   /** Adds a machine with an empty disk. Its process is not started. */
-  add(address = this.newAddress()): SimCopy {
-    const copy = this.#newMachine(address);
-    this.copies.push(copy);
-    return copy;
+  add(address = this.newAddress()): SimInstance {
+    const instance = this.#newMachine(address);
+    this.instances.push(instance);
+    return instance;
   }
 
-  /** Adds a machine with a copy of a disk. It is not one of {@link copies}, and DNS does not list it. */
-  clone({ disk }: SimCopy): SimCopy {
+  /** Adds a machine with an instance of a disk. It is not one of {@link instances}, and DNS does not list it. */
+  clone({ disk }: SimInstance): SimInstance {
     return this.#newMachine(this.newAddress(), disk.image('all'));
   }
 
-  #newMachine(address: string, image?: DiskImage): SimCopy {
+  #newMachine(address: string, image?: DiskImage): SimInstance {
     const machine = new Machine(this.kernel, ++this.machines, this.chance.below(1_000_000));
-    const copy: SimCopy = {
+    const instance: SimInstance = {
       machine,
       disk: new SimDisk(machine, this.chance.fork(`disk ${machine.id}`), image),
       sockets: this.network.attach(machine, `machine${machine.id}`),
@@ -167,58 +167,58 @@ export class World implements Disposable {
       interruptions: 0,
       lookupDelay: 0,
     };
-    this.move(copy, address);
-    return copy;
+    this.move(instance, address);
+    return instance;
   }
 
-  move(copy: SimCopy, address: string): void {
-    copy.address = address;
-    this.network.readdress(copy.machine.id, address);
+  move(instance: SimInstance, address: string): void {
+    instance.address = address;
+    this.network.readdress(instance.machine.id, address);
   }
 
-  crash(copy: SimCopy, how: 'process' | 'power' = 'process'): void {
-    if (!copy.machine.up) return;
-    this.kernel.note(copy.machine.id, `crashes (${how})`);
-    this.network.crashed(copy.machine, how);
-    copy.machine.kill();
-    copy.disk.crash(how);
-    Object.assign(copy, { node: null, server: null, isReady: false, downSince: this.kernel.now });
-    copy.interruptions++;
+  crash(instance: SimInstance, how: 'process' | 'power' = 'process'): void {
+    if (!instance.machine.up) return;
+    this.kernel.note(instance.machine.id, `crashes (${how})`);
+    this.network.crashed(instance.machine, how);
+    instance.machine.kill();
+    instance.disk.crash(how);
+    Object.assign(instance, { node: null, server: null, isReady: false, downSince: this.kernel.now });
+    instance.interruptions++;
   }
 
-  /** Ends a copy for good, and returns the address that it has left. */
-  destroy(copy: SimCopy, how: 'process' | 'power' = 'process'): string {
-    const { address } = copy;
-    this.crash(copy, how);
-    this.kernel.note(copy.machine.id, 'loses its disk');
-    this.copies.splice(this.copies.indexOf(copy), 1);
-    if (copy.id !== undefined) this.lostIds.add(copy.id);
-    this.move(copy, this.newAddress());
+  /** Ends an instance for good, and returns the address that it has left. */
+  destroy(instance: SimInstance, how: 'process' | 'power' = 'process'): string {
+    const { address } = instance;
+    this.crash(instance, how);
+    this.kernel.note(instance.machine.id, 'loses its disk');
+    this.instances.splice(this.instances.indexOf(instance), 1);
+    if (instance.id !== undefined) this.lostIds.add(instance.id);
+    this.move(instance, this.newAddress());
     return address;
   }
 
   /** Starts the application. A start that rejects, or a node that fails, ends the run unless `failed` handles it. */
-  boot(copy: SimCopy, failed = (error: Error): void => this.kernel.fail(error)): void {
-    const { machine } = copy;
+  boot(instance: SimInstance, failed = (error: Error): void => this.kernel.fail(error)): void {
+    const { machine } = instance;
     if (machine.up) return;
     machine.boot();
-    copy.application = new ApplicationThread(machine);
-    this.kernel.note(machine.id, `starts at ${copy.address}`);
-    copy.deployment = this.deployment;
+    instance.application = new ApplicationThread(machine);
+    this.kernel.note(machine.id, `starts at ${instance.address}`);
+    instance.deployment = this.deployment;
     const { isOldRelease: allowPlaintext, ...options } = this.deployment;
     const settings = { discover: 'app', name: 'shop', voters: this.voters, allowPlaintext, ...options };
-    startCopy(
+    startInstance(
       resolveFleet(settings, () => {}),
-      this.#hostOf(copy),
+      this.#hostOf(instance),
     ).then((node) => {
-      copy.isReady = true;
+      instance.isReady = true;
       node.on('fatal', failed);
-      if (this.#options.writes) void this.#write(copy, node);
+      if (this.#options.writes) void this.#write(instance, node);
     }, failed);
   }
 
-  #hostOf(copy: SimCopy): CopyHost {
-    const { machine, application, disk: fs } = copy;
+  #hostOf(instance: SimInstance): InstanceHost {
+    const { machine, application, disk: fs } = instance;
     const { clock } = machine;
     const { thread, ensembleId } = this.#options;
     const applicationClock = thread ? application.clock : clock;
@@ -230,21 +230,21 @@ export class World implements Disposable {
       this.lines.push(text);
     };
     const lookup: Sockets['lookup'] = (name, done) => {
-      if (name !== 'app') return copy.sockets.lookup(name, done);
-      machine.after(this.dnsDelay() + copy.lookupDelay, 'lookup', () => {
-        const all = this.dns(copy) ?? [];
+      if (name !== 'app') return instance.sockets.lookup(name, done);
+      machine.after(this.dnsDelay() + instance.lookupDelay, 'lookup', () => {
+        const all = this.dns(instance) ?? [];
         if (all.length === 0) done(new Error('getaddrinfo ENOTFOUND app'));
         else done(null, all[0], all);
       });
     };
     const connect: Sockets['connect'] = (host, port, handler) =>
-      copy.sockets.connect(host, this.blocked.has(`${host}:${port}`) ? 1 : port, handler);
-    const sockets = { ...copy.sockets, connect, lookup };
+      instance.sockets.connect(host, this.blocked.has(`${host}:${port}`) ? 1 : port, handler);
+    const sockets = { ...instance.sockets, connect, lookup };
     const secured = (inner: Sockets, loop: Clock): Sockets =>
-      copy.deployment?.isOldRelease
+      instance.deployment?.isOldRelease
         ? notEncrypting(inner)
         : { ...encrypting(inner, loop, () => this.breaksHandshakes), connect: this.#counting(machine, inner) };
-    const create: CopyHost['create'] = ({ listenHost, ...own }, service) => {
+    const create: InstanceHost['create'] = ({ listenHost, ...own }, service) => {
       const transport = tcpTransport({ sockets: secured(sockets, clock), listenHost });
       const storage = fileStorage({ dataDir: '/data', fs, preAllocSize: 65536, logSizeLimit: 65536 });
       const given = {
@@ -266,7 +266,7 @@ export class World implements Disposable {
         inner = new Replica(resolved, hooks);
         return inner;
       };
-      const services = [this.#observer(copy), new AutopilotService(clock, () => inner.surveyed)];
+      const services = [this.#observer(instance), new AutopilotService(clock, () => inner.surveyed)];
       const delay: Delay = (deliver, to) => void (to === 'replica' ? clock : applicationClock).setTimer(0.5, deliver);
       const engine = thread ? inTwoThreads(resolved, { engine: local, delay, services }) : local;
       let replica!: Guided;
@@ -278,7 +278,7 @@ export class World implements Disposable {
       const node = thread
         ? new LocalNode({ ...applicationOptions(resolved), clock: applicationClock }, keep, [service])
         : new LocalNode(resolved, keep, [service, ...services]);
-      this.#observe(copy, node);
+      this.#observe(instance, node);
       return { node, replica };
     };
     const own = {
@@ -302,18 +302,19 @@ export class World implements Disposable {
     };
   }
 
-  #observe(copy: SimCopy, node: LocalNode): void {
-    if ((copy.id ?? node.id) !== node.id) this.#fail('StableIdentity', `server ${copy.id} has become ${node.id}`);
-    Object.assign(copy, { node, id: node.id });
+  #observe(instance: SimInstance, node: LocalNode): void {
+    if ((instance.id ?? node.id) !== node.id)
+      this.#fail('StableIdentity', `server ${instance.id} has become ${node.id}`);
+    Object.assign(instance, { node, id: node.id });
   }
 
   /** Observes the node that has the replica. */
-  #observer(copy: SimCopy): Service {
+  #observer(instance: SimInstance): Service {
     const open: Service['open'] = ({ node }) => {
-      copy.server = node;
+      instance.server = node;
       node.on('serving', (serving) => {
-        if (serving) this.#serves(copy, node);
-        else copy.interruptions++;
+        if (serving) this.#serves(instance, node);
+        else instance.interruptions++;
       });
       node.on('config', () => this.#recordMembers(node));
       this.#recordProposals(node);
@@ -321,9 +322,9 @@ export class World implements Disposable {
     return { open, close: async () => {} };
   }
 
-  #serves(copy: SimCopy, node: EnsembleNode): void {
+  #serves(instance: SimInstance, node: EnsembleNode): void {
     const { ensembleId, epoch, leaderId } = node;
-    copy.servingSince = this.kernel.now;
+    instance.servingSince = this.kernel.now;
     this.epoch = Math.max(this.epoch, epoch);
     this.#recordMembers(node);
     this.ensembleId ??= ensembleId;
@@ -350,7 +351,7 @@ export class World implements Disposable {
     this.kernel.fail(new Violation(rule, text));
   }
 
-  async #write({ machine }: SimCopy, node: EnsembleNode): Promise<void> {
+  async #write({ machine }: SimInstance, node: EnsembleNode): Promise<void> {
     for (let i = 0; node.role !== 'stopped'; i++) {
       const path = `/w-${machine.id}-${machine.life}-${i}`;
       await node.session.create(path, 'x').then(
@@ -363,14 +364,14 @@ export class World implements Disposable {
 
   /** What distinguishes the fleet from a healthy one; null if nothing does. */
   get defect(): string | null {
-    const { copies, leader } = this;
-    const waiting = copies.find(({ node, isReady }) => !isReady || !node?.serving || node.leaderId !== leader?.id);
+    const { instances, leader } = this;
+    const waiting = instances.find(({ node, isReady }) => !isReady || !node?.serving || node.leaderId !== leader?.id);
     if (waiting !== undefined) return `machine ${waiting.machine.id} does not serve`;
     const { servers } = leader!.node!.members;
     const voters = servers.filter(({ role }) => role !== 'observer').length;
-    if (voters !== Math.min(this.voters, copies.length)) return `there are ${voters} voters`;
-    if (servers.length !== copies.length) return `there are ${servers.length} members`;
-    for (const { id, address, node } of copies) {
+    if (voters !== Math.min(this.voters, instances.length)) return `there are ${voters} voters`;
+    if (servers.length !== instances.length) return `there are ${servers.length} members`;
+    for (const { id, address, node } of instances) {
       if (servers.find((server) => server.id === id)?.host !== address)
         return `server ${id} is not listed at ${address}`;
       const { failuresTolerated } = node!.metrics();
@@ -379,22 +380,22 @@ export class World implements Disposable {
     return null;
   }
 
-  /** Waits until the fleet is healthy, and checks that every copy has every acknowledged write. */
+  /** Waits until the fleet is healthy, and checks that every instance has every acknowledged write. */
   async settle(within = 120_000): Promise<void> {
     const deadline = this.kernel.now + within;
     while (this.defect !== null) {
       if (this.kernel.now > deadline) throw new Violation('Restored', `after ${within} ms, ${this.defect}`);
       await this.kernel.sleep(100);
     }
-    await this.checkDurable(this.copies);
+    await this.checkDurable(this.instances);
   }
 
-  /** Checks that these copies have every acknowledged write: in the application's tree, unless that is blocked. */
-  async checkDurable(copies: readonly SimCopy[]): Promise<void> {
+  /** Checks that these instances have every acknowledged write: in the application's tree, unless that is blocked. */
+  async checkDurable(instances: readonly SimInstance[]): Promise<void> {
     const expected = [...this.acknowledged];
-    for (const copy of copies) {
-      const { id } = copy;
-      const node = copy.application.isBlocked ? copy.server : copy.node;
+    for (const instance of instances) {
+      const { id } = instance;
+      const node = instance.application.isBlocked ? instance.server : instance.node;
       const sync = (): Promise<unknown> => node!.sync().catch(() => node!.ready().then(sync));
       const timeout = this.kernel.after(60_000, null, 'timeout', () => this.#fail('Syncs', `server ${id} cannot sync`));
       await this.kernel.keepRunning(sync());

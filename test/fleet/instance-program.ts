@@ -3,8 +3,8 @@ import { createInterface } from 'node:readline';
 import type { EnsembleNode, Logger } from '../../src/index.ts';
 
 /*
- * One copy, for any release and runtime (copy-process.ts). Its arguments are the library and the options. It answers
- * one command per line, and shuts down at the end of its input. It never calls `process.exit`.
+ * One instance, for any release and runtime (instance-process.ts). Its arguments are the library and the options. It
+ * answers one command per line, and shuts down at the end of its input. It never calls `process.exit`.
  */
 
 const [library, options] = process.argv.slice(2);

@@ -1,8 +1,8 @@
 import type { EnsembleNode } from '../api/node.ts';
 import { HOW_TO_MAKE_SECRET, secretsOf } from '../auth/secrets.ts';
-import { type CopyHost, startCopy } from '../fleet/copy.ts';
+import { type InstanceHost, startInstance } from '../fleet/instance.ts';
 import { type ResolvedFleet, resolveFleet } from '../fleet/options.ts';
-import { PORTS_PER_COPY } from '../fleet/status.ts';
+import { PORTS_PER_INSTANCE } from '../fleet/status.ts';
 import { ZabError } from '../model/errors.ts';
 import type { LocalNode } from '../node/ensemble-node.ts';
 import { clientOf } from '../node/joining/join.ts';
@@ -27,14 +27,14 @@ export const FLEET_ONLY = ['name', 'voters', 'secret', 'allowPlaintext', 'host',
 
 /** The options that a fleet determines, with what to use instead. */
 const NOT_WITH_DISCOVER: Readonly<Partial<Record<keyof AnyOptions, string>>> = {
-  id: 'each copy generates its id',
+  id: 'each instance generates its id',
   servers: 'the autopilot determines the members',
   configVersion: 'the autopilot determines the members',
   join: 'list those servers in discover',
   self: 'use host and port',
   standalone: 'omit discover for a single server',
   standaloneEnabled: 'omit discover for a single server',
-  transport: 'the copies connect over TCP',
+  transport: 'the instances connect over TCP',
   quorumSasl: 'use secret',
   autocreate: 'set ensembleId to prevent a new ensemble',
 };
@@ -42,7 +42,7 @@ const NOT_WITH_DISCOVER: Readonly<Partial<Record<keyof AnyOptions, string>>> = {
 /** The entry of a server that opens no port for other servers. */
 const SOLE_SERVER = { id: 1, host: '127.0.0.1', quorumPort: 2888, electionPort: 3888 };
 
-export async function createCopy(given: FleetOptions, warn: Warn): Promise<EnsembleNode> {
+export async function createInstance(given: FleetOptions, warn: Warn): Promise<EnsembleNode> {
   for (const [option, advice] of Object.entries(NOT_WITH_DISCOVER)) {
     if ((given as AnyOptions)[option as keyof AnyOptions] !== undefined)
       throw new ZabError('BAD_OPTIONS', `option ${option}: not available with discover: ${advice}`);
@@ -51,7 +51,7 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
   const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, signal, ...rest } = checked;
   const { dataDir, storage, thread = false } = rest;
   if (!dataDir)
-    throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this copy');
+    throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this instance');
   const fleet = resolveFleet(checked, warn);
   const options = {
     selfRepair: storage === undefined || storage.quarantine !== undefined,
@@ -63,9 +63,9 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
   buildNode({ ...options, id: SOLE_SERVER.id, servers: [SOLE_SERVER] }, warn);
   checkOtherPorts(checked, fleet);
   checkClientAccess(checked, fleet, warn);
-  const create: CopyHost['create'] = (own, service) =>
-    buildNode({ ...options, ...own }, warn, { copy: service, transparentFailover: true });
-  const parts: CopyHost = {
+  const create: InstanceHost['create'] = (own, service) =>
+    buildNode({ ...options, ...own }, warn, { instance: service, transparentFailover: true });
+  const parts: InstanceHost = {
     ...options,
     fs: nodeFileSystem({ roots: [dataDir], fileMode: rest.fileMode }),
     sockets: quorumSockets(options, {}).sockets,
@@ -76,21 +76,21 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
     signal,
     create,
   };
-  return startInDirectory(checked, warn, () => startCopy(fleet, parts));
+  return startInDirectory(checked, warn, () => startInstance(fleet, parts));
 }
 
-/** The start would otherwise wait for the copy itself to release the port. */
+/** The start would otherwise wait for the instance itself to release the port. */
 function checkOtherPorts(
   { clientPort, secureClientPort, admin, prometheus }: FleetOptions,
   fleet: ResolvedFleet,
 ): void {
   const ports = { clientPort, secureClientPort, 'admin.port': admin?.port, 'prometheus.port': prometheus?.port };
   for (const [option, other = 0] of Object.entries(ports)) {
-    const slot = fleet.slots.find(({ port }) => other >= port && other < port + PORTS_PER_COPY);
+    const slot = fleet.slots.find(({ port }) => other >= port && other < port + PORTS_PER_INSTANCE);
     if (slot !== undefined)
       throw badOption(
         option,
-        `must be outside a copy's ports ${slot.port} to ${slot.port + PORTS_PER_COPY - 1}`,
+        `must be outside an instance's ports ${slot.port} to ${slot.port + PORTS_PER_INSTANCE - 1}`,
         other,
       );
   }

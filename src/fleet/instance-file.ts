@@ -4,15 +4,15 @@ import type { FileSystem, LockNotes } from '../seams/file-system.ts';
 import { bytesOf, checksumOf, corrupt } from '../storage/checksums.ts';
 import { Disk } from '../storage/disk.ts';
 import { identityIn } from '../storage/ensemble-files.ts';
-import { COPY_FILE, IDENTITY_FILE, LOCK_FILE } from '../storage/layout.ts';
+import { IDENTITY_FILE, INSTANCE_FILE, LOCK_FILE } from '../storage/layout.ts';
 import { run, type Steps } from '../storage/steps.ts';
 import { storageError } from '../storage/storage-error.ts';
 import { parseIdentity } from '../zab/identity.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';
-import { isCopyState, parseJson } from './status.ts';
+import { isInstanceState, parseJson } from './status.ts';
 
-/** What a copy stores next to the data of its replica (docs/internals/protocol/discovery.md#the-stored-state). */
-export interface CopyRecord extends BallotState {
+/** What an instance stores next to the data of its replica (docs/internals/protocol/discovery.md#the-stored-state). */
+export interface InstanceRecord extends BallotState {
   readonly name: string;
   /** The ensemble that it has founded or found. */
   readonly ensemble?: EnsembleInfo;
@@ -21,8 +21,8 @@ export interface CopyRecord extends BallotState {
   readonly isSealed?: boolean;
 }
 
-/** The file with a copy's record, and the lock that excludes other copies from its directory. */
-export class CopyFile {
+/** The file with an instance's record, and the lock that excludes other instances from its directory. */
+export class InstanceFile {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #directory: string;
@@ -41,12 +41,12 @@ export class CopyFile {
     return this.#run(this.#lock(notes));
   }
 
-  /** Undefined for an empty directory. Rejects with a DataError if it is not that of a copy with this name. */
-  read(name: string): Promise<CopyRecord | undefined> {
+  /** Undefined for an empty directory. Rejects with a DataError if it is not that of an instance with this name. */
+  read(name: string): Promise<InstanceRecord | undefined> {
     return this.#run(this.#read(name));
   }
 
-  write(record: CopyRecord): Promise<void> {
+  write(record: InstanceRecord): Promise<void> {
     return this.#run(this.#write(record));
   }
 
@@ -61,9 +61,9 @@ export class CopyFile {
     this.#unlock = yield* this.#disk.lock(`${this.#directory}/${LOCK_FILE}-copy`, notes);
   }
 
-  *#read(name: string): Steps<CopyRecord | undefined> {
+  *#read(name: string): Steps<InstanceRecord | undefined> {
     const directory = this.#directory;
-    const text = yield* this.#disk.readUtf8(`${directory}/${COPY_FILE}`);
+    const text = yield* this.#disk.readUtf8(`${directory}/${INSTANCE_FILE}`);
     const advice = 'Nothing was changed: use an empty directory';
     if (text === undefined) {
       // Treating it as empty would discard its data, or let it found an ensemble although it has a history.
@@ -72,15 +72,15 @@ export class CopyFile {
     }
     const [json, checksum] = text.split('\n');
     const record = parseJson(json);
-    if (checksum !== String(checksumOf(json)) || !isCopyState(record))
-      throw corrupt(`${directory}/${COPY_FILE} is corrupt. ${advice}`);
-    const stored = record as CopyRecord;
+    if (checksum !== String(checksumOf(json)) || !isInstanceState(record))
+      throw corrupt(`${directory}/${INSTANCE_FILE} is corrupt. ${advice}`);
+    const stored = record as InstanceRecord;
     if (stored.name === name) return yield* this.#withForcedIdentity(stored);
     throw new DataError('FOREIGN', `${directory} belongs to the name ${stored.name}, not to ${name}. ${advice}`);
   }
 
   /** `members --force` changes the identity of the replica, which must be known before the first status is sent. */
-  *#withForcedIdentity(record: CopyRecord): Steps<CopyRecord> {
+  *#withForcedIdentity(record: InstanceRecord): Steps<InstanceRecord> {
     const text = yield* this.#disk.readUtf8(`${this.#directory}/version-2/${IDENTITY_FILE}`);
     const identity = parseIdentity(text === undefined ? undefined : identityIn(text));
     const { ensemble } = record;
@@ -90,10 +90,10 @@ export class CopyFile {
     return forced;
   }
 
-  *#write(record: CopyRecord): Steps<void> {
+  *#write(record: InstanceRecord): Steps<void> {
     const json = JSON.stringify(record);
-    yield* this.#disk.remove(`${this.#directory}/${COPY_FILE}.tmp`);
-    yield* this.#disk.replace(this.#directory, COPY_FILE, bytesOf(`${json}\n${checksumOf(json)}\n`));
+    yield* this.#disk.remove(`${this.#directory}/${INSTANCE_FILE}.tmp`);
+    yield* this.#disk.replace(this.#directory, INSTANCE_FILE, bytesOf(`${json}\n${checksumOf(json)}\n`));
   }
 
   #run<T>(steps: Steps<T>): Promise<T> {

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { createEnsembleNode, lineLogger } from 'zab-ensemble';
 
-/* One copy of a fleet with the default timing, and its HTTP interface. */
+/* One instance of a fleet with the default timing, and its HTTP interface. */
 
 const [discover, voters, dataDir] = process.argv.slice(2);
 const node = await createEnsembleNode({

@@ -3,9 +3,9 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Commands } from './copy-program.ts';
+import type { Commands } from './instance-program.ts';
 
-export const COPY_PROGRAM = new URL('./copy-program.ts', import.meta.url);
+export const INSTANCE_PROGRAM = new URL('./instance-program.ts', import.meta.url);
 const PATIENCE = 90_000;
 
 export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
@@ -13,8 +13,8 @@ export async function until(what: string, condition: () => boolean | Promise<boo
     if (Date.now() > deadline) throw new Error(`timed out waiting for ${what}`);
 }
 
-/** Runs copy-program.ts. */
-export class CopyProcess {
+/** Runs instance-program.ts. */
+export class InstanceProcess {
   log = '';
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #calls = new Map<number, (reply: { result?: unknown; error?: string }) => void>();
@@ -34,14 +34,14 @@ export class CopyProcess {
     });
     child.on('close', (code, signal) => {
       this.#exit = code ?? signal;
-      for (const settle of this.#calls.values()) settle({ error: `the copy has exited with ${this.#exit}` });
+      for (const settle of this.#calls.values()) settle({ error: `the instance has exited with ${this.#exit}` });
     });
   }
 
   call<Name extends keyof Commands>(name: Name, ...args: Parameters<Commands[Name]>): ReturnType<Commands[Name]> {
     const id = ++this.#lastCall;
     return new Promise((resolve, reject) => {
-      assert.equal(this.#exit, null, 'the copy has exited');
+      assert.equal(this.#exit, null, 'the instance has exited');
       const timer = setTimeout(() => this.#calls.get(id)?.({ error: 'no reply' }), PATIENCE);
       this.#calls.set(id, ({ result, error }) => {
         clearTimeout(timer);
@@ -57,23 +57,23 @@ export class CopyProcess {
     return until(`'${text}' in the log`, () => this.log.includes(text));
   }
 
-  /** Shuts the copy down. Its process must then exit by itself. */
+  /** Shuts the instance down. Its process must then exit by itself. */
   async stop(): Promise<void> {
     this.#child.stdin.end();
-    await until('the exit of a stopped copy', () => this.#exit !== null);
+    await until('the exit of a stopped instance', () => this.#exit !== null);
     assert.equal(this.#exit, 0);
   }
 
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL');
-    await until('the exit of a killed copy', () => this.#exit !== null);
+    await until('the exit of a killed instance', () => this.#exit !== null);
   }
 }
 
-/** Waits until all copies serve, and one voter can fail. */
-export const healthy = (copies: readonly CopyProcess[]): Promise<void> =>
+/** Waits until all instances serve, and one voter can fail. */
+export const healthy = (instances: readonly InstanceProcess[]): Promise<void> =>
   until('a healthy fleet', async () => {
-    const statuses = await Promise.all(copies.map((copy) => copy.call('status')));
+    const statuses = await Promise.all(instances.map((instance) => instance.call('status')));
     return statuses.every((status) => status?.tolerated === 1);
   });
 
@@ -86,13 +86,13 @@ export class Ledger {
     return Object.keys(this.#digests).length;
   }
 
-  async write(copy: CopyProcess, data = `value ${this.#started}`): Promise<void> {
-    const path = await copy.call('create', `/n${this.#started++}`, data);
+  async write(instance: InstanceProcess, data = `value ${this.#started}`): Promise<void> {
+    const path = await instance.call('create', `/n${this.#started++}`, data);
     this.#digests[path] = createHash('sha256').update(data).digest('hex');
   }
 
-  /** Each copy must have exactly these writes. */
-  async verify(copies: readonly CopyProcess[]): Promise<void> {
-    for (const copy of copies) assert.deepEqual(await copy.call('read'), this.#digests);
+  /** Each instance must have exactly these writes. */
+  async verify(instances: readonly InstanceProcess[]): Promise<void> {
+    for (const instance of instances) assert.deepEqual(await instance.call('read'), this.#digests);
   }
 }

@@ -2,7 +2,7 @@ import { createEnsembleNode, type EnsembleNode, type FleetOptions } from 'zab-en
 import { Lock } from 'zab-ensemble/recipes';
 import { answerCalls, sharedNow } from '../../examples/support/processes.ts';
 
-/* One copy of the rows `fleet` and `secret`. */
+/* One instance of the rows `fleet` and `secret`. */
 
 let node: EnsembleNode;
 let endTrace: () => number[];
@@ -28,7 +28,7 @@ const handlers = {
     };
     return true;
   },
-  /** Resolves with the time at which this copy has seen each write since `beginTrace`. */
+  /** Resolves with the time at which this instance has seen each write since `beginTrace`. */
   endTrace: () => node.sync().then(endTrace),
   async lock(count: number) {
     const lock = new Lock(node.session, '/lock');
@@ -48,5 +48,5 @@ const handlers = {
   },
 };
 
-export type CopyHandlers = typeof handlers;
+export type InstanceHandlers = typeof handlers;
 answerCalls(handlers);

@@ -21,37 +21,37 @@ import { LogThrottle } from '../util/log-throttle.ts';
 import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import { type BootstrapView, nextRecord, obstacleOf } from './bootstrap.ts';
-import { CopyFile, type CopyRecord } from './copy-file.ts';
 import { Discovery } from './discovery.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { Encryption } from './encryption.ts';
+import { InstanceFile, type InstanceRecord } from './instance-file.ts';
 import { Membership } from './membership.ts';
 import type { ResolvedFleet, Slot } from './options.ts';
 import { type FirstQueries, type Pace, type PollRole, paceOf } from './pace.ts';
 import { Peers, withGaps } from './peers.ts';
 import { voterIds } from './policy.ts';
 import { Resolver } from './resolver.ts';
-import { type Address, addressOf, type CopyState, formatAddress, specOf } from './status.ts';
+import { type Address, addressOf, formatAddress, type InstanceState, specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
 
 /** How often a start looks again without having been woken, in ms. */
 const START_PERIOD = 500;
-/** How long a member is without a leader before it looks for moved copies, in ms. Most elections are shorter. */
+/** How long a member is without a leader before it looks for moved instances, in ms. Most elections are shorter. */
 const ELECTION_TIME = 500;
-/** How long a start waits for its first queries, which can reveal a copy with the same id, in ms. */
+/** How long a start waits for its first queries, which can reveal an instance with the same id, in ms. */
 const TWIN_WAIT = 1500;
 /** A start that waits this long logs the reason, in ms. Without a logger it emits a warning after `WARN_AFTER`. */
 const LOG_AFTER = 3000;
 const WARN_AFTER = 10_000;
 
 /** The options of the replica that the fleet layer determines. */
-export interface CopyOptions
+export interface InstanceOptions
   extends Pick<PortableNodeOptions, 'id' | 'servers' | 'configVersion' | 'reconfigEnabled' | 'ensembleId'> {
   readonly listenHost: string;
 }
 
-/** What a copy needs from its host. */
-export interface CopyHost {
+/** What an instance needs from its host. */
+export interface InstanceHost {
   readonly dataDir: string;
   readonly fs: FileSystem;
   /** The sockets for connections between servers. */
@@ -67,20 +67,20 @@ export interface CopyHost {
   /** How long to wait for the directory and the port, in ms. */
   readonly releaseTimeout: number;
   /** Creates the node, which must close `service` when it stops. */
-  create(options: CopyOptions, service: Service): { readonly node: LocalNode; readonly replica: Guided };
+  create(options: InstanceOptions, service: Service): { readonly node: LocalNode; readonly replica: Guided };
 }
 
-/** Starts one copy of a fleet, and resolves once it serves as a member. */
-export function startCopy(fleet: ResolvedFleet, host: CopyHost): Promise<LocalNode> {
-  return new Copy(fleet, host).start();
+/** Starts one instance of a fleet, and resolves once it serves as a member. */
+export function startInstance(fleet: ResolvedFleet, host: InstanceHost): Promise<LocalNode> {
+  return new Instance(fleet, host).start();
 }
 
-/** The life of a copy: it claims its directory and port, founds or finds the ensemble, and then runs a node. */
-class Copy {
+/** The life of an instance: it claims its directory and port, founds or finds the ensemble, and then runs a node. */
+class Instance {
   readonly #fleet: ResolvedFleet;
-  readonly #host: CopyHost;
+  readonly #host: InstanceHost;
   readonly #logger: Logger;
-  readonly #file: CopyFile;
+  readonly #file: InstanceFile;
   readonly #resolver: Resolver;
   readonly #encryption: Encryption;
   readonly #port: DiscoveryPort;
@@ -91,11 +91,11 @@ class Copy {
   readonly #startedAt: number;
   #slot!: Slot;
   /** The record that is durable, and the one that is once all writes have ended. */
-  #record!: CopyRecord;
-  #nextRecord!: CopyRecord;
+  #record!: InstanceRecord;
+  #nextRecord!: InstanceRecord;
   #peers!: Peers;
   #discovery!: Discovery;
-  /** Whether another running copy might have the stored id. */
+  /** Whether another running instance might have the stored id. */
   #isTentative = false;
   #node: LocalNode | null = null;
   #membership: Membership | null = null;
@@ -105,12 +105,12 @@ class Copy {
   #closed: Promise<void> | null = null;
   #abortLock: () => void = () => {};
 
-  constructor(fleet: ResolvedFleet, host: CopyHost) {
+  constructor(fleet: ResolvedFleet, host: InstanceHost) {
     const { fs, clock, dataDir, logger = silent } = host;
     this.#fleet = fleet;
     this.#host = host;
     this.#logger = logger;
-    this.#file = new CopyFile(fs, clock, dataDir);
+    this.#file = new InstanceFile(fs, clock, dataDir);
     this.#resolver = new Resolver(host.sockets, clock);
     this.#encryption = new Encryption(fleet, host.sockets, clock, logger);
     const { sockets } = this.#encryption;
@@ -217,7 +217,7 @@ class Copy {
     return this.#membership?.ensembleId ?? this.#record.ensemble?.id;
   }
 
-  get #state(): CopyState {
+  get #state(): InstanceState {
     const { id, promised, accepted, ensemble } = this.#record;
     const own = { id, promised, accepted, ensemble, client: this.#host.client, encryption: this.#encryption.state };
     return { ...own, ...(this.#isTentative && { isTentative: true }), ...this.#membership?.state };
@@ -234,7 +234,9 @@ class Copy {
     }
   }
 
-  /** Includes this copy only before it has a node, because another copy with its id might be at that address. */
+  /**
+   * Includes this instance only before it has a node, because another instance with its id might be at that address.
+   */
   get #members(): readonly ServerSpec[] {
     const { id, ensemble } = this.#record;
     const others = this.#node?.members.servers.filter((server) => server.id !== id);
@@ -271,7 +273,7 @@ class Copy {
       );
     }
     if (node.role === 'leading') return pace('leader');
-    // The leader announces itself only to the copies that it knows.
+    // The leader announces itself only to the instances that it knows.
     const leader = members.filter((server) => server.id === node.leaderId && !peers.get(server.id)?.status.leader);
     return pace('member', leader.map(addressOf));
   }
@@ -322,15 +324,18 @@ class Copy {
     return { record: this.#record, round, waitedFor, address, peers, client, voters, ensembleId };
   }
 
-  /** Throws if another running copy has the stored id. Otherwise lets the others associate it with this address. */
+  /** Throws if another running instance has the stored id. Otherwise lets the others associate it with this address. */
   async #claimId(): Promise<void> {
     const { clock } = this.#host;
     const deadline = clock.now() + TWIN_WAIT;
     while (!this.#peers.hasTriedAll && clock.now() < deadline) await this.#next();
     const { twin } = this.#peers;
     if (twin !== undefined) {
-      const cause = `the copy at ${formatAddress(twin)} has the same id, so one directory is a copy of the other`;
-      throw new DataError('FOREIGN', `${this.#host.dataDir}: ${cause}. Start every new copy with an empty directory`);
+      const cause = `the instance at ${formatAddress(twin)} has the same id, so one directory is a copy of the other`;
+      throw new DataError(
+        'FOREIGN',
+        `${this.#host.dataDir}: ${cause}. Start every new instance with an empty directory`,
+      );
     }
     this.#isTentative = false;
     this.#peers.announce();
@@ -340,14 +345,14 @@ class Copy {
     while (this.#record.ensemble === undefined) {
       const record = nextRecord(this.#view, this.#host.random);
       if (record !== this.#record) await this.#store(record);
-      else await this.#wait(obstacleOf(this.#view) ?? 'the copies are agreeing on the first members');
+      else await this.#wait(obstacleOf(this.#view) ?? 'the instances are agreeing on the first members');
     }
     this.#update();
     return this.#record.ensemble;
   }
 
-  /** Other copies see a record only once it is durable. */
-  async #store(changed: CopyRecord): Promise<void> {
+  /** Other instances see a record only once it is durable. */
+  async #store(changed: InstanceRecord): Promise<void> {
     const record = { ...changed, isSealed: this.#encryption.isSealed || undefined };
     this.#nextRecord = record;
     await this.#file.write(record);
@@ -372,8 +377,8 @@ class Copy {
     this.#membership = membership;
     node.shutdownSequence.begun = () => membership.leave();
     node.shutdownSequence.beforeStop = (signal) => membership.handOver(signal);
-    this.#logger('info', `starting as a copy of ensemble ${ensemble.id}`, { server: id });
-    // The founders tell the others. If every copy did, the number of messages would be quadratic.
+    this.#logger('info', `starting as an instance of ensemble ${ensemble.id}`, { server: id });
+    // The founders tell the others. If every instance did, the number of messages would be quadratic.
     if (isNew) this.#peers.announce();
     let failure: Error | undefined;
     const fail = (error: unknown): void => {
@@ -395,7 +400,7 @@ class Copy {
   }
 
   #waitReason({ serving, role, members }: EnsembleNode): string {
-    if (serving) return 'the leader has not added this copy yet';
+    if (serving) return 'the leader has not added this instance yet';
     if (role === 'stopped')
       return 'it is loading its data, or another process has one of its ports, such as the client or admin port';
     const { round } = this.#peers;
@@ -405,14 +410,14 @@ class Copy {
   }
 
   /** A server must be in its own options. A non-member is listed as an observer in version 0, which nobody adopts. */
-  #optionsOf({ id: ensembleId, config }: EnsembleInfo, address: Address): CopyOptions {
+  #optionsOf({ id: ensembleId, config }: EnsembleInfo, address: Address): InstanceOptions {
     const { id } = this.#record;
     const members = serversIn(config) ?? [];
     const common = { id, reconfigEnabled: true, listenHost: this.#listenHost(this.#slot) };
     const identity = { ensembleId: this.#host.ensembleId ?? ensembleId };
     if (members.some((server) => server.id === id))
       return { ...common, ...identity, servers: members, configVersion: versionOf(config) };
-    // The entry of a dead member might still have this copy's address. The guidance supplies the real one.
+    // The entry of a dead member might still have this instance's address. The guidance supplies the real one.
     const own = { ...specOf(id, { ...address, host: 'localhost.' }), role: 'observer' } as const;
     return { ...common, ...identity, servers: [...members, own] };
   }
