@@ -1,12 +1,12 @@
 import type { Session } from '../api/session.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../async/abort.ts';
+import { Timer } from '../async/timer.ts';
 import { type Outcome, TlsError, ZabError } from '../model/errors.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { checkOptions } from '../session/arguments.ts';
 import { abortError } from '../session/calls.ts';
 import { fail } from '../session/settling.ts';
 import { type ConnectOptions, resolveConnectOptions } from './options.ts';
 import { RemoteSession } from './remote-session.ts';
-import { Timer } from './timer.ts';
 
 /**
  * Opens or resumes a network session with the given sockets, clock and random numbers. `connect` in nodejs/connect.ts

@@ -1,4 +1,5 @@
 import Long from 'long';
+import { Timer } from '../async/timer.ts';
 import { Err } from '../model/codes.ts';
 import type { TlsFault } from '../model/errors.ts';
 import { maxZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
@@ -13,7 +14,6 @@ import type { ResolvedConnectOptions } from './options.ts';
 import { QuorumSearch } from './quorum-search.ts';
 import { type ConnectionOwner, REQUIRES_SECRET, ServerConnection } from './server-connection.ts';
 import { type ServerEndpoint, ServerList } from './server-list.ts';
-import { Timer } from './timer.ts';
 
 /** Receives the events of a {@link SessionKeeper}. */
 export interface KeeperHost {

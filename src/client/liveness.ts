@@ -1,8 +1,8 @@
+import { Timer } from '../async/timer.ts';
 import { Op } from '../model/codes.ts';
 import type { Clock } from '../seams/clock.ts';
 import { Xid } from '../wire/client-requests.ts';
 import type { ServerConnection } from './server-connection.ts';
-import { Timer } from './timer.ts';
 
 /**
  * Keeps a connection's session alive, and notices when the server is gone. It sends a ping when

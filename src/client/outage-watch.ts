@@ -1,6 +1,6 @@
+import { Timer } from '../async/timer.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
-import { Timer } from './timer.ts';
 
 /** How long an answer can be missing before the first probe, in ms. TCP itself recovers from a shorter outage in time. */
 const SUSPICION = 2000;

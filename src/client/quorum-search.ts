@@ -1,8 +1,8 @@
+import { Timer } from '../async/timer.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import { asBytes, readUtf8 } from '../util/bytes.ts';
 import type { ResolvedConnectOptions } from './options.ts';
 import type { ServerEndpoint, ServerList } from './server-list.ts';
-import { Timer } from './timer.ts';
 
 /** The four-letter word `isro`. A server responds with `rw` if it has a quorum, otherwise with `ro`. */
 const ISRO = new Uint8Array([0x69, 0x73, 0x72, 0x6f]);

@@ -1,10 +1,10 @@
+import { Timer } from '../async/timer.ts';
 import type { TlsFault } from '../model/errors.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { isIpAddress } from '../util/ip-address.ts';
 import type { ClientAddress } from './address.ts';
-import { Timer } from './timer.ts';
 
 /** The DNS lookup timeout, in ms. After it, the lookup counts as failed and the next round repeats it. */
 const LOOKUP_TIMEOUT = 10_000;

@@ -1,4 +1,5 @@
 import type { EnsembleNode } from '../api/node.ts';
+import { Wakeup } from '../async/wakeup.ts';
 import type { Surveyed } from '../replica/survey.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
@@ -6,7 +7,6 @@ import { asError } from '../util/assert.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { HealthHistory } from './health.ts';
 import { type Change, type FleetView, failuresTolerated, isHandoverPending, nextChange, voterIds } from './policy.ts';
-import { Wakeup } from './wakeup.ts';
 
 /** How often the leader looks at its learners, and how often while a change waits for them, in ms. */
 const PERIOD = 100;

@@ -1,4 +1,4 @@
-import { Timer } from '../client/timer.ts';
+import { Timer } from '../async/timer.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
 import { secretIndexOf } from '../seams/secret-sockets.ts';

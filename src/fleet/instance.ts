@@ -1,6 +1,7 @@
 import type { ServerSpec } from '../api/members.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
+import { Wakeup } from '../async/wakeup.ts';
 import { DataError, ZabError } from '../model/errors.ts';
 import type { LocalNode } from '../node/ensemble-node.ts';
 import { randomServerId } from '../node/joining/join.ts';
@@ -32,7 +33,6 @@ import { Peers, withGaps } from './peers.ts';
 import { voterIds } from './policy.ts';
 import { Resolver } from './resolver.ts';
 import { type Address, addressOf, formatAddress, type InstanceState, specOf } from './status.ts';
-import { Wakeup } from './wakeup.ts';
 
 /** How often a start looks again without having been woken, in ms. */
 const START_PERIOD = 500;

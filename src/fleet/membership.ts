@@ -1,4 +1,5 @@
 import type { EnsembleNode } from '../api/node.ts';
+import { Wakeup } from '../async/wakeup.ts';
 import { DataError } from '../model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
 import { type Guided, NO_VERDICT } from '../replica/guidance.ts';
@@ -12,7 +13,6 @@ import type { ResolvedFleet } from './options.ts';
 import type { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
 import { type Address, formatAddress, type InstanceState, specOf } from './status.ts';
-import { Wakeup } from './wakeup.ts';
 
 /**
  * How often an instance that shuts down checks whether it can stop, and how long it waits for there to be one, in ms.

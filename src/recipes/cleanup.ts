@@ -1,6 +1,6 @@
 import type { Session } from '../api/session.ts';
+import { listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import { listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { internalsOf } from '../session/internals.ts';
 import { shutdownSignal } from './shutdown.ts';
 import { abortable, clockOf, onState } from './waits.ts';

@@ -1,10 +1,10 @@
 import type { KeptSession, KeptSessionEvents, WaitOptions } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
+import { listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
-import { listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { badArgument, show } from '../session/arguments.ts';
 import { Drain, ShutdownError } from '../session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';

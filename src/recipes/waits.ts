@@ -1,10 +1,10 @@
 import type { WaitOptions } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';

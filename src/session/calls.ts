@@ -1,6 +1,6 @@
+import { type Abortable, listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { ZabError } from '../model/errors.ts';
 import type { MultiOp } from '../model/records.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
 import type { CallSettler } from './call-settler.ts';
 import { Deadline } from './deadline.ts';
 

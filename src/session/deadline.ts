@@ -1,7 +1,7 @@
 import type { CallOptions } from '../api/operations.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { type Outcome, ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
 import { badArgument, isSignal, show } from './arguments.ts';
 import { internalsOf } from './internals.ts';
 

@@ -1,6 +1,6 @@
+import { listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { ZabError } from '../model/errors.ts';
 import { brand } from '../util/brand.ts';
-import { listenToAbort, unlistenToAbort } from './abort.ts';
 
 /** The reason with which a shutdown aborts work and rejects calls. */
 export class ShutdownError extends ZabError {

@@ -1,11 +1,11 @@
 import type Long from 'long';
 import type { CallOptions } from '../api/operations.ts';
 import type { TreeReader } from '../api/tree.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { compareZxid, frozenLong, type LongInput } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
 import { checkedLong, checkedPath } from './arguments.ts';
 import { abortError } from './calls.ts';
 import { signalOf } from './deadline.ts';

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { WatchEvent, Watcher, WatchKind, WatchOptions } from '../api/watches.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { outer } from '../tree/paths.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
 import { badArgument, checkedPath, checkOptions, show } from './arguments.ts';
 import type { ListenerErrors } from './listeners.ts';
 import { DEFAULT_CAPACITY, WatchStream } from './watch-stream.ts';

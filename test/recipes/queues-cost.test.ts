@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
-import { Heap } from '../../src/recipes/queues/heap.ts';
+import { Heap } from '../../src/async/heap.ts';
 import { countCalls, numbered, PATH, QueueBed } from './queue-bed.ts';
 
 const bed = new QueueBed();

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { listenToAbort, unlistenToAbort } from '../../src/async/abort.ts';
 import { type CallOptions, type EnsembleNode, OPEN_ACL, Op, type Session, type ZabError } from '../../src/index.ts';
 import type { Clock } from '../../src/seams/clock.ts';
-import { listenToAbort, unlistenToAbort } from '../../src/session/abort.ts';
 import { signalOf } from '../../src/session/deadline.ts';
 import { createSimulation, type Simulation } from '../../src/testing/index.ts';
 

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { ChangeSet, ZnodeChange } from '../../api/changes.ts';
 import type { EnsembleNode } from '../../api/node.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
 import { Op } from '../../model/codes.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Txn } from '../../model/records.ts';
@@ -8,7 +9,6 @@ import { compareZxid, copyOfLong, formatZxid, ZXID_NONE, zxidEquals } from '../.
 import type { ReplicaControl } from '../../replica/hooks.ts';
 import { type LogBatch, txnsIn } from '../../replica/log-batches.ts';
 import type { ResolvedOptions } from '../../replica/options.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import { stoppedError } from '../../session/calls.ts';
 import { changeOf, foundIn, writesOf } from '../../session/znode-changes.ts';
 import { isComplete } from '../../tree/closed-paths.ts';

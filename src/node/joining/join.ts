@@ -1,9 +1,9 @@
 import type { Members, MembersChange, ServerSpec } from '../../api/members.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
+import { Timer } from '../../async/timer.ts';
 import { md5Hex } from '../../auth/md5.ts';
 import { parseConnectString } from '../../client/address.ts';
-import { Timer } from '../../client/timer.ts';
 import { resolveServer } from '../../membership/resolve-servers.ts';
 import { ZabError } from '../../model/errors.ts';
 import { resolveOptions } from '../../replica/options.ts';

@@ -1,7 +1,8 @@
 import type { Members, ServerSpec } from '../../api/members.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
+import { Timer } from '../../async/timer.ts';
 import type { ClientAddress } from '../../client/address.ts';
 import { type ServerEndpoint, ServerList } from '../../client/server-list.ts';
-import { Timer } from '../../client/timer.ts';
 import { TlsError, ZabError } from '../../model/errors.ts';
 import { ZXID_NONE } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -9,7 +10,6 @@ import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { Transport } from '../../seams/transport.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import { abortError } from '../../session/calls.ts';
 import { dialerOf } from '../../transport/tcp.ts';
 import { emitHostWarning } from '../../util/host-warning.ts';

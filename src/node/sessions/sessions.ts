@@ -1,5 +1,6 @@
 import type Long from 'long';
 import type { SavedSession, SessionOptions, SessionState } from '../../api/session.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
 import { Err, Op } from '../../model/codes.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Request, Txn, TxnHeader } from '../../model/records.ts';
@@ -7,7 +8,6 @@ import type { HolderHost, ReplicaControl, SessionHolder } from '../../replica/ho
 import type { ResolvedOptions } from '../../replica/options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Random } from '../../seams/random.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import type { Access } from '../../session/access.ts';
 import { checkedTimeout, checkOptions } from '../../session/arguments.ts';
 import type { Audit } from '../../session/audit.ts';

@@ -1,7 +1,7 @@
 import Long from 'long';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
 import { TlsError, type TlsFault } from '../../model/errors.ts';
 import type { FoundEnsemble, SearchDependencies, SearchTarget } from '../../node/joining/member-search.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import { abortError } from '../../session/calls.ts';
 import type { Warn } from '../../session/option-rules.ts';
 import { deserializeFields, type ErrorRecord, errorOf } from '../../thread/error-record.ts';

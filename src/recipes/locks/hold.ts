@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
+import { listenToAbort, unlistenToAbort } from '../../async/abort.ts';
 import { ZabError } from '../../model/errors.ts';
-import { listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';

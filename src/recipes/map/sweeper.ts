@@ -1,10 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { Heap } from '../../async/heap.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { inSession } from '../in-session.ts';
-import { Heap } from '../queues/heap.ts';
 import { randomOf, retryOnConnectionLoss } from '../waits.ts';
 import type { Expiry, Revision } from './contents.ts';
 import { hasChildrenError } from './errors.ts';

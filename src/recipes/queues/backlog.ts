@@ -1,11 +1,11 @@
 import type { Session } from '../../api/session.ts';
+import { Heap } from '../../async/heap.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { onState } from '../waits.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
 import { Delays } from './delays.ts';
-import { Heap } from './heap.ts';
 import { byTurn, type ElementName, entryOf } from './layout.ts';
 
 /** An unused backlog drops its watches after between one and two times this long, in ms. */

@@ -1,8 +1,8 @@
+import { Heap } from '../../async/heap.ts';
 import { ZabError } from '../../model/errors.ts';
 import { childPath } from '../own-znode.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
-import { Heap } from './heap.ts';
 import { byTurn, type ElementName, entryOf } from './layout.ts';
 import { enqueue } from './moves.ts';
 

@@ -1,7 +1,7 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { listenToAbort, unlistenToAbort } from '../../async/abort.ts';
 import { ZabError } from '../../model/errors.ts';
-import { listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { childPath } from '../own-znode.ts';

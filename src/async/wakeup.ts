@@ -1,5 +1,5 @@
-import { Timer } from '../client/timer.ts';
 import type { Clock } from '../seams/clock.ts';
+import { Timer } from './timer.ts';
 
 /** Lets one loop sleep until it is notified. A notification that comes while it is awake ends its next sleep. */
 export class Wakeup {
