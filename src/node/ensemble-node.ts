@@ -35,6 +35,7 @@ import { detached } from '../util/detached.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
 import { ChangeStreams } from './changes/change-streams.ts';
+import { NodeLifecycle } from './lifecycle.ts';
 import { PortOpening } from './port-opening.ts';
 import { leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
 import type { PortName, Service, ServiceHost } from './service.ts';
@@ -104,17 +105,13 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #session: KeptNodeSession | null = null;
   #lastCxid = 0;
   #starting: Promise<void> | null = null;
-  #hasServed = false;
-  #serving = false;
+  readonly #life = new NodeLifecycle();
   #role: Role = 'stopped';
   #leaderId: number | undefined;
   #epoch = 0;
   #members: Members;
   #ensembleId: string | undefined;
   #ports: EnsembleNode['ports'] = {};
-  #isLeaving = false;
-  /** Set when the node has been stopped, or has stopped because of `cause`. */
-  #ended: { readonly cause: Error | null } | null = null;
   /** Resolves when the replica has released everything, or the wait for that has timed out; never rejects. */
   readonly #released: Promise<void>;
   #resolveReleased!: () => void;
@@ -137,7 +134,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#watches = new Watches(this.#events);
     this.#nodeWatches = new WatchOwner(this.#watches, this.listenerFailed);
     this.#engine = engine(this.#hooks());
-    this.#changes = new ChangeStreams({ node: this, replica: this.#engine, options, ended: () => this.#ended });
+    this.#changes = new ChangeStreams({
+      node: this,
+      replica: this.#engine,
+      options,
+      ended: () => (this.#life.hasEnded ? this.#life : null),
+    });
     const access = new Access(() => this.#engine.tree, options.skipAcl, options.auth);
     const authentication = new Authentication(options.auth, options.random);
     const ids = new SessionIds(options.id, options.clock, options.random, options.sessionIds);
@@ -174,7 +176,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       this.#resolveReleased = resolve;
     });
     this.closed = this.#released.then(() => {
-      if (this.#ended!.cause !== null) throw this.#ended!.cause;
+      if (this.#life.cause !== null) throw this.#life.cause;
     });
     // A caller that awaits `closed` sees the rejection. Without one it must not end the process.
     this.closed.catch(() => {});
@@ -215,7 +217,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   get serving(): boolean {
-    return this.#serving;
+    return this.#life.state === 'serving';
   }
 
   get ensembleId(): string | undefined {
@@ -228,7 +230,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   get ports(): EnsembleNode['ports'] {
-    return this.#ended === null ? { ...(this.#engine.ports ?? this.#ports) } : {};
+    return this.#life.hasEnded ? {} : { ...(this.#engine.ports ?? this.#ports) };
   }
 
   readonly #listening = (name: PortName, port: number): void => {
@@ -240,7 +242,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   /** Whether a stop or a shutdown has begun. */
   get isStopping(): boolean {
-    return this.#ended !== null || this.#sessions.stopped !== null || this.#sessions.drain.signal.aborted;
+    return this.#life.hasEnded || this.#sessions.stopped !== null || this.#sessions.drain.signal.aborted;
   }
 
   start(): Promise<void> {
@@ -248,13 +250,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   #start(): Promise<void> {
-    // A node that has served and was stopped cannot restart. One that failed to start reports the same error every
-    // time.
-    if (this.#ended !== null && (this.#starting === null || this.#hasServed)) {
-      return Promise.reject(stoppedError('not-done', this.#ended.cause));
-    }
+    if (this.#life.state === 'stopped') return Promise.reject(stoppedError('not-done', this.#life.cause));
     if (this.#starting !== null) return this.#starting;
     if (this.#sessions.drain.signal.aborted) return Promise.reject(stoppedError('not-done', null));
+    this.#life.enter('starting');
     this.#starting = new Promise((resolve, reject) => {
       this.#resolveStart = resolve;
       this.#rejectStart = reject;
@@ -285,14 +284,14 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   ready(options?: CallOptions): Promise<void> {
     return inSteps(options, this.#options.clock, undefined, (steps) =>
       this.#ready.wait(steps, () => {
-        if (this.#ended !== null) return stoppedError('not-done', this.#ended.cause);
-        return this.#serving ? null : notServing();
+        if (this.#life.hasEnded) return stoppedError('not-done', this.#life.cause);
+        return this.serving ? null : notServing();
       }),
     );
   }
 
   stop(): Promise<void> {
-    if (this.#ended === null && this.#leadsOthers) this.#handOver();
+    if (!this.#life.hasEnded && this.#leadsOthers) this.#handOver();
     else this.#end(null);
     return this.#released;
   }
@@ -331,17 +330,18 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   #fail(error: Error): void {
-    if (this.#ended !== null) return;
+    if (this.#life.hasEnded) return;
     this.#end(error);
     this.emit('fatal', error);
   }
 
   /** Settles all pending calls, rejects further ones, and then stops the replica. */
   #end(cause: Error | null): void {
-    if (this.#ended !== null) return;
-    this.#ended = { cause };
+    if (this.#life.hasEnded) return;
+    const { state: before, isRunning } = this.#life;
+    this.#life.end(cause);
     this.#opening.cancel();
-    if (this.#hasServed) this.#options.audit?.server('serverStop', 'invoked');
+    if (isRunning) this.#options.audit?.server('serverStop', 'invoked');
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');
     this.#rejectStart(cause ?? stoppedError('not-done', null));
     this.#nodeWatches.end();
@@ -353,12 +353,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#failSyncs(() => stoppedError('unknown', cause));
     this.#ready.fail(() => stoppedError('not-done', cause));
     this.#port.isStopping = true;
-    this.#setServing(false);
+    if (before === 'serving') this.#suspended();
     const released = () => {
       this.#changeRole('stopped', undefined, this.#epoch);
       this.#resolveReleased();
     };
-    if (this.#starting === null) return released();
+    if (before === 'created') return released();
     this.#options.processMeter.stop();
     // A replica thread must live until its lock is released, so only the application's node has the timeout.
     const done = this.#guests === null ? this.#withStopTimeout(released) : released;
@@ -403,7 +403,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   #sync(signal: AbortSignal | undefined): Promise<Long> {
-    if (this.#ended !== null) return Promise.reject(stoppedError('not-done', this.#ended.cause));
+    if (this.#life.hasEnded) return Promise.reject(stoppedError('not-done', this.#life.cause));
     if (signal?.aborted) return Promise.reject(abortError(signal, undefined, 'not-done'));
     const { outstanding } = this.#sessions;
     const excess = outstanding.refusal(0, false, undefined);
@@ -476,11 +476,14 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   async leave(options?: CallOptions): Promise<void> {
-    this.#isLeaving = true;
+    const configChanged = (): void => {
+      this.#port.isLeaving = !this.#members.servers.some(({ id }) => id === this.id);
+    };
+    this.on('config', configChanged);
     try {
       await leaveEnsemble(this, withDeadline(options, this.#options.clock));
     } catch (error) {
-      this.#isLeaving = false;
+      this.off('config', configChanged);
       this.#port.isLeaving = false;
       throw error;
     }
@@ -493,12 +496,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     listener?: ((event: WatchEvent) => void) | WatchOptions,
     options?: WatchOptions,
   ): (() => void) | AsyncIterableIterator<WatchEvent> {
-    if (this.#ended !== null) throw stoppedError('not-done', this.#ended.cause, path);
+    if (this.#life.hasEnded) throw stoppedError('not-done', this.#life.cause, path);
     return watchOf(this.#nodeWatches, path, listener, options);
   }
 
   changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeSet> {
-    if (this.#ended !== null) throw stoppedError('not-done', this.#ended.cause, path);
+    if (this.#life.hasEnded) throw stoppedError('not-done', this.#life.cause, path);
     return this.#changes.open(path, options);
   }
 
@@ -519,10 +522,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #hooks(): ReplicaHooks {
     return {
       roleChanged: (role, leaderId, epoch) => {
-        if (this.#ended === null) this.#changeRole(role, leaderId, epoch);
+        if (!this.#life.hasEnded) this.#changeRole(role, leaderId, epoch);
       },
       servingChanged: (serving) => {
-        if (this.#ended === null) this.#setServing(serving);
+        if (!this.#life.hasEnded) this.#setServing(serving);
       },
       applying: (header) => {
         this.#guests?.applying(header);
@@ -534,7 +537,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       },
       applied: (txn, result) => this.#applied(txn, result),
       treeReplaced: (oldTree, newTree) => this.#treeReplaced(oldTree, newTree),
-      comparesTrees: () => this.#hasServed && this.#watches.hasRecursive,
+      comparesTrees: () => this.#life.isRunning && this.#watches.hasRecursive,
       isListening: () => this.#watches.size > 0 || this.#changes.size > 0 || this.#tree.isAwaited,
       synced: (request) => {
         this.#watches.flush();
@@ -555,14 +558,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       },
       configChanged: (version, servers) => {
         this.#members = { version, servers };
-        const own = servers.find(({ id }) => id === this.id);
-        this.#port.follow(own?.client);
-        this.#port.isLeaving = this.#isLeaving && own === undefined;
+        this.#port.follow(servers.find(({ id }) => id === this.id)?.client);
         this.#notifyServices();
         this.emit('config', frozenLong(version), copyOfServers(servers));
       },
       located: (proceed) => {
-        if (this.#ended === null)
+        if (!this.#life.hasEnded)
           this.#opening.finish(this.#port, this.#listening, (error) => this.#fail(error), proceed);
       },
       identified: (ensembleId) => {
@@ -570,7 +571,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       },
       dataError: (error) => {
         // A digest mismatch, which is reported while serving, does not concern the log.
-        if (error.code === 'DIVERGED' && !this.#serving) this.#changes.diverged();
+        if (error.code === 'DIVERGED' && !this.serving) this.#changes.diverged();
         this.emit('dataError', error);
       },
       fatal: (error) => this.#fail(error),
@@ -589,29 +590,35 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   #setServing(serving: boolean): void {
-    if (serving === this.#serving) return;
-    this.#serving = serving;
-    if (serving) {
-      // Attaches only now: changes before the node first serves are recovery, which no watch can have missed.
-      this.#events.attach(this.#engine.tree);
-      if (!this.#hasServed) this.#options.audit?.server('serverStart', 'success');
-      this.#hasServed = true;
-      // Any write that was in flight and survived has been applied by now.
-      this.#options.audit?.clear();
-      this.#changes.resume();
-      this.#nodeWatches.release();
-      this.#tree.advanced();
-      for (const holder of this.#holders) holder.resume();
-      this.#resolveStart();
-      this.#ready.succeed();
-    } else {
-      this.#watches.flush();
-      this.#nodeWatches.hold();
-      for (const holder of this.#holders) holder.suspend();
-      this.#failSyncs(lostError);
-    }
+    if (serving === this.serving) return;
+    const isFirst = this.#life.state === 'starting';
+    this.#life.enter(serving ? 'serving' : 'suspended');
+    if (serving) this.#resumed(isFirst);
+    else this.#suspended();
+  }
+
+  #resumed(isFirst: boolean): void {
+    this.#events.attach(this.#engine.tree);
+    if (isFirst) this.#options.audit?.server('serverStart', 'success');
+    // Any write that was in flight and survived has been applied by now.
+    this.#options.audit?.clear();
+    this.#changes.resume();
+    this.#nodeWatches.release();
+    this.#tree.advanced();
+    for (const holder of this.#holders) holder.resume();
+    this.#resolveStart();
+    this.#ready.succeed();
     this.#notifyServices();
-    this.emit('serving', serving);
+    this.emit('serving', true);
+  }
+
+  #suspended(): void {
+    this.#watches.flush();
+    this.#nodeWatches.hold();
+    for (const holder of this.#holders) holder.suspend();
+    this.#failSyncs(lostError);
+    this.#notifyServices();
+    this.emit('serving', false);
   }
 
   #notifyServices(): void {
@@ -627,12 +634,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#changes.applied(txn);
     this.#watches.flush();
     // While the replica catches up, events are buffered, and the zxid waiters wait too.
-    if (this.#serving) this.#tree.advanced();
+    if (this.serving) this.#tree.advanced();
     if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);
   }
 
   #treeReplaced(oldTree: ZnodeTree, newTree: ZnodeTree): void {
-    if (!this.#hasServed) return;
+    if (!this.#life.isRunning) return;
     this.#watches.treeReplaced(oldTree, newTree);
     this.#events.attach(newTree);
     this.#watches.flush();

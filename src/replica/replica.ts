@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { Role } from '../api/node.ts';
-import { DataError, ZabError } from '../model/errors.ts';
+import { deferOnce } from '../async/defer-once.ts';
+import { DataError } from '../model/errors.ts';
 import type { Request, SnapshotSource, TxnHeader } from '../model/records.ts';
 import type { LogLevel } from '../seams/logger.ts';
 import type { Done } from '../seams/storage.ts';
@@ -25,6 +26,7 @@ import { fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } fr
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
 import { Integrity } from './integrity.ts';
 import { LearnerMetrics } from './learner-metrics.ts';
+import { ReplicaLifecycle } from './lifecycle.ts';
 import { LinkHandler, type LinkOwner } from './link-handler.ts';
 import { defaultSlicing, LinkPacer, type Slicing } from './link-pacer.ts';
 import { type LogBatchDone, type LogQuery, readBatch } from './log-batches.ts';
@@ -33,10 +35,10 @@ import { PackedEntries } from './packed-entries.ts';
 import { Persistence } from './persistence.ts';
 import { ProtocolTime } from './protocol-time.ts';
 import { ReleaseWait } from './release-wait.ts';
+import { Repair } from './repair.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
 import { ReplicaState } from './replica-state.ts';
-import { Restore, type RestoreDone, type SavedState } from './restore.ts';
-import { clockEpoch, epochAfterBackup } from './restored-state.ts';
+import { type RestoreDone, Restorer, type SavedState } from './restore.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
 import { recoverStore } from './store-recovery.ts';
@@ -47,10 +49,17 @@ import { identityOf, zabConfigOf } from './zab-config.ts';
 /** Limit on queued request bytes from a learner that has no request window: Apache ZooKeeper or an earlier release. */
 const MAX_FORWARDED = 1 << 30;
 
+/** What the hooks have been told. It follows the protocol's state at the end of each drain. */
+interface Published {
+  role: Role;
+  leaderId: number | undefined;
+  epoch: number;
+  serving: boolean;
+}
+
 /**
  * The protocol driver. It passes inputs (messages, durable writes, time, requests) to the protocol one at a time, and
- * executes the outbox after each. The ordering between disk and network is enforced only here. After `stop` or a
- * failure it does nothing more, because a late write could make the stored data inconsistent.
+ * executes the outbox after each. The ordering between disk and network is enforced only here.
  */
 export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOwner, StreamHost {
   verdictChanged = (): void => {};
@@ -81,20 +90,17 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   readonly #integrity: Integrity;
   /** Only an instance of a fleet has it. */
   #fleet: FleetLinks | undefined;
-  #isRepairing = false;
-  #restore: Restore | null = null;
+  readonly #life = new ReplicaLifecycle();
+  readonly #published: Published = { role: 'stopped', leaderId: undefined, epoch: 0, serving: false };
+  readonly #repair: Repair;
+  readonly #restorer: Restorer;
   readonly #unbatchedWrites = new UnbatchedWrites();
+  readonly #drainLater: () => void;
+  /** Guards `#drain` against re-entry from a hook. */
   #draining = false;
-  #drainScheduled = false;
-  #stopped = false;
-  #failed = false;
-  /** The callbacks of `stop`. */
-  #stopping: (() => void)[] | 'done' | null = null;
+  /** The callbacks of `stop`; null once the transport and the storage are released. */
+  #awaitingRelease: (() => void)[] | null = [];
   #nextMaintenance = 0;
-  #publishedRole: Role = 'stopped';
-  #publishedLeader: number | undefined;
-  #publishedEpoch = 0;
-  #serving = false;
   readonly #counts = { committed: 0, elections: 0, snapshotsSent: 0, linksClosed: 0 };
 
   constructor(options: ResolvedOptions, hooks: ReplicaHooks, slicing: Slicing = defaultSlicing(options.clock)) {
@@ -147,30 +153,49 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       this.#writes,
       this.#durable,
     );
+    this.#repair = new Repair(this.#integrity, this.#life, {
+      load: (done) => this.#load(done),
+      endRole: () => this.#step((peer) => peer.stop()),
+      resume: () => {
+        this.#durableSends.durable(this.#out.seq, false);
+        this.#reopenTransport();
+      },
+      fail: (error) => this.#fail(error),
+    });
+    this.#restorer = new Restorer(this.#peer, options.clock, {
+      serving: () => this.serving,
+      tree: () => this.tree,
+      stage: (tree, zxid) => this.#state.stageRestored(tree, zxid),
+      drain: () => this.#drain(),
+      step: (input) => this.#step(input),
+    });
+    this.#drainLater = deferOnce(options.clock, () => {
+      if (!this.#life.hasEnded) this.#drain();
+    });
   }
 
   // ---- ReplicaControl ----
 
   get role(): Role {
-    return this.#publishedRole;
+    return this.#published.role;
   }
   get leaderId(): number | undefined {
-    return this.#publishedLeader;
+    return this.#published.leaderId;
   }
   get epoch(): number {
-    return this.#publishedEpoch;
+    return this.#published.epoch;
   }
   get serving(): boolean {
-    return this.#serving;
+    return this.#published.serving;
   }
   get isWithdrawing(): boolean {
-    return this.#failed || (this.#serving && !this.#peer.serving);
+    return this.#life.hasFailed || (this.serving && !this.#peer.serving);
   }
   get tree(): ZnodeTree {
     return this.#state.tree;
   }
   get awaitsTree(): boolean {
-    return this.#publishedEpoch === 0 && (this.#peer.screen.knowsOfHistory || this.#history.empty === 'wait');
+    return this.#published.epoch === 0 && (this.#peer.screen.knowsOfHistory || this.#history.empty === 'wait');
   }
   get servers() {
     return this.#ensemble.servers;
@@ -188,7 +213,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   }
 
   #submit(message: SessionMessage): boolean {
-    if (!this.#serving || this.#state.procedures.refuses() || !this.#enter()) return false;
+    if (!this.serving || this.#state.procedures.refuses() || !this.#enter()) return false;
     let taken = false;
     try {
       taken = this.#backpressure.submit(message);
@@ -209,32 +234,11 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   }
 
   restore(state: SavedState, done: RestoreDone): void {
-    if (this.#restore !== null) return done(new ZabError('OVERLOADED', 'OVERLOADED: another restore is in progress'));
-    this.#restore = new Restore(state, (error, zxid) => {
-      this.#restore = null;
-      done(error, zxid);
-    });
-    this.#replace();
-  }
-
-  #replace(): void {
-    const restore = this.#restore;
-    if (restore === null) return;
-    // Earlier proposals come first.
-    this.#drain();
-    const { tree, highest } = restore.state;
-    const epoch = Math.max(this.#peer.epoch, clockEpoch(this.#options.clock.wall()));
-    const refusal = restore.refusal(this.#serving && this.#peer.mayReplace, epoch);
-    if (refusal !== null) return restore.end(refusal);
-    this.#history.heardEpoch = Math.max(this.#history.heardEpoch, epoch, epochAfterBackup(highest));
-    this.#step((peer) => {
-      restore.zxid = peer.replace(highest);
-      if (restore.zxid !== null) this.#state.stageRestored(tree, restore.zxid);
-    });
+    this.#restorer.begin(state, done);
   }
 
   readBatch(query: LogQuery, done: LogBatchDone): void {
-    const serves = (): boolean => this.#serving && !this.isWithdrawing;
+    const serves = (): boolean => this.serving && !this.isWithdrawing;
     if (!serves()) return done(null);
     readBatch(this.#history, this.#options.storage, query, (error, batch) =>
       serves() ? done(error, batch) : done(null),
@@ -287,7 +291,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   }
 
   get #fleetMetrics(): { readonly failuresTolerated?: number } {
-    return fleetMetrics(this.#fleet?.guidance, this.#serving ? this.verdict : NO_VERDICT);
+    return fleetMetrics(this.#fleet?.guidance, this.serving ? this.verdict : NO_VERDICT);
   }
 
   #learnConfig(): void {
@@ -308,13 +312,13 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#releaseWait.begin();
     this.#releaseWait.openStorage(storage, { serverId: id, clock, logger, flushed }, (error, config) => {
       if (error !== null) return failed(error);
-      if (this.#stopped) return;
+      if (this.#life.hasEnded) return;
       if (config !== undefined && this.#ensemble.restore(config)) {
         this.#hooks.configChanged(this.#ensemble.version, this.#ensemble.servers);
       }
       this.#recover((failure) => {
         if (failure !== null) return failed(failure);
-        if (this.#stopped) return;
+        if (this.#life.hasEnded) return;
         const { committed } = this.#peer.identity;
         if (committed !== undefined) this.#identified(committed);
         this.#transport.open((refusal) => {
@@ -328,34 +332,26 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   /** Ends the role and releases the transport and the storage. Nothing happens after `done`. */
   stop(done: () => void): void {
-    if (this.#stopping !== null) {
-      if (this.#stopping === 'done') done();
-      else this.#stopping.push(done);
-      return;
-    }
-    const waiting = [done];
-    this.#stopping = waiting;
+    const waiting = this.#awaitingRelease;
+    if (waiting === null) return done();
+    if (waiting.push(done) > 1) return;
+    if (!this.#life.hasFailed) this.#life.enter('stopping');
     this.#step((peer) => peer.stop());
-    this.#stopped = true;
+    this.#life.enter(this.#life.hasFailed ? 'failed' : 'stopped');
     this.#releaseWait.end();
-    this.#restore?.end(new ZabError('NODE_STOPPED', 'NODE_STOPPED: the node stopped during the restore', 'unknown'));
+    this.#restorer.stop();
     for (const link of this.#links) this.#forget(link);
     this.#state.stopLeading();
     this.#time.stop();
     const released = () => {
-      this.#stopping = 'done';
+      this.#awaitingRelease = null;
       for (const notify of waiting) notify();
     };
     this.#transport.close(() => this.#options.storage.close(released));
   }
 
   #recover(done: Done): void {
-    const loaded: Done = (error) => {
-      if (error instanceof DataError) this.#integrity.report(error);
-      if (this.#stopped || !this.#integrity.isRepairable(error)) return done(error);
-      this.#quarantineAndReload(error, done);
-    };
-    this.#hooks.located(() => this.#load(loaded));
+    this.#hooks.located(() => this.#repair.recover(done));
   }
 
   #load(done: Done): void {
@@ -372,38 +368,18 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     recoverStore(this.#options, parts, done);
   }
 
-  /** Continues without history. Such a server has no vote until a healthy quorum has synchronised it. */
-  #quarantineAndReload(cause: DataError, done: Done): void {
-    this.#integrity.quarantine(cause, (error) => (error === null ? this.#load(done) : done(error)));
-  }
-
-  /** The history of a running replica has turned out to be unusable: repairs it, or stops. */
-  #abandon(cause: DataError): void {
-    this.#integrity.report(cause);
-    if (!this.#integrity.isRepairable(cause)) return this.#fail(cause);
-    this.#isRepairing = true;
-    this.#step((peer) => peer.stop());
-    this.#quarantineAndReload(cause, (error) => {
-      if (error !== null) return this.#fail(error);
-      if (this.#stopped) return;
-      this.#isRepairing = false;
-      this.#durableSends.durable(this.#out.seq, false);
-      this.#reopenTransport();
-    });
-  }
-
   /**
    * Stops the replica because of an error: the role ends, nothing more is written, and `fatal`
    * reports the error.
    */
   #fail(cause: unknown): void {
-    if (this.#stopped || this.#failed) return;
-    this.#failed = true;
+    if (!this.#life.canEnter('failing')) return;
+    this.#life.enter('failing');
     const error = cause instanceof Error ? cause : new Error(String(cause));
     this.#log('error', `stopping the replica: ${error.message}`);
     this.#out.clear();
     // No `servingChanged` event: pending calls must fail with this error, which `fatal` reports.
-    this.#serving = false;
+    this.#published.serving = false;
     this.stop(() => this.#hooks.fatal(error));
   }
 
@@ -411,7 +387,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   /** Returns whether a step may run, and sets its time. */
   #enter(): boolean {
-    if (this.#stopped) return false;
+    if (this.#life.hasEnded) return false;
     this.#peer.now = Math.max(this.#peer.now, this.#time.now());
     return true;
   }
@@ -452,7 +428,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
         this.#backpressure.received(link, message);
         // If this message starts or stops serving, that must take effect before the next message. So must a
         // revalidation result, because the next message might close that session.
-        if (this.#peer.serving !== this.#serving || message.type === Packet.REVALIDATE) this.#drain();
+        if (this.#peer.serving !== this.serving || message.type === Packet.REVALIDATE) this.#drain();
       }
       this.#learnerMetrics.received(link, batch);
     } catch (error) {
@@ -477,7 +453,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   election(from: number, message: ElectionMessage): void {
     this.#fleet?.contacts.received(from, message);
-    if (!this.#isRepairing) this.#step((peer) => peer.electionMessage(from, message));
+    if (this.#life.state !== 'repairing') this.#step((peer) => peer.electionMessage(from, message));
   }
 
   electionLink(peer: number, up: boolean): void {
@@ -504,8 +480,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
    */
   readonly #durable = (error: Error | null, seq: number): void => {
     // The write belongs to the history that is being quarantined.
-    if (this.#isRepairing) return;
-    if (error instanceof DataError && !this.#stopped) return this.#abandon(error);
+    if (this.#life.state === 'repairing') return;
+    if (error instanceof DataError && !this.#life.hasEnded) return this.#repair.abandonHistory(error);
     if (error !== null) return this.#fail(error);
     if (!this.#enter()) return;
     try {
@@ -529,7 +505,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       this.#checkDisk();
       this.#fleet?.check();
       this.#markCommitted();
-      if (this.#serving)
+      if (this.serving)
         for (const request of this.#state.maintenanceRequests()) this.#backpressure.submitMaintenance(request);
     });
   }
@@ -549,7 +525,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   /** Lets the next start distinguish committed transactions from a tail that a leader might truncate. */
   #markCommitted(): void {
     const zxid = this.#history.knownCommitted;
-    if (this.#serving && zxid !== undefined) this.#options.storage.markCommitted?.(zxid);
+    if (this.serving && zxid !== undefined) this.#options.storage.markCommitted?.(zxid);
   }
 
   /** Closes the links of servers that read too slowly or send too much, before their messages exhaust memory. */
@@ -574,12 +550,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   /** Requests from one turn share one drain, and so one disk write (group commit) and one write to each server. */
   #scheduleDrain(): void {
-    if (this.#drainScheduled || this.#draining) return;
-    this.#drainScheduled = true;
-    this.#options.clock.defer(() => {
-      this.#drainScheduled = false;
-      if (!this.#stopped) this.#drain();
-    });
+    if (!this.#draining) this.#drainLater();
   }
 
   /** Executes the outbox until it is empty, including the effects of inputs that hooks cause in the meantime. */
@@ -593,14 +564,15 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
         this.#apply();
         this.#act();
         this.#publish();
-        if (this.#serving && !this.#stopped) this.#backpressure.advance();
-      } while (!this.#out.empty && !this.#stopped);
+        if (this.serving && !this.#life.hasEnded) this.#backpressure.advance();
+      } while (!this.#out.empty && !this.#life.hasEnded);
     } catch (error) {
       this.#draining = false;
       return this.#fail(error);
     }
     this.#draining = false;
-    if (!this.#stopped) this.#time.arm(Math.min(this.#peer.deadline, Math.max(this.#nextMaintenance, this.#peer.now)));
+    if (!this.#life.hasEnded)
+      this.#time.arm(Math.min(this.#peer.deadline, Math.max(this.#nextMaintenance, this.#peer.now)));
   }
 
   /** Transactions that this server has logged and not applied. */
@@ -642,7 +614,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#counts.committed += committed.length;
     this.#schedule.logged(committed.length);
     clearArray(committed);
-    if (this.#serving) this.#schedule.consider();
+    if (this.serving) this.#schedule.consider();
   }
 
   #applyOne(entry: LogEntry): void {
@@ -676,7 +648,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       case 'refused':
         return this.#integrity.report(new DataError(action.code, action.text));
       case 'diverged':
-        return this.#abandon(new DataError('DIVERGED', action.text));
+        return this.#repair.abandonHistory(new DataError('DIVERGED', action.text));
       case 'dial':
         return this.#dial(action.peer);
       case 'closeLink':
@@ -698,7 +670,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
         return;
       case 'configChanged':
         // Otherwise it becomes visible when serving resumes, together with the watch events for the znode.
-        if (this.#serving) this.#state.publishConfig();
+        if (this.serving) this.#state.publishConfig();
         this.#keepConfig();
         this.#learnerMetrics.prune();
         return this.#hooks.configChanged(this.#ensemble.version, this.#ensemble.servers);
@@ -772,21 +744,21 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     const peer = this.#peer;
     const serving = peer.serving;
     this.#replicaMetrics.role(peer);
-    if (serving && !this.#serving) this.#beginServing();
-    const role: Role = serving ? (peer.kind as Role) : this.#stopping === null ? 'looking' : 'stopped';
+    if (serving && !this.serving) this.#beginServing();
+    const role: Role = serving ? (peer.kind as Role) : this.#life.canEnter('stopping') ? 'looking' : 'stopped';
     const leader = serving ? peer.leaderId : undefined;
     if (
-      role !== this.#publishedRole ||
-      leader !== this.#publishedLeader ||
-      (serving && peer.epoch !== this.#publishedEpoch)
+      role !== this.#published.role ||
+      leader !== this.#published.leaderId ||
+      (serving && peer.epoch !== this.#published.epoch)
     ) {
-      if (role === 'looking' && this.#publishedRole !== 'looking') this.#counts.elections++;
-      this.#publishedRole = role;
-      this.#publishedLeader = leader;
-      if (serving) this.#publishedEpoch = peer.epoch;
+      if (role === 'looking' && this.#published.role !== 'looking') this.#counts.elections++;
+      this.#published.role = role;
+      this.#published.leaderId = leader;
+      if (serving) this.#published.epoch = peer.epoch;
       if (role !== 'leading') this.#state.stopLeading();
       if (!serving) this.#setServing(false);
-      this.#hooks.roleChanged(role, leader, this.#publishedEpoch);
+      this.#hooks.roleChanged(role, leader, this.#published.epoch);
     }
     if (serving) this.#setServing(true);
   }
@@ -798,19 +770,13 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     if (this.#fleet?.guidance.isNew) this.#keepConfig();
     if (old !== null) this.#hooks.treeReplaced(old, this.#state.tree);
     if (old !== null) this.#integrity.watchDigests(this.#state.tree, () => this.#step((peer) => peer.digestMismatch()));
-    if (this.#restore !== null) this.#options.clock.defer(() => this.#continueRestore());
-  }
-
-  /** Serving has resumed: with the restored state, or in an epoch that is high enough for it. */
-  #continueRestore(): void {
-    if (this.#restore?.zxid === null) this.#replace();
-    else this.#restore?.established(this.#state.tree);
+    this.#restorer.servingResumed();
   }
 
   #setServing(serving: boolean): void {
-    if (serving === this.#serving) return;
+    if (serving === this.serving) return;
     this.#markCommitted();
-    this.#serving = serving;
+    this.#published.serving = serving;
     this.#backpressure.clear();
     this.#fleet?.servingChanged(serving);
     this.#hooks.servingChanged(serving);

@@ -5,7 +5,7 @@ export const restoreMutants: readonly Mutant[] = [
   {
     name: 'a restore stays in the epochs of its ensemble',
     why: 'the ensemble of a backup may have issued later zxids',
-    file: 'src/replica/replica.ts',
+    file: 'src/replica/restore.ts',
     find: 'heardEpoch, epoch, epochAfterBackup',
     replace: 'heardEpoch, epochAfterBackup',
     plan: 'restores',
@@ -51,7 +51,7 @@ export const restoreMutants: readonly Mutant[] = [
     name: 'a dropped restore is reported as successful',
     why: 'another leader can continue with the old state',
     file: 'src/replica/restore.ts',
-    find: 'if (tree === this.state.tree)',
+    find: 'if (this.#host.tree() === restore.tree)',
     replace: 'if (tree)',
     plan: 'restores',
     seeds: 40,

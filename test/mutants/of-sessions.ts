@@ -148,7 +148,7 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/node/ensemble-node.ts',
     find: `    this.#watches.flush();
     // While the replica catches up, events are buffered, and the zxid waiters wait too.
-    if (this.#serving) this.#tree.advanced();
+    if (this.serving) this.#tree.advanced();
     if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);`,
     replace: `    this.#tree.advanced();
     if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);
