@@ -52,7 +52,7 @@ export const restoreMutants: readonly Mutant[] = [
     why: 'another leader can continue with the old state',
     file: 'src/replica/restore.ts',
     find: 'if (this.#host.tree() === restore.tree)',
-    replace: 'if (tree)',
+    replace: 'if (restore.tree)',
     plan: 'restores',
     seeds: 40,
   },
