@@ -24,8 +24,12 @@ export interface ConfiguredServer {
 /** Reads the configuration file and logs its warnings. Rejects with a {@link ConfigurationError}. */
 export async function configureServer(command: ServerCommand, log: Logger): Promise<ConfiguredServer> {
   const { file } = command;
+  const read = command.members === undefined ? configFromZooCfg : readZooCfg;
+  const { options, warnings } = await read(file).catch((error: unknown) => {
+    // These errors already name the file.
+    throw error instanceof ZabError ? new ConfigurationError(error.message) : error;
+  });
   try {
-    const { options, warnings } = await (command.members === undefined ? configFromZooCfg : readZooCfg)(file);
     if (command.isStrict && warnings.length > 0)
       throw new ConfigurationError(warnings.map((text) => `${file}: ${text}`).join('\n'));
     for (const warning of warnings) log('warn', `${file}: ${warning}`);
@@ -34,9 +38,7 @@ export async function configureServer(command: ServerCommand, log: Logger): Prom
       auditFile === undefined ? options.audit : auditFileLog(auditFile, command.isJson, log, options.fileMode);
     return { command, options, node: createEnsembleNode({ ...options, logger: log, audit }), log };
   } catch (error) {
-    if (!(error instanceof ZabError)) throw error;
-    // Errors of the parser start with the file name, errors about options do not.
-    throw new ConfigurationError(error.message.startsWith(file) ? error.message : `${file}: ${error.message}`);
+    throw error instanceof ZabError ? new ConfigurationError(`${file}: ${error.message}`) : error;
   }
 }
 

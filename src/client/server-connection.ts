@@ -4,7 +4,7 @@ import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
-import { badArgument } from '../session/arguments.ts';
+import { tooLarge } from '../session/arguments.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import {
   type ConnectRequest,
@@ -59,7 +59,8 @@ export interface ConnectionDependencies {
 }
 
 /** What a server with `clientSecret` demands. */
-export const REQUIRES_SECRET = 'requires the option secret, or a login that it verifies (clientSecret)';
+export const REQUIRES_SECRET =
+  "requires the option secret, a command's secret (--secret-file or ZAB_CLIENT_SECRET), or a login that it verifies (clientSecret)";
 
 /** xid, zxid and error code. */
 const REPLY_HEADER_BYTES = 16;
@@ -139,9 +140,7 @@ export class ServerConnection implements SocketHandler {
     w.setInt(start, bytes);
     if (bytes > this.#parts.maxRequestBytes) {
       w.pos = start;
-      throw badArgument(
-        `a request of ${bytes} bytes exceeds the limit of ${this.#parts.maxRequestBytes} (maxRequestBytes)`,
-      );
+      throw tooLarge(bytes, this.#parts.maxRequestBytes);
     }
     if (!this.#flushScheduled) {
       this.#flushScheduled = true;

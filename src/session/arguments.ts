@@ -50,6 +50,14 @@ export function badArgument(what: string, path?: string): ZabError {
   return new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS (${Err.badArguments})${about}: ${what}`, 'not-done', path);
 }
 
+/** The error for a request above the size limit, which is its field `maxRequestBytes`. */
+export function tooLarge(bytes: number, maxRequestBytes: number, path?: string): ZabError {
+  const what = `a request of ${bytes} bytes exceeds the limit of ${maxRequestBytes} (maxRequestBytes)`;
+  return Object.assign(badArgument(what, path), { maxRequestBytes });
+}
+
+export const isTooLarge = (error: unknown): boolean => error instanceof ZabError && 'maxRequestBytes' in error;
+
 /** The error for an invalid path, or null for a valid one. In reads and watches, the empty path means the root. */
 export function pathError(path: string): ZabError | null {
   const problem = checkedString(path) === '' ? null : pathProblem(path);

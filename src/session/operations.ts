@@ -30,6 +30,7 @@ import {
   checkOptions,
   rejectForeignOptions,
   show,
+  tooLarge,
 } from './arguments.ts';
 
 /*
@@ -219,6 +220,5 @@ function aclBound(acl: readonly Acl[] | null): number {
 export function checkSize(record: LeaderRequest, path: string, maxBytes: number): void {
   if (sizeBound(record) <= maxBytes) return;
   const { length } = requestBody(record);
-  if (length > maxBytes)
-    throw badArgument(`a request of ${length} bytes exceeds the limit of ${maxBytes} (maxRequestBytes)`, path);
+  if (length > maxBytes) throw tooLarge(length, maxBytes, path);
 }

@@ -158,10 +158,8 @@ export function* repairHistory(disk: Disk, dirs: StoreDirs, found: Replay, logge
 function withSkippedSnapshots(disk: Disk, rejected: readonly RejectedSnapshot[], error: unknown): unknown {
   if (rejected.length === 0 || !(error instanceof Error) || error instanceof DiskError || error instanceof Cancelled)
     return error;
-  const faults = rejected
-    .map(({ file, fault }) => describeFault(file, fault))
-    .filter((fault) => !error.message.includes(fault));
-  const message = faults.length === 0 ? error.message : `${error.message}; unusable snapshots: ${faults.join('; ')}`;
+  const faults = rejected.map(({ file, fault }) => describeFault(file, fault));
+  const message = `${error.message}; unusable snapshots: ${faults.join('; ')}`;
   const isUnsupported = rejected.some(({ file }) => file.compression === 'gzip' && !disk.gunzip);
   return error instanceof DataError && !isUnsupported ? corrupt(message) : new Error(message, { cause: error });
 }
@@ -172,14 +170,13 @@ function withSkippedSnapshots(disk: Disk, rejected: readonly RejectedSnapshot[],
  */
 function checkComplete(dirs: StoreDirs, found: Replay, rejected: readonly RejectedSnapshot[]): void {
   const { first, firstFile } = found;
-  const bad = rejected.map(({ file, fault }) => `; ${describeFault(file, fault)}`).join('');
   if (first === undefined || firstFile === undefined) {
-    if (bad !== '') throw corrupt(`${dirs.snapshots}: there is no usable snapshot and no log${bad}`);
+    if (rejected.length > 0) throw corrupt(`${dirs.snapshots}: there is no usable snapshot and no log`);
     return;
   }
   if (!beginsHistory(first, firstFile)) {
     throw corrupt(
-      `${dirs.logs}: the log starts at ${formatZxid(first)}, and no usable snapshot covers the transactions before it${bad}`,
+      `${dirs.logs}: the log starts at ${formatZxid(first)}, and no usable snapshot covers the transactions before it`,
     );
   }
 }
@@ -206,7 +203,7 @@ function* checkLogless(disk: Disk, { snapshots, logs }: StoreDirs, marks: Waterm
 function checkSkipped({ file, fault }: RejectedSnapshot, found: Replay, met: boolean): void {
   if (met || zxidEquals(file.zxid, ZXID_NONE)) return;
   if (fault.incomplete && compareZxid(found.last, file.zxid) < 0) return;
-  throw corrupt(`${describeFault(file, fault)}; the older snapshots and logs cannot replace it`);
+  throw corrupt(`${file.path}: the older snapshots and logs cannot replace it`);
 }
 
 /** What a truncation deletes. */

@@ -1,9 +1,9 @@
-import { DataError, type ErrorCode, type Outcome, ZabError } from '../model/errors.ts';
+import { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from '../model/errors.ts';
 import { asError, InvariantError } from '../util/assert.ts';
 
 /** A serialised error. Structured cloning between threads preserves only the built-in error classes. */
 export interface ErrorRecord {
-  readonly type: 'DataError' | 'ZabError' | 'InvariantError' | 'Error';
+  readonly type: 'DataError' | 'TlsError' | 'ZabError' | 'InvariantError' | 'Error';
   readonly name: string;
   readonly message: string;
   readonly stack: string | undefined;
@@ -16,7 +16,8 @@ const isPlain = (value: unknown): value is string | number | boolean =>
   ['string', 'number', 'boolean'].includes(typeof value);
 
 function typeOf(error: Error): ErrorRecord['type'] {
-  // Before ZabError, its base class.
+  // Before ZabError, their base class.
+  if (error instanceof TlsError) return 'TlsError';
   if (error instanceof DataError) return 'DataError';
   if (error instanceof ZabError) return 'ZabError';
   return error instanceof InvariantError ? 'InvariantError' : 'Error';
@@ -45,6 +46,7 @@ export function errorOf(record: ErrorRecord): Error {
 function ofClass({ type, message, fields }: ErrorRecord, options: ErrorOptions | undefined): Error {
   const { code, outcome, path } = fields;
   if (type === 'DataError') return new DataError(code as DataError['code'], message, options);
+  if (type === 'TlsError') return new TlsError(fields.fault as TlsFault, message, outcome as Outcome);
   if (type === 'ZabError')
     return new ZabError(code as ErrorCode, message, outcome as Outcome, path as string | undefined, options);
   return type === 'InvariantError' ? new InvariantError(message, options) : new Error(message, options);

@@ -251,6 +251,26 @@ export const noLoopholes: Rule = (files) => findLines(files, isSource, LOOPHOLES
 export const noSkippedTests: Rule = (files) =>
   findLines(files, (path) => /^(?:test|examples)\/.*\.ts$/.test(path), SKIPPED_TESTS);
 
+const READERS_OF_MESSAGES = new Set([
+  // Errors of V8, Node.js, OpenSSL and node-forge that have no field for it.
+  'src/cli/subtree/file-format.ts',
+  'src/tls/key-store.ts',
+  'src/tls/pkcs12.ts',
+  'src/worker.ts',
+  // The simulator groups an application's errors, and watches a server's log.
+  'src/testing/explore/explore.ts',
+  'src/testing/probes/wire-events.ts',
+  // Omits the code from what it prints.
+  'src/cli/subcommand.ts',
+]);
+
+/** A message is for people. What a program needs to know is a field of the error. */
+export const noDecisionsByMessage: Rule = (files) =>
+  findLines(files, (path) => isSource(path) && !READERS_OF_MESSAGES.has(path), [
+    /\bmessage\.(?:includes|startsWith|endsWith|indexOf|match|replace|replaceAll|slice)\(/,
+    /\.(?:test|exec)\([\w.]*\bmessage\)/,
+  ]);
+
 /** The quick project runs its files in shared workers, where a mocked module or timer would leak into other files. */
 export const mocksAreIsolated: Rule = (files) =>
   findLines(

@@ -52,6 +52,11 @@ const cases: Record<string, Case> = {
     bad: { 'src/misc/m.ts': line },
     says: /src\/misc\/m\.ts: in no layer/,
   },
+  'no code parses the message of an error': {
+    rule: rules.noDecisionsByMessage,
+    bad: { 'src/node/n.ts': "export const isFull = (error: Error) => error.message.includes('full');" },
+    says: /src\/node\/n\.ts:1/,
+  },
   'relative imports name a file': {
     rule: rules.relativeImportsResolve,
     bad: { 'src/node/n.ts': "import { a } from '../util/a';\nexport { a };" },

@@ -28,17 +28,10 @@ export async function openSession(servers: string, options: ConnectOptions, sign
   try {
     return await connect(servers, { ...rest, sockets, signal: attempt.signal });
   } catch (error) {
-    throw failure ?? inCommandTerms(error);
+    throw failure ?? error;
   } finally {
     signal?.removeEventListener('abort', cancel);
   }
-}
-
-/** A command takes the option `secret` of `connect` from elsewhere. */
-export function inCommandTerms(error: unknown): unknown {
-  if (error instanceof ZabError && error.code === 'AUTH_FAILED')
-    error.message = error.message.replace('the option secret', 'a secret (--secret-file or ZAB_CLIENT_SECRET)');
-  return error;
 }
 
 /** The errors which show that no server listens at an address. `localhost` can have an IPv6 address without IPv6. */

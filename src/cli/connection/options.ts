@@ -1,5 +1,6 @@
 import type { ConnectOptions } from '../../index.ts';
 import { secretsInFile } from '../../nodejs/zoo-cfg/secret-file.ts';
+import { FlagError } from './flag-error.ts';
 import { credentialsOf } from './sasl-options.ts';
 import { TLS_OPTIONS, type TlsValues, tlsOf } from './tls-options.ts';
 
@@ -48,7 +49,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export function connectOptionsOf(values: ConnectionValues, environment: Environment = process.env): ConnectOptions {
   const timeout = Number(values.timeout);
   if (!Number.isSafeInteger(timeout) || timeout <= 0)
-    throw new Error(`--timeout must be a positive integer (ms), not ${values.timeout}`);
+    throw new FlagError('timeout', ` must be a positive integer (ms), not ${values.timeout}`);
   const tls = tlsOf(values);
   return {
     timeout,
@@ -63,6 +64,7 @@ export function connectOptionsOf(values: ConnectionValues, environment: Environm
 /** No option takes the secret itself, because other users can see a command line. */
 function secretOf(file: string | undefined, usesTls: boolean, environment: Environment): string | undefined {
   if (file === undefined) return usesTls ? undefined : environment.ZAB_CLIENT_SECRET || undefined;
-  if (usesTls) throw new Error('--secret-file cannot be combined with TLS options: the secret encrypts the connection');
-  return secretsInFile(file, '--secret-file')[0];
+  if (usesTls)
+    throw new FlagError('secret-file', ' cannot be combined with TLS options: the secret encrypts the connection');
+  return secretsInFile(file, (problem) => new FlagError('secret-file', `: ${problem}`))[0];
 }

@@ -3,6 +3,7 @@ import type { ConnectOptions, Credential, SaslLogin } from '../../index.ts';
 import { emitHostWarning } from '../../util/host-warning.ts';
 import { readTextFile } from '../../util/text-file.ts';
 import { JaasFile } from '../../zoo-cfg/jaas.ts';
+import { FlagError } from './flag-error.ts';
 
 /** The credentials from `--auth` and `--jaas`. Errors never include a password. */
 export function credentialsOf(
@@ -26,7 +27,7 @@ export function credentialsOf(
 
 function split(text: string, form: string): [string, string] {
   const [, head, rest] = /^([^:]+):(.*)$/s.exec(text) ?? [];
-  if (head === undefined) throw new Error(`--auth must have the form ${form}`);
+  if (head === undefined) throw new FlagError('auth', ` must have the form ${form}`);
   return [head, rest];
 }
 
@@ -43,6 +44,6 @@ function loginIn(path: string): SaslLogin {
     if (login === undefined) throw new Error('section Client is missing');
     return login;
   } catch (error) {
-    throw new Error(`--jaas ${path}: ${(error as Error).message}`, { cause: error });
+    throw new FlagError('jaas', ` ${path}: ${(error as Error).message}`, { cause: error });
   }
 }

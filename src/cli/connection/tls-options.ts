@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { TlsClientOptions } from '../../index.ts';
 import { withPasswordIn } from '../../nodejs/zoo-cfg/password-file.ts';
 import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
+import { FlagError } from './flag-error.ts';
 
 /** The command-line options for TLS. */
 export const TLS_OPTIONS = {
@@ -32,7 +33,7 @@ export interface TlsValues {
 export function tlsOf(values: TlsValues): TlsClientOptions | undefined {
   const { tls, ca, cert, key, 'passphrase-file': secret, servername, insecure } = values;
   if (!tls && [ca, cert, key, secret, servername].every((value) => value === undefined) && !insecure) return undefined;
-  if (key !== undefined && cert === undefined) throw new Error('--key requires --cert');
+  if (key !== undefined && cert === undefined) throw new FlagError('key', ' requires --cert');
   const password = secret === undefined ? Buffer.alloc(0) : readAt('passphrase-file', secret, (bytes) => bytes);
   // One file may have both.
   const keyBytes = key === undefined ? Buffer.alloc(0) : readAt('key', key, (bytes) => bytes);
@@ -53,6 +54,6 @@ function readAt<T>(option: string, path: string, read: (bytes: Buffer) => T): T 
   try {
     return read(readFileSync(path));
   } catch (error) {
-    throw new Error(`--${option} ${path}: ${(error as Error).message}`, { cause: error });
+    throw new FlagError(option, ` ${path}: ${(error as Error).message}`, { cause: error });
   }
 }

@@ -1,5 +1,5 @@
 import { type ConnectOptions, connect, type Session } from '../../index.ts';
-import { inCommandTerms, openSession } from '../connection/open.ts';
+import { openSession } from '../connection/open.ts';
 import { unlessAborted } from './calls.ts';
 
 /** How long after losing its server a session holds commands back, in ms. A failover takes less. */
@@ -42,9 +42,7 @@ export class Connection {
     const opening = this.#waitsForServer
       ? connect(this.servers, { ...this.#options, signal })
       : openSession(this.servers, this.#options, signal);
-    this.session = await opening.catch((error: unknown): never => {
-      throw inCommandTerms(error);
-    });
+    this.session = await opening;
     this.session.on('state', (state) => {
       if (state === 'suspended') this.#reconnectWait = AbortSignal.timeout(RECONNECT_WAIT);
       this.#onChange();

@@ -1,5 +1,6 @@
 import { type ConnectOptions, formatZxid } from '../../index.ts';
 import { pathProblem } from '../../tree/paths.ts';
+import { FlagError } from '../connection/flag-error.ts';
 import {
   CONNECTION_OPTIONS,
   CONNECTION_USAGE,
@@ -168,7 +169,9 @@ function connectionOf(values: ConnectionValues, prefix = ''): ConnectOptions {
     // With options of its own, the target gets nothing from the environment either.
     return connectOptionsOf(values, prefix === '' ? process.env : {});
   } catch (error) {
-    throw new UsageError((error as Error).message.replace(/^--/, `--${prefix}`));
+    throw new UsageError(
+      error instanceof FlagError ? `--${prefix}${error.flag}${error.problem}` : (error as Error).message,
+    );
   }
 }
 

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { promisify } from 'node:util';
+import { getSystemErrorMap, promisify } from 'node:util';
 import { ZabError } from '../../index.ts';
 import { FileModes } from '../../nodejs/disk/file-modes.ts';
 import { syncDirectory } from '../../nodejs/disk/sync-directory.ts';
@@ -94,6 +94,8 @@ export async function writeExport(file: string, chunks: readonly Buffer[], fileM
     await promisify(syncDirectory)(fs, dirname(target));
   } catch (error) {
     if (!isSpecial) await rm(written, { force: true }).catch(() => {});
-    throw new Error(`cannot write ${file}: ${(error as Error).message.replaceAll(written, file)}`);
+    const { errno = 0, message } = error as NodeJS.ErrnoException;
+    // The message of a system error names the temporary file.
+    throw new Error(`cannot write ${file}: ${getSystemErrorMap().get(errno)?.join(': ') ?? message}`, { cause: error });
   }
 }

@@ -1,6 +1,5 @@
 import Long from 'long';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
-import { TlsError, type TlsFault } from '../../model/errors.ts';
 import type { FoundEnsemble, SearchDependencies, SearchTarget } from '../../node/joining/member-search.ts';
 import { abortError } from '../../session/calls.ts';
 import type { Warn } from '../../session/option-rules.ts';
@@ -33,12 +32,7 @@ export function searchInThread(
       else if (message.kind === 'identified') ensembleId = message.ensembleId;
       else if (message.kind === 'config') {
         finish(() => resolve({ version: Long.fromValue(message.version), servers: message.servers, ensembleId }));
-      } else if (message.kind === 'ended') fail(searchError(message.error as ErrorRecord));
+      } else if (message.kind === 'ended') fail(errorOf(message.error as ErrorRecord));
     }, fail);
   });
-}
-
-function searchError(record: ErrorRecord): Error {
-  const fault = record.fields.fault as TlsFault | undefined;
-  return fault === undefined ? errorOf(record) : new TlsError(fault, record.message.slice(`${fault}: `.length));
 }

@@ -96,7 +96,10 @@ export async function readZooCfg(path: string): Promise<ZooCfgFile> {
 
 function clientSecretFrom({ secretFile }: ClientAuthSettings, warnings: string[]): Pick<ZooCfgOptions, 'clientSecret'> {
   if (secretFile === undefined) return {};
-  const clientSecret = secretsInFile(secretFile, 'clientSecretFile');
+  const clientSecret = secretsInFile(
+    secretFile,
+    (problem) => new ZabError('BAD_OPTIONS', `clientSecretFile: ${problem}`),
+  );
   warnIfWeak('clientSecretFile', clientSecret, (text) => warnings.push(text));
   return { clientSecret };
 }

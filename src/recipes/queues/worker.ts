@@ -1,5 +1,5 @@
 import { ZabError } from '../../model/errors.ts';
-import { badArgument, show } from '../../session/arguments.ts';
+import { badArgument, isTooLarge, show } from '../../session/arguments.ts';
 import { confirmed } from '../lease.ts';
 import { refuseLookalikes } from '../options.ts';
 import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries } from '../retries.ts';
@@ -128,6 +128,7 @@ export class Worker<T> {
       if (decoded === undefined) return;
       await awaitOutcome(claim, stop, async (signal) => {
         await claim.countAttempt(signal).catch((error: unknown) => {
+          // A request with the element's data is slightly larger than the put was.
           if (!isTooLarge(error)) throw error;
         });
         await confirmed(claim.context.session, signal);
@@ -169,10 +170,6 @@ export class Worker<T> {
     this.#host.deadLettered(claim, await claim.deadLetter(why), why);
   }
 }
-
-/** Whether a request with an element's data exceeds the size limit. It is slightly larger than the put was. */
-const isTooLarge = (error: unknown): boolean =>
-  error instanceof ZabError && error.code === 'BAD_ARGUMENTS' && error.message.includes('maxRequestBytes');
 
 /** Whether an error means only that this consumer has lost the element or its connection. */
 function isInterruption(error: unknown, { context: { session }, lost }: Claim): boolean {
