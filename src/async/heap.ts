@@ -1,50 +1,43 @@
-/** A binary heap of named items. Adding one and removing one by name take logarithmic time. */
-export class Heap<T extends { readonly name: string }> {
-  readonly #compare: (a: T, b: T) => number;
+/** A binary min-heap. Adding and removing an item take logarithmic time. */
+export class Heap<T> {
   readonly #items: T[] = [];
-  readonly #positions = new Map<string, number>();
+  readonly #compare: (a: T, b: T) => number;
+  readonly #moved: ((item: T, at: number) => void) | undefined;
 
-  constructor(compare: (a: T, b: T) => number) {
+  /** `moved` reports each new position of an item, for {@link replace} and {@link remove}. */
+  constructor(compare: (a: T, b: T) => number, moved?: (item: T, at: number) => void) {
     this.#compare = compare;
+    this.#moved = moved;
   }
 
-  get top(): T | undefined {
-    return this.#items[0];
+  /** The least item comes first, and the others are in no particular order. */
+  get items(): readonly T[] {
+    return this.#items;
   }
 
-  /** A copy of all items, in no particular order. */
-  all(): T[] {
-    return [...this.#items];
+  push(item: T): void {
+    this.replace(this.#items.length, item);
   }
 
-  /** Replaces an item of the same name. */
-  add(item: T): void {
-    this.#settle(item, this.#positions.get(item.name) ?? this.#items.length);
+  pop(): T | undefined {
+    const top = this.#items[0];
+    this.remove(0);
+    return top;
   }
 
-  remove(name: string): void {
-    const at = this.#positions.get(name);
-    if (at === undefined) return;
-    this.#positions.delete(name);
-    const last = this.#items.pop()!;
-    if (at < this.#items.length) this.#settle(last, at);
+  remove(at: number): void {
+    const last = this.#items.pop() as T;
+    if (at < this.#items.length) this.replace(at, last);
   }
 
-  /** The first `count` items in order, stopping at one that `accept` rejects. They stay in the heap. */
-  first(count: number, accept: (item: T) => boolean = () => true): T[] {
-    const found: T[] = [];
-    for (let item = this.top; item !== undefined && found.length < count && accept(item); item = this.top) {
-      found.push(item);
-      this.remove(item.name);
-    }
-    for (const item of found) this.add(item);
-    return found;
+  clear(): void {
+    this.#items.length = 0;
   }
 
-  /** Puts `item` at index `gap`, and sifts it up or down. */
-  #settle(item: T, gap: number): void {
+  /** Puts `item` at a position, and sifts it up or down. */
+  replace(position: number, item: T): void {
     const items = this.#items;
-    let at = gap;
+    let at = position;
     for (let parent = (at - 1) >> 1; at > 0 && this.#compare(item, items[parent]) < 0; parent = (at - 1) >> 1) {
       this.#put(items[parent], at);
       at = parent;
@@ -60,6 +53,6 @@ export class Heap<T extends { readonly name: string }> {
 
   #put(item: T, at: number): void {
     this.#items[at] = item;
-    this.#positions.set(item.name, at);
+    this.#moved?.(item, at);
   }
 }

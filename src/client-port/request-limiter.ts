@@ -1,3 +1,4 @@
+import { deferOnce } from '../async/defer-once.ts';
 import type { Clock } from '../seams/clock.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 
@@ -15,12 +16,11 @@ export class RequestLimiter {
   requests = 0;
   #bytes = 0;
   readonly #maxRequests: number;
-  readonly #clock: Clock;
   readonly #waiting = new Set<PausedConnection>();
-  #wakeScheduled = false;
+  readonly #wakeLater: () => void;
 
   constructor(clock: Clock, maxRequests: number) {
-    this.#clock = clock;
+    this.#wakeLater = deferOnce(clock, this.#wake);
     this.#maxRequests = maxRequests;
   }
 
@@ -36,9 +36,7 @@ export class RequestLimiter {
   leave(bytes: number): void {
     this.requests--;
     this.#bytes -= bytes;
-    if (this.#waiting.size === 0 || this.#wakeScheduled || this.isFull) return;
-    this.#wakeScheduled = true;
-    this.#clock.defer(this.#wake);
+    if (this.#waiting.size > 0 && !this.isFull) this.#wakeLater();
   }
 
   /** Calls the connection's `resume` when there is capacity again. */
@@ -59,7 +57,6 @@ export class RequestLimiter {
    * queue, so a client that never stops sending does not starve the others.
    */
   readonly #wake = (): void => {
-    this.#wakeScheduled = false;
     for (const connection of [...this.#waiting]) {
       if (this.isFull) return;
       if (this.#waiting.delete(connection)) connection.resume();

@@ -1,3 +1,4 @@
+import { deferOnce } from '../async/defer-once.ts';
 import type { Clock } from '../seams/clock.ts';
 
 /** Output that is flushed at the end of a turn. */
@@ -7,17 +8,19 @@ export interface Flushable {
 
 /** One turn of the event loop. All replies of a turn are sent together, in one write per connection. */
 export class Turn {
+  /** Schedules the end of this turn, at which `ended` is called. */
+  readonly scheduleEnd: () => void;
   readonly #clock: Clock;
   readonly #ended: () => void;
   /** -1 until {@link now} is called in this turn. */
   #now = -1;
-  #isScheduled = false;
   #due: Flushable[] = [];
 
   /** `ended` is called at the end of each turn in which something happened. */
   constructor(clock: Clock, ended: () => void) {
     this.#clock = clock;
     this.#ended = ended;
+    this.scheduleEnd = deferOnce(clock, this.#end);
   }
 
   /**
@@ -38,15 +41,7 @@ export class Turn {
     this.scheduleEnd();
   }
 
-  /** Schedules the end of this turn, at which `ended` is called. */
-  scheduleEnd(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    this.#clock.defer(this.#end);
-  }
-
   readonly #end = (): void => {
-    this.#isScheduled = false;
     this.#now = -1;
     const due = this.#due;
     this.#due = [];

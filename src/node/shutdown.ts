@@ -1,7 +1,8 @@
 import type { Session } from '../api/session.ts';
+import { abortable, until } from '../async/waits.ts';
 import type { ZabError } from '../model/errors.ts';
 import { awaitCleanup } from '../recipes/cleanup.ts';
-import { abortable, checkedWait, onState, until } from '../recipes/waits.ts';
+import { checkedWait, onState } from '../recipes/waits.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { badArgument } from '../session/arguments.ts';
 import { ShutdownError } from '../session/drain.ts';

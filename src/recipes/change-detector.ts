@@ -1,6 +1,7 @@
 import type { Session } from '../api/session.ts';
 import type { WatchEvent } from '../api/watches.ts';
-import { abortable, onEnd, sessionEndedError } from './waits.ts';
+import { abortable } from '../async/waits.ts';
+import { onEnd, sessionEndedError } from './waits.ts';
 
 /** The type of an event. */
 export type EventType = WatchEvent['type'];

@@ -1,9 +1,10 @@
 import type { Session } from '../api/session.ts';
 import { listenToAbort, unlistenToAbort } from '../async/abort.ts';
+import { abortable } from '../async/waits.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { internalsOf } from '../session/internals.ts';
 import { shutdownSignal } from './shutdown.ts';
-import { abortable, clockOf, onState } from './waits.ts';
+import { clockOf, onState } from './waits.ts';
 
 /*
  * Releasing something takes a write, which needs a quorum, but a shutdown must finish without one. So the caller waits

@@ -1,8 +1,9 @@
 import type { Session } from '../api/session.ts';
+import { until } from '../async/waits.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { childPath } from './own-znode.ts';
 import { LONGEST_TURN, Turn } from './turns.ts';
-import { clockOf, retryOnConnectionLoss, until } from './waits.ts';
+import { clockOf, retryOnConnectionLoss } from './waits.ts';
 
 /** The result of a write that must be repeated with a new read. */
 export const CONFLICT: unique symbol = Symbol('conflict');

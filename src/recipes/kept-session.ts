@@ -1,6 +1,7 @@
 import type { KeptSession, KeptSessionEvents, WaitOptions } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
 import { listenToAbort, unlistenToAbort } from '../async/abort.ts';
+import { abortable, sleep, until } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
@@ -13,7 +14,7 @@ import { detached } from '../util/detached.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { checkedOptions } from './options.ts';
 import { SessionClock } from './session-clock.ts';
-import { abortable, isUnusable, onEnd, sleep, until, withWaitOptions } from './waits.ts';
+import { isUnusable, onEnd, withWaitOptions } from './waits.ts';
 
 /** An attempt that fails after this many ms has waited itself. A longer pause after it would only prolong an outage. */
 const SLOW_ATTEMPT = 1000;

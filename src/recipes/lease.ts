@@ -1,9 +1,10 @@
 import type { Session } from '../api/session.ts';
+import { until } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../session/internals.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { clockOf, connected, isUnusable, onState, sessionEndedError, unlessAbandoned, until } from './waits.ts';
+import { clockOf, connected, isUnusable, onState, sessionEndedError, unlessAbandoned } from './waits.ts';
 
 /*
  * The client's side of the argument in docs/internals/protocol/sessions.md#holds. The constants are fractions of the

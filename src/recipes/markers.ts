@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { DataInput } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
+import { abortable } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { octetsFromText } from '../util/bytes.ts';
@@ -8,7 +9,7 @@ import { Fifo } from '../util/fifo.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { childPath, remove, uniqueId } from './own-znode.ts';
 import { createParent } from './parents.ts';
-import { abortable, clockOf, onState, retryOnConnectionLoss } from './waits.ts';
+import { clockOf, onState, retryOnConnectionLoss } from './waits.ts';
 
 /** Where markers are created. */
 export interface MarkerLocation {

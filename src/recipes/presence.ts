@@ -1,7 +1,8 @@
 import type { Session } from '../api/session.ts';
+import { anySignal } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import { confirmed } from './lease.ts';
-import { anySignal, onState, retryOnConnectionLoss } from './waits.ts';
+import { onState, retryOnConnectionLoss } from './waits.ts';
 import { znodeWhen } from './watched-state.ts';
 
 /** A waiter's znode was deleted by another client. The waiter must start over. */

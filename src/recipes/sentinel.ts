@@ -1,9 +1,10 @@
 import type { Session } from '../api/session.ts';
 import type { Watcher } from '../api/watches.ts';
+import { abortable } from '../async/waits.ts';
 import type { Stat } from '../model/records.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import type { EventType } from './change-detector.ts';
-import { abortable, onEnd, retryOnConnectionLoss, sessionEndedError } from './waits.ts';
+import { onEnd, retryOnConnectionLoss, sessionEndedError } from './waits.ts';
 
 /** The one-shot watch that all of a session's sentinels on one path share. */
 class SharedWatch {

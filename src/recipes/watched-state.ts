@@ -1,9 +1,10 @@
 import type { Session } from '../api/session.ts';
 import type { WatchEvent, Watcher } from '../api/watches.ts';
+import { abortable } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { abortable, onEnd, retryOnConnectionLoss, sessionEndedError } from './waits.ts';
+import { onEnd, retryOnConnectionLoss, sessionEndedError } from './waits.ts';
 
 interface Waiter<T> {
   readonly update: (value: T | null) => void;

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { Heap } from '../async/heap.ts';
 import { compareZxid } from '../model/zxid.ts';
 
 /** A wait until the replica has applied a zxid. */
@@ -7,11 +8,11 @@ export interface ZxidWaiter {
   reached(): void;
 }
 
-/** A binary min-heap of waiters, ordered by zxid. Applying a transaction costs only a look at the top. */
+/** Waiters, ordered by zxid. Applying a transaction costs only a look at the top. */
 export class ZxidWaiters {
   readonly #waiting = new Set<ZxidWaiter>();
   /** Can contain removed waiters. A removal rebuilds it once those outnumber the others. */
-  readonly #heap: ZxidWaiter[] = [];
+  readonly #heap = new Heap<ZxidWaiter>((a, b) => compareZxid(a.zxid, b.zxid));
 
   get size(): number {
     return this.#waiting.size;
@@ -19,21 +20,14 @@ export class ZxidWaiters {
 
   add(waiter: ZxidWaiter): void {
     this.#waiting.add(waiter);
-    const heap = this.#heap;
-    let at = heap.length;
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
-      if (compareZxid(heap[parent].zxid, waiter.zxid) <= 0) break;
-      heap[at] = heap[parent];
-      at = parent;
-    }
-    heap[at] = waiter;
+    this.#heap.push(waiter);
   }
 
   /** Calls every waiter up to and including `zxid`, lowest first. */
   advance(zxid: Long): void {
-    while (this.#heap.length !== 0 && compareZxid(this.#heap[0].zxid, zxid) <= 0) {
-      const waiter = this.#pop();
+    const { items } = this.#heap;
+    while (items.length !== 0 && compareZxid(items[0].zxid, zxid) <= 0) {
+      const waiter = this.#heap.pop() as ZxidWaiter;
       if (this.#waiting.delete(waiter)) waiter.reached();
     }
   }
@@ -42,32 +36,13 @@ export class ZxidWaiters {
   drain(): ZxidWaiter[] {
     const waiters = [...this.#waiting];
     this.#waiting.clear();
-    this.#heap.length = 0;
+    this.#heap.clear();
     return waiters;
   }
 
   /** Takes amortised constant time, because one signal can cancel all waits at the same time. */
   remove(waiter: ZxidWaiter): void {
     this.#waiting.delete(waiter);
-    if (this.#heap.length > 2 * this.#waiting.size) for (const other of this.drain()) this.add(other);
-  }
-
-  #pop(): ZxidWaiter {
-    const heap = this.#heap;
-    const top = heap[0];
-    const last = heap.pop()!;
-    const length = heap.length;
-    if (length === 0) return top;
-    let at = 0;
-    for (;;) {
-      let child = 2 * at + 1;
-      if (child >= length) break;
-      if (child + 1 < length && compareZxid(heap[child + 1].zxid, heap[child].zxid) < 0) child++;
-      if (compareZxid(heap[child].zxid, last.zxid) >= 0) break;
-      heap[at] = heap[child];
-      at = child;
-    }
-    heap[at] = last;
-    return top;
+    if (this.#heap.items.length > 2 * this.#waiting.size) for (const other of this.drain()) this.add(other);
   }
 }

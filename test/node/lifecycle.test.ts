@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { EnsembleNode } from '../../src/api/node.ts';
 import type { Session } from '../../src/api/session.ts';
+import { sleep } from '../../src/async/waits.ts';
 import type { LocalNode } from '../../src/node/ensemble-node.ts';
 import {
   Counter,
@@ -17,7 +18,6 @@ import {
   text,
 } from '../../src/recipes/index.ts';
 import { sessionOf } from '../../src/recipes/kept-session.ts';
-import { sleep } from '../../src/recipes/waits.ts';
 import { createSimulation, type Simulation } from '../../src/testing/index.ts';
 import { makeRig } from './fake-replica.ts';
 

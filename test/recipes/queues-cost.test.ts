@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
-import { Heap } from '../../src/async/heap.ts';
+import { NamedHeap } from '../../src/async/named-heap.ts';
 import { countCalls, numbered, PATH, QueueBed } from './queue-bed.ts';
 
 const bed = new QueueBed();
@@ -148,7 +148,7 @@ describe('concurrent puts', () => {
 });
 
 it('the heap agrees with a sorted list', () => {
-  const heap = new Heap<{ name: string; key: number }>((a, b) => a.key - b.key);
+  const heap = new NamedHeap<{ name: string; key: number }>((a, b) => a.key - b.key);
   const model = new Map<string, number>();
   const { chance } = bed.sim;
   for (let i = 0; i < 2000; i++) {

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Stat } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
@@ -12,7 +13,7 @@ import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '.
 import { inContainers } from '../parents.ts';
 import { DeletedError } from '../presence.ts';
 import { Sentinel } from '../sentinel.ts';
-import { retryOnConnectionLoss, unlessAbandoned, until } from '../waits.ts';
+import { retryOnConnectionLoss, unlessAbandoned } from '../waits.ts';
 import { whenDeleted } from '../watched-state.ts';
 
 /** The znode that opens the barrier. */

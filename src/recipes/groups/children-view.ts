@@ -1,10 +1,11 @@
 import type { Session } from '../../api/session.ts';
 import type { WatchEvent } from '../../api/watches.ts';
+import { abortable } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { childPath } from '../own-znode.ts';
-import { abortable, connected, onState, retryOnConnectionLoss } from '../waits.ts';
+import { connected, onState, retryOnConnectionLoss } from '../waits.ts';
 
 /** The maximum number of reads in flight. More would delay the session's other calls, or exceed its limit. */
 const MAX_READS = 256;

@@ -1,9 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { abortable } from '../../async/waits.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { sessionOf } from '../kept-session.ts';
-import { abortable, isOver, onEnd, sessionEndedError } from '../waits.ts';
+import { isOver, onEnd, sessionEndedError } from '../waits.ts';
 
 /** Work that is repeated in each successive session. */
 export interface SessionWork {

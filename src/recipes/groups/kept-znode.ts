@@ -1,17 +1,18 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { Waiters } from '../../async/waiters.ts';
+import { anySignal } from '../../async/waits.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { confirmed, onDoubt } from '../lease.ts';
 import { checkSession } from '../options.ts';
-import { anySignal, clockOf, retryOnConnectionLoss, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { clockOf, retryOnConnectionLoss, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { inEachSession } from './each-session.ts';
 import { isOwnedBy, PathClaim } from './path-claim.ts';
-import { Waiters } from './waiters.ts';
 
 /**
  * The state of a {@link KeptZnode}.

@@ -1,5 +1,7 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { Waiters } from '../../async/waiters.ts';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath } from '../../session/arguments.ts';
@@ -7,11 +9,10 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { checkSession } from '../options.ts';
 import { childPath } from '../own-znode.ts';
-import { clockOf, onState, until, withWaitOptions } from '../waits.ts';
+import { clockOf, onState, withWaitOptions } from '../waits.ts';
 import { ChildrenView } from './children-view.ts';
 import { inEachSession, isTooLong } from './each-session.ts';
 import { SortedEntries } from './sorted-entries.ts';
-import { Waiters } from './waiters.ts';
 
 /** Events of a {@link LiveList}. */
 export interface LiveListEvents<Item> {

@@ -1,11 +1,12 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { checkedOptions } from '../options.ts';
 import { delayShutdown, isShuttingDown } from '../shutdown.ts';
-import { anySignal, checkedWait, clockOf } from '../waits.ts';
+import { checkedWait, clockOf } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';

@@ -1,9 +1,10 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { sessionOf } from '../kept-session.ts';
 import { isShuttingDown, shutdownSignal } from '../shutdown.ts';
-import { anySignal, isUnusable, onState, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
+import { isUnusable, onState, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
 

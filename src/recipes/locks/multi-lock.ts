@@ -1,10 +1,10 @@
 import type Long from 'long';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { anySignal, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { checkedOptions } from '../options.ts';
-import { anySignal, until } from '../waits.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, ZnodeHold } from './hold.ts';

@@ -1,12 +1,12 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { anySignal, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { checkedOptions } from '../options.ts';
 import { childPath, remove, uniqueId } from '../own-znode.ts';
 import { Presence } from '../presence.ts';
-import { anySignal, until } from '../waits.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import { type Hold, ZnodeHold } from './hold.ts';

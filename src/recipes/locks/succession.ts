@@ -1,8 +1,8 @@
 import type { Session } from '../../api/session.ts';
+import { until } from '../../async/waits.ts';
 import { childStats } from '../child-stats.ts';
 import { childPath } from '../own-znode.ts';
 import { Sentinel } from '../sentinel.ts';
-import { until } from '../waits.ts';
 import { childrenWhen, znodeWhen } from '../watched-state.ts';
 import { type Contender, contenderOf, namesIn } from './contenders.ts';
 import { entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';

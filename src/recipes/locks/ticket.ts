@@ -1,12 +1,13 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { childStats } from '../child-stats.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { childPath, createOnce, type OwnZnode, remove, split } from '../own-znode.ts';
 import { inContainers, withParent } from '../parents.ts';
 import { DeletedError, Presence } from '../presence.ts';
-import { retryOnConnectionLoss, until } from '../waits.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
 import { watchedZnode, znodeWhen } from '../watched-state.ts';
 import { areAdjacent, compare, type EntryKind, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
 import { handedOver, handingOver, handOver, wakeLocalWaiters } from './hand-over.ts';

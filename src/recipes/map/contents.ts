@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Stat } from '../../model/records.ts';
 import { ZXID_NONE, zxidEquals } from '../../model/zxid.ts';
@@ -7,7 +8,6 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { childPath } from '../own-znode.ts';
 import { type Codec, decoded, isThenable } from '../values/codecs.ts';
-import { until } from '../waits.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
 import type { Layout } from './layout.ts';
 

@@ -1,6 +1,7 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
@@ -11,7 +12,7 @@ import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
 import { checkedOptions, warnOfIgnored } from '../options.ts';
 import { type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
-import { checkedWait, clockOf, until, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { Backlog } from './backlog.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { readable } from './immutable.ts';
@@ -291,7 +292,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   /**
    * Reads and writes several keys atomically, and resolves to what `body` returns. If it throws, nothing is written.
-   * `body` must be synchronous. It is called again if a key that it read has changed, so it should have no side effects.
+   * `body` must be synchronous. It is called again if a key that it read has changed, so it should have no side
+   * effects.
    */
   async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WaitOptions): Promise<Result> {
     this.#checkFunction(body);

@@ -1,6 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { Heap } from '../../async/heap.ts';
+import { NamedHeap } from '../../async/named-heap.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
@@ -52,7 +52,7 @@ export interface SweeperHost<T, Input> {
  */
 export class Sweeper<T, Input> {
   readonly #host: SweeperHost<T, Input>;
-  readonly #due = new Heap<Due>((a, b) => a.time - b.time);
+  readonly #due = new NamedHeap<Due>((a, b) => a.time - b.time);
   /** The leader's wall clock minus the local one, as far as it is known. */
   #offset = 0;
   #timer: TimerHandle | null = null;

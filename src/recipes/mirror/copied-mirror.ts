@@ -1,12 +1,13 @@
 import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { abortable, sleep } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { LongInput } from '../../model/zxid.ts';
 import { LocalTree } from '../../session/local-tree.ts';
 import { ReadyCalls } from '../../session/ready.ts';
 import { sessionOf } from '../kept-session.ts';
-import { abortable, connected, isOver, onState, sleep, withWaitOptions } from '../waits.ts';
+import { connected, isOver, onState, withWaitOptions } from '../waits.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 import { SubtreeTracker, type TrackerHost, type TrackerOptions } from './subtree-tracker.ts';
 import { TreeCopy } from './tree-copy.ts';

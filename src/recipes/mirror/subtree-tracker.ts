@@ -2,12 +2,13 @@ import type Long from 'long';
 import type { ReadOptions } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import type { WatchEvent } from '../../api/watches.ts';
+import { sleep } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { childPath } from '../own-znode.ts';
-import { isOver, retryOnConnectionLoss, sleep } from '../waits.ts';
+import { isOver, retryOnConnectionLoss } from '../waits.ts';
 import { Cut } from './cut.ts';
 import type { TreeCopy } from './tree-copy.ts';
 
@@ -15,7 +16,9 @@ import type { TreeCopy } from './tree-copy.ts';
 const MAX_READS = 256;
 /** The delay before a failed read is retried, in ms. */
 const RETRY_PAUSE = 10;
-/** Without a `maxDelay`, how long single reads may take to reach a consistent state before a {@link Cut} does, in ms. */
+/**
+ * Without a `maxDelay`, how long single reads may take to reach a consistent state before a {@link Cut} does, in ms.
+ */
 const CUT_DELAY = 20;
 /** The same after a cut has failed, in which case single reads must reduce the backlog or report the cause. */
 const CUT_RETRY_DELAY = 500;

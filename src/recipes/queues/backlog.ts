@@ -1,5 +1,5 @@
 import type { Session } from '../../api/session.ts';
-import { Heap } from '../../async/heap.ts';
+import { NamedHeap } from '../../async/named-heap.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { onState } from '../waits.ts';
@@ -17,7 +17,7 @@ const watching = new WeakMap<Session, Map<string, Backlog>>();
 /** One session's view of the available elements. */
 export class Backlog {
   readonly #context: QueueContext;
-  readonly #free = new Heap<ElementName>(byTurn);
+  readonly #free = new NamedHeap<ElementName>(byTurn);
   readonly #entries: ChildCache;
   readonly #taken: ChildCache;
   readonly #delays: Delays;

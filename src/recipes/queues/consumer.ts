@@ -1,7 +1,7 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { abortable } from '../../async/waits.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
-import { abortable } from '../waits.ts';
 import { Backlog } from './backlog.ts';
 import type { Claim } from './claim.ts';
 import type { QueueContext } from './context.ts';

@@ -1,4 +1,4 @@
-import { Heap } from '../../async/heap.ts';
+import { NamedHeap } from '../../async/named-heap.ts';
 import { ZabError } from '../../model/errors.ts';
 import { childPath } from '../own-znode.ts';
 import { ChildCache } from './child-cache.ts';
@@ -25,7 +25,7 @@ interface Delayed extends ElementName {
 export class Delays {
   readonly listing: ChildCache;
   readonly #context: QueueContext;
-  readonly #waiting = new Heap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a, b));
+  readonly #waiting = new NamedHeap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a, b));
   /** The monotonic clock minus the wall clock. */
   #offset: number;
   /** Whether `entries` rejected an element because its sequence counter is exhausted. */

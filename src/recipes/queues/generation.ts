@@ -1,9 +1,9 @@
 import type Long from 'long';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove } from '../own-znode.ts';
 import { createParent } from '../parents.ts';
-import { until } from '../waits.ts';
 import type { QueueContext } from './context.ts';
 import type { QueueParents } from './layout.ts';
 

@@ -1,11 +1,12 @@
 import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, split } from '../own-znode.ts';
-import { retryOnConnectionLoss, until, withWaitOptions } from '../waits.ts';
+import { retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
 import type { QueueContext } from './context.ts';
 import { createQueueParent, notDone } from './generation.ts';
 import { inspectId, isFree, type Link, linkAt, ownLink, read, statOf, taggedElement } from './ids.ts';

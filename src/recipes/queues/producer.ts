@@ -1,11 +1,12 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { listenToAbort, unlistenToAbort } from '../../async/abort.ts';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { childPath } from '../own-znode.ts';
-import { connected, retryOnConnectionLoss, until } from '../waits.ts';
+import { connected, retryOnConnectionLoss } from '../waits.ts';
 import { type Batch, bytesOf, creates, reserveFor } from './batches.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { createQueueParent } from './generation.ts';

@@ -1,6 +1,7 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { until } from '../../async/waits.ts';
 import type { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
@@ -14,7 +15,7 @@ import { split } from '../own-znode.ts';
 import { checkedDelay } from '../retries.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { type Codec, checkedCodec, decoded, encoded, type SchemaCodec } from '../values/codecs.ts';
-import { checkedWait, clockOf, retryOnConnectionLoss, until, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { checkedWait, clockOf, retryOnConnectionLoss, type WaitSubject, withWaitOptions } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
 import type { QueueContext } from './context.ts';

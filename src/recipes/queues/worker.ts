@@ -1,9 +1,10 @@
+import { anySignal } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, isTooLarge, show } from '../../session/arguments.ts';
 import { confirmed } from '../lease.ts';
 import { refuseLookalikes } from '../options.ts';
 import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries } from '../retries.ts';
-import { anySignal, checkedWait, isUnusable } from '../waits.ts';
+import { checkedWait, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { awaitClaimCleanup, awaitOutcome, type Delivery, ElementDelivery } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';

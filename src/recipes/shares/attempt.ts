@@ -1,7 +1,7 @@
+import { anySignal, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
-import { anySignal, until } from '../waits.ts';
 
 /** One run of a scheduled job. */
 export interface Occurrence extends Term {

@@ -1,6 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { sleep } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Stat } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
@@ -12,7 +13,7 @@ import { inSession } from '../in-session.ts';
 import { sessionOf } from '../kept-session.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove, uniqueId } from '../own-znode.ts';
-import { retryOnConnectionLoss, sleep } from '../waits.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
 
 /** A clock within this distance of the agreed time counts as correct, in ms. */
 const TOLERANCE = 1000;

@@ -1,5 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { abortable, until } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { octetsFromText } from '../../util/bytes.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
@@ -10,7 +11,6 @@ import { recordCodec } from '../records.ts';
 import type { LiveValue } from '../values/live-value.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { unlessUnknown } from '../values/unknown-outcome.ts';
-import { abortable, until } from '../waits.ts';
 import { divide, type Plan } from './divide.ts';
 import type { Work } from './item-works.ts';
 import { ItemWorks } from './item-works.ts';

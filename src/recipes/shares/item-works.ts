@@ -1,6 +1,6 @@
+import { abortable } from '../../async/waits.ts';
 import { bound } from '../../util/detached.ts';
 import type { Term } from '../locks/election.ts';
-import { abortable } from '../waits.ts';
 
 /** The application's work on one item. */
 export type Work = (item: string, term: Term) => unknown;

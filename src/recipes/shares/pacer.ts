@@ -1,11 +1,11 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { sleep } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { childPath } from '../own-znode.ts';
 import { recordCodec } from '../records.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { unlessUnknown } from '../values/unknown-outcome.ts';
-import { sleep } from '../waits.ts';
 import type { ClockPoll } from './clock-poll.ts';
 import type { OpenRun } from './runs.ts';
 import type { Timetable } from './timetable.ts';

@@ -1,5 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { sessionOf } from '../kept-session.ts';
@@ -7,7 +8,7 @@ import type { Term } from '../locks/election.ts';
 import { checkedOptions, checkSession } from '../options.ts';
 import { uniqueId } from '../own-znode.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
-import { anySignal, checkedWait, clockOf } from '../waits.ts';
+import { checkedWait, clockOf } from '../waits.ts';
 import { Division, lockBytes } from './division.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
 import { SLOTS, slotWork } from './slots.ts';

@@ -1,5 +1,6 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
@@ -10,7 +11,7 @@ import { checkedOptions, refuseLookalikes, warnOfIgnored } from '../options.ts';
 import { childPath } from '../own-znode.ts';
 import { ATTEMPTS_LOOKALIKES, checkedRetries } from '../retries.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
-import { anySignal, checkedWait, clockOf, withWaitOptions } from '../waits.ts';
+import { checkedWait, clockOf, withWaitOptions } from '../waits.ts';
 import type { Occurrence } from './attempt.ts';
 import { ClockPoll } from './clock-poll.ts';
 import { nextDue, Pacer } from './pacer.ts';

@@ -1,5 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { anySignal, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -8,7 +9,7 @@ import { inSession } from '../in-session.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
 import { createParent } from '../parents.ts';
-import { anySignal, isUnusable, retryOnConnectionLoss, until } from '../waits.ts';
+import { isUnusable, retryOnConnectionLoss } from '../waits.ts';
 import { whenDeleted } from '../watched-state.ts';
 import { Division, type Participant } from './division.ts';
 

@@ -1,13 +1,14 @@
 import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { clockOf, until, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { unlessUnknown } from './unknown-outcome.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';

@@ -1,11 +1,11 @@
 import type { EventEmitter } from 'eventemitter3';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { ChangeDetector } from '../change-detector.ts';
 import { inSession } from '../in-session.ts';
-import { until } from '../waits.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
 
 /** Events of a {@link LiveValue}. */

@@ -1,11 +1,12 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { abortable } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
-import { abortable, withWaitOptions } from '../waits.ts';
+import { withWaitOptions } from '../waits.ts';
 import type { Stored } from './codecs.ts';
 import { PendingUpdate, type UpdateResult, type Updater } from './pending-update.ts';
 import { type Snapshot, snapshotOf, type ValueZnode } from './value-znode.ts';

@@ -1,3 +1,4 @@
+import { Heap } from '../../async/heap.ts';
 import { afterTurn } from '../../util/host-timers.ts';
 import { type Trace, whoIs } from './trace.ts';
 
@@ -42,7 +43,7 @@ export class Kernel {
   failure: Error | null = null;
   /** Runs `fn` outside the async context of any simulated process. The event loop itself must stay there. */
   outside = (fn: () => void): void => fn();
-  readonly #heap: Scheduled[] = [];
+  readonly #heap = new Heap<Scheduled>((a, b) => a.at - b.at || a.seq - b.seq);
   #seq = 0;
   #waiting = 0;
   #running = false;
@@ -73,7 +74,7 @@ export class Kernel {
       detail,
       run,
     };
-    this.#push(event);
+    this.#heap.push(event);
     return event;
   }
 
@@ -209,12 +210,12 @@ export class Kernel {
   }
 
   #step(): void {
-    const event = this.#pop();
+    const event = this.#heap.pop();
     if (event === undefined) return this.fail(new Error('deadlock: a caller is waiting, but no event is scheduled'));
     const { owner, run } = event;
     if (run === null || (owner !== null && owner.life !== event.life)) return;
     if (owner !== null && owner.pausedUntil > event.at) {
-      this.#push({ ...event, at: owner.pausedUntil, seq: this.#seq++, run: () => event.run?.() });
+      this.#heap.push({ ...event, at: owner.pausedUntil, seq: this.#seq++, run: () => event.run?.() });
       return;
     }
     this.now = event.at;
@@ -236,39 +237,4 @@ export class Kernel {
     }
     for (const check of [...this.#conditions]) check();
   }
-
-  // ---- the heap ----
-
-  #push(event: Scheduled): void {
-    const heap = this.#heap;
-    let at = heap.length;
-    heap.push(event);
-    while (at > 0) {
-      const up = (at - 1) >> 1;
-      if (!before(event, heap[up])) break;
-      heap[at] = heap[up];
-      at = up;
-    }
-    heap[at] = event;
-  }
-
-  #pop(): Scheduled | undefined {
-    const heap = this.#heap;
-    const first = heap[0];
-    const last = heap.pop();
-    if (last === undefined || heap.length === 0) return last;
-    let at = 0;
-    for (;;) {
-      let down = 2 * at + 1;
-      if (down >= heap.length) break;
-      if (down + 1 < heap.length && before(heap[down + 1], heap[down])) down++;
-      if (!before(heap[down], last)) break;
-      heap[at] = heap[down];
-      at = down;
-    }
-    heap[at] = last;
-    return first;
-  }
 }
-
-const before = (a: Scheduled, b: Scheduled): boolean => a.at < b.at || (a.at === b.at && a.seq < b.seq);

@@ -1,4 +1,4 @@
-import { abortable } from '../waits.ts';
+import { abortable } from './waits.ts';
 
 interface Waiter {
   readonly check: () => void;
