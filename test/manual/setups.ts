@@ -89,7 +89,7 @@ async function writeHistory(): Promise<void> {
 
 /** By section of the manual. */
 export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
-  'docs/getting-started/ensemble.md#start-three-processes': (ports) => {
+  'docs/operations/static-members.md#start-three-processes': (ports) => {
     process.argv.push('1');
     return startPeers(ports, [2, 3]);
   },
