@@ -13,7 +13,7 @@ const root = new URL('../../', import.meta.url);
 
 /** Sections whose block waits for ever. It counts as run when it has printed this. */
 const ENDLESS: Readonly<Record<string, RegExp>> = {
-  'docs/guides/build-a-service.md#a-read-model': /^new$/m,
+  'docs/guides/changes.md#change-streams': /^new$/m,
   'docs/guides/sessions.md#watches': /^created \/config$/m,
   'docs/guides/recipes/shares.md#partitioner': /(?:^working on orders-\d[\s\S]*){4}/m,
   'docs/guides/recipes/shares.md#schedule': /^report for \d{4}-/m,
@@ -44,10 +44,11 @@ test.for(examples.map((example) => [example.section, example] as const))('%s', a
   await runner.run(example, ENDLESS[section]);
 });
 
-test('the example of the README runs twice on one data directory', async () => {
+test('the first example runs twice on one data directory', async () => {
+  const [first] = examplesOf('docs/getting-started/first-server.md');
   const directory = runner.directory();
-  expect(await runner.run(examples[0], undefined, directory)).toBe('world\n');
-  expect(await runner.run(examples[0], undefined, directory)).toBe('world\n');
+  expect(await runner.run(first, undefined, directory)).toBe('world\n');
+  expect(await runner.run(first, undefined, directory)).toBe('world\n');
   expect(readdirSync(directory)).toContain('hello-data');
 });
 

@@ -16,7 +16,7 @@ process.on('warning', (warning) => {
 
 if (isFragment) {
   const node = await startServer(ports);
-  Object.assign(globalThis, { node, session: await node.openSession() });
+  Object.assign(globalThis, { node, session: node.session });
 }
 await SETUPS[section]?.(ports);
 await import(pathToFileURL('example.js').href);

@@ -40,7 +40,9 @@ export class Runner {
 
   /** Bundles the sources once, which is much faster than a loader in every process. */
   async build(): Promise<void> {
-    writeFileSync(join(this.#root, 'package.json'), '{ "type": "module" }');
+    // The examples are inside this package, so they can import it by its name.
+    const exports = { '.': './zab-ensemble.js', './*': './zab-ensemble-*.js' };
+    writeFileSync(join(this.#root, 'package.json'), JSON.stringify({ name: 'zab-ensemble', type: 'module', exports }));
     const entry = {
       'zab-ensemble': 'src/index.ts',
       'zab-ensemble/recipes': 'src/recipes/index.ts',
@@ -85,7 +87,7 @@ export class Runner {
     const program = ts
       .transpile(code, { target: ts.ScriptTarget.ESNext, module: ts.ModuleKind.ESNext })
       .replace(/\b\d{4}\b/g, (digits) => String(ports[digits] ?? digits))
-      .replace(/from '(zab-ensemble[/\w]*|vitest)'/g, (_, name: string) => `from '../${name.replace('/', '-')}.js'`);
+      .replace("from 'vitest'", "from '../vitest.js'");
     writeFileSync(join(cwd, 'example.js'), program);
 
     const job = JSON.stringify({

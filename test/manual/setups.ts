@@ -98,7 +98,6 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
     writeFileSync('procedures.js', 'export const procedures = { nothing: () => [] };'),
   'docs/guides/recipes/locks.md#in-sql': () =>
     Object.assign(globalThis, { db: { query: async () => ({ rowCount: 1 }) } }),
-  'README.md#in-production': startInstances,
   'docs/operations/fleet.md#identical-instances': startInstances,
   'docs/operations/history.md#read-a-past-tree': writeHistory,
   'docs/operations/history.md#read-the-changes-of-a-znode': writeHistory,

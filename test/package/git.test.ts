@@ -10,7 +10,7 @@ vi.setConfig({ testTimeout: 600_000 });
 const folder = temporaryFolder();
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('an install from a git URL builds the package, and the first example of the README runs', async () => {
+test('an install from a git URL builds the package, and the first example of the manual runs', async () => {
   const repository = join(folder, 'repository');
   // Files as they are here, committed or not.
   const files = run(root, 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard').split('\0');

@@ -62,7 +62,7 @@ test('no script runs when it is installed', () => {
   expect(printed).not.toMatch(/^> /m);
 });
 
-test('the first example of the README runs', async () => {
+test('the first example of the manual runs', async () => {
   expect(await runFirstExample(project, installed)).toBe('world\n');
 });
 
