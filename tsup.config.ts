@@ -2,8 +2,9 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { resolve } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { brotliCompressSync, constants } from 'node:zlib';
-import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { type BuildOptions, type BuildResult, build, type Plugin } from 'esbuild';
 import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
+import { licenceNotices } from './test/package/build/notices.ts';
 
 const TARGET = 'node20';
 
@@ -24,22 +25,8 @@ declare global {
   interface AbortSignal {}
 }`;
 
-/** The BSD license, one of the two that node-forge offers. */
-const [FORGE_LICENSE] = /New BSD License \(3-clause\).*?SUCH DAMAGE\.\n/s.exec(
-  readFileSync('node_modules/node-forge/LICENSE', 'utf8'),
-)!;
-
-/** Bundles a package with its license, which its main file leaves out. */
-const licensed = (name: string, mainFile: RegExp): Plugin => ({
-  name,
-  setup: ({ onLoad }) =>
-    onLoad({ filter: mainFile }, ({ path }) => ({
-      contents: `/*! ${name}\n${readFileSync(`node_modules/${name}/LICENSE`, 'utf8')}*/\n${readFileSync(path, 'utf8')}`,
-    })),
-});
-
-const croner = licensed('croner', /[\\/]croner[\\/]dist[\\/]croner\.js$/);
-const snappy = licensed('snappyjs', /[\\/]snappyjs[\\/]index\.js$/);
+/** Every build needs this plugin. The declarations do not: they import the types of other packages. */
+const notices = licenceNotices('dist/THIRD-PARTY-NOTICES.txt');
 
 /** Its comments have emoji, and V8 keeps a script with any such character in two bytes per character. */
 const asciiQueue: Plugin = {
@@ -83,9 +70,12 @@ const computedImports = (replacement: string): Plugin => ({
 /** Tells an application's bundler to leave these imports to Node.js, without a warning. */
 const runtimeImports = computedImports('import(/* webpackIgnore: true */ /* @vite-ignore */ ');
 
+const bundle = (options: BuildOptions): Promise<BuildResult> =>
+  build({ ...options, bundle: true, plugins: [notices, ...(options.plugins ?? [])] });
+
 async function bundleToText(entry: string, options: BuildOptions): Promise<string> {
-  const { outputFiles } = await build({ ...options, entryPoints: [entry], bundle: true, write: false });
-  return outputFiles[0].text;
+  const { outputFiles } = await bundle({ ...options, entryPoints: [entry], write: false });
+  return outputFiles![0].text;
 }
 
 /** Replaces the module that computes the player's script with the result. */
@@ -109,10 +99,9 @@ function embed(name: string, value: string | Record<string, string>): void {
 /** The page of the admin port, for browsers. */
 async function buildPage(): Promise<void> {
   cpSync('src/admin/page/index.html', 'dist/page/index.html');
-  await build({
+  await bundle({
     entryPoints: { app: 'src/admin/page/app.ts', style: 'src/admin/page/app.css' },
     outdir: 'dist/page',
-    bundle: true,
     target: 'es2022',
     format: 'esm',
     minify: true,
@@ -122,16 +111,14 @@ async function buildPage(): Promise<void> {
 }
 
 async function buildForge(): Promise<void> {
-  await build({
+  await bundle({
     entryPoints: ['src/tls/node-forge.cjs'],
     outfile: 'dist/node-forge.cjs',
-    bundle: true,
     target: TARGET,
     // Leaves out its `require('crypto')`, which fails in an application that is bundled as an ES module.
     platform: 'browser',
     format: 'cjs',
     minify: true,
-    banner: { js: `/*! node-forge\n${FORGE_LICENSE}*/` },
   });
 }
 
@@ -151,12 +138,7 @@ async function buildWorkerScript(): Promise<void> {
     target: TARGET,
     platform: 'node',
     format: 'cjs',
-    plugins: [
-      builtFiles,
-      snappy,
-      computedImports('importModule('),
-      licensed('eventemitter3', /[\\/]eventemitter3[\\/]index\.js$/),
-    ],
+    plugins: [builtFiles, computedImports('importModule(')],
     // Names and short lines keep its stack traces readable.
     minifySyntax: true,
     minifyWhitespace: true,
@@ -196,7 +178,7 @@ const common: Options = {
 
 const library: Options = {
   ...common,
-  esbuildPlugins: [forgeLoader, packageFiles, croner, snappy, asciiQueue, playerScript, runtimeImports],
+  esbuildPlugins: [notices, forgeLoader, packageFiles, asciiQueue, playerScript, runtimeImports],
   sourcemap: true,
   // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,
@@ -216,7 +198,7 @@ const BUILDS: Options[] = [
     entry: { cli: 'src/cli.ts' },
     format: ['esm'],
     // The command imports the built library next to it.
-    esbuildPlugins: [forgeLoader, snappy, external(/^(?:\.\.?\/)+index\.ts$/, './index.js')],
+    esbuildPlugins: [notices, forgeLoader, external(/^(?:\.\.?\/)+index\.ts$/, './index.js')],
   },
 ];
 
