@@ -1,9 +1,11 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { posix, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { runInNewContext } from 'node:vm';
-import { brotliCompressSync, constants } from 'node:zlib';
-import { type BuildOptions, type BuildResult, build, type Plugin } from 'esbuild';
+import { brotliCompress } from 'node:zlib';
+import { type BuildOptions, type BuildResult, build, type Plugin, transform } from 'esbuild';
 import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
+import { writeApiReference } from './test/package/build/api-reference.ts';
 import { licenceNotices } from './test/package/build/notices.ts';
 
 const TARGET = 'node20';
@@ -28,21 +30,25 @@ declare global {
 /** Every build needs this plugin. The declarations do not: they import the types of other packages. */
 const notices = licenceNotices('dist/THIRD-PARTY-NOTICES.txt');
 
-/** Its comments have emoji, and V8 keeps a script with any such character in two bytes per character. */
-const asciiQueue: Plugin = {
-  name: 'p-queue in ASCII',
-  setup: ({ onLoad }) =>
-    onLoad({ filter: /[\\/]p-queue[\\/]dist[\\/]index\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replaceAll(/\p{Extended_Pictographic}/gu, 'x'),
-    })),
-};
+/**
+ * Removes the doc comments that esbuild keeps on members, because the declarations have the public ones. Those of
+ * p-queue also have emoji, and V8 keeps a script with any such character in two bytes per character.
+ */
+async function withoutDocComments(original: string, path: string): Promise<string> {
+  const code = original.replaceAll(/^ *\/\*\*.*?\*\/\n?/gms, '');
+  const [before, after] = await Promise.all(
+    [original, code].map((text) => transform(text, { minifyWhitespace: true })),
+  );
+  if (before.code !== after.code) throw new Error(`a string in ${path} has a line that looks like a doc comment`);
+  return code;
+}
 
 /** The public entry points. */
 const PUBLISHED = {
   index: 'src/index.ts',
-  'testing/index': 'src/testing/index.ts',
   'recipes/index': 'src/recipes/index.ts',
   'wire/index': 'src/wire/index.ts',
+  'testing/index': 'src/testing/index.ts',
 };
 
 /** Resolves the matching imports to another file of the build, instead of bundling them. */
@@ -84,9 +90,8 @@ const playerScript: Plugin = {
   setup: ({ onLoad }) =>
     onLoad({ filter: /[\\/]player[\\/]script\.ts$/ }, async ({ path }) => {
       const code = await bundleToText(path, { target: 'es2022', globalName: 'exported' });
-      return {
-        contents: `export const PLAYER_SCRIPT = ${JSON.stringify(runInNewContext(`${code}exported.PLAYER_SCRIPT`))};`,
-      };
+      const script = await withoutDocComments(runInNewContext(`${code}exported.PLAYER_SCRIPT`), path);
+      return { contents: `export const PLAYER_SCRIPT = ${JSON.stringify(script)};` };
     }),
 };
 
@@ -154,7 +159,7 @@ ${DISPOSE_SYMBOLS}
 ${code}});
 //# sourceURL=zab-ensemble-worker.js`;
   // Every bundle of an application has this text, which would be more than half of it.
-  embed('worker', brotliCompressSync(script, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } }).toString('base64'));
+  embed('worker', (await promisify(brotliCompress)(script)).toString('base64'));
 }
 
 /** Builds the declarations once. Those for CommonJS differ only in the extensions of their files and imports. */
@@ -169,17 +174,24 @@ async function buildDeclarations(silent: boolean | undefined): Promise<void> {
   }
 }
 
-const common: Options = {
+function buildApiReference(): void {
+  const specifierOf = (entry: string): string => posix.join('zab-ensemble', posix.dirname(entry));
+  writeApiReference(
+    'docs/api',
+    new Map(Object.keys(PUBLISHED).map((entry) => [specifierOf(entry), `dist/${entry}.d.ts`])),
+  );
+}
+
+/** Source maps would be larger than the rest of the package. Instead, the code keeps its names and line breaks. */
+const library: Options = {
+  plugins: [
+    { name: 'doc comments', renderChunk: async (code, { path }) => ({ code: await withoutDocComments(code, path) }) },
+  ],
   target: TARGET,
   platform: 'node',
   removeNodeProtocol: false,
   banner: { js: DISPOSE_SYMBOLS },
-};
-
-const library: Options = {
-  ...common,
-  esbuildPlugins: [notices, forgeLoader, packageFiles, asciiQueue, playerScript, runtimeImports],
-  sourcemap: true,
+  esbuildPlugins: [notices, forgeLoader, packageFiles, playerScript, runtimeImports],
   // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,
   // One copy of each class for all entry points, so that `instanceof` works, also in CJS.
@@ -190,16 +202,9 @@ const library: Options = {
 
 const BUILDS: Options[] = [
   // The replica thread's entry point sits next to the library that starts it, also from CJS.
-  { ...library, entry: { ...PUBLISHED, worker: 'src/worker.ts' }, format: ['esm'] },
+  { ...library, entry: { ...PUBLISHED, worker: 'src/worker.ts', cli: 'src/cli.ts' }, format: ['esm'] },
   // `treeshake` lets Rollup write the CommonJS modules. tsup's own way replaces private fields and `??` by slower code.
   { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true },
-  {
-    ...common,
-    entry: { cli: 'src/cli.ts' },
-    format: ['esm'],
-    // The command imports the built library next to it.
-    esbuildPlugins: [notices, forgeLoader, external(/^(?:\.\.?\/)+index\.ts$/, './index.js')],
-  },
 ];
 
 export default defineConfig(async ({ dts, silent }) => {
@@ -209,7 +214,7 @@ export default defineConfig(async ({ dts, silent }) => {
   cpSync('src/nodejs/package-files.cjs', 'dist/package-files.cjs');
   await Promise.all([
     Promise.all([buildPage(), buildForge()]).then(buildWorkerScript),
-    dts === false ? undefined : buildDeclarations(silent),
+    dts === false ? undefined : buildDeclarations(silent).then(buildApiReference),
   ]);
   return BUILDS;
 });

@@ -53,6 +53,8 @@ beforeAll(async () => {
   mkdirSync(modules, { recursive: true });
   for (const name of ['package.json', 'dist'])
     cpSync(join(root, name), join(modules, 'zab-ensemble', name), { recursive: true });
+  // The package has only the embedded page.
+  rmSync(join(modules, 'zab-ensemble/dist/page'), { recursive: true });
   for (const name of ['eventemitter3', 'long'])
     cpSync(join(root, 'node_modules', name), join(modules, name), { recursive: true });
   cpSync(join(root, 'test/package/bundled-app.mjs'), APP);

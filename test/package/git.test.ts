@@ -1,4 +1,4 @@
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
 import { install, root, run, runFirstExample, temporaryFolder } from './project.ts';
@@ -32,5 +32,7 @@ test('an install from a git URL builds the package, and the first example of the
 
   const project = join(folder, 'project');
   const { installed } = install(project, `git+file://${repository}`);
+  for (const generated of ['docs/api/zab-ensemble.md', 'dist/THIRD-PARTY-NOTICES.txt'])
+    expect(readFileSync(join(installed, generated), 'utf8')).toBe(readFileSync(join(root, generated), 'utf8'));
   expect(await runFirstExample(project, installed)).toBe('world\n');
 });

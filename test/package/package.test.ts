@@ -14,6 +14,7 @@ import { install, NODE, root, run, runFirstExample, temporaryFolder } from './pr
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
 const project = temporaryFolder();
+let packed: { filename: string; size: number; unpackedSize: number };
 let tarball = '';
 let installed = '';
 let printed = '';
@@ -23,10 +24,8 @@ const tool = (name: string, ...args: string[]): string =>
   run(project, join(root, 'node_modules', '.bin', name), ...args);
 
 beforeAll(() => {
-  const [{ filename }] = JSON.parse(
-    run(root, 'npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', project),
-  ) as [{ filename: string }];
-  tarball = join(project, filename);
+  [packed] = JSON.parse(run(root, 'npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', project));
+  tarball = join(project, packed.filename);
   ({ installed, printed } = install(project, tarball));
 });
 
@@ -48,6 +47,8 @@ test('the tarball holds the build, its types and the papers, and nothing else', 
     'dist/recipes/index.js',
     'dist/wire/index.d.cts',
     'dist/cli.js',
+    'dist/THIRD-PARTY-NOTICES.txt',
+    'docs/api/zab-ensemble.md',
   ]) {
     expect(names).toContain(name);
   }
@@ -55,6 +56,23 @@ test('the tarball holds the build, its types and the papers, and nothing else', 
   expect(names.filter((name) => !/^(?:dist|docs|examples|src\/seams)\//.test(name)).sort()).toEqual(
     ['dist', ...papers].sort(),
   );
+});
+
+test('the package is at most half the size of release 0.3.0', () => {
+  expect(packed.size).toBeLessThanOrEqual(4_931_584 / 2);
+  expect(packed.unpackedSize).toBeLessThanOrEqual(18_711_434 / 2);
+});
+
+test.each([
+  ['module', "import { createEnsembleNode } from 'zab-ensemble';"],
+  ['commonjs', "const { createEnsembleNode } = require('zab-ensemble');"],
+])('a stack frame leads to the function and its source file (%s)', (type, load) => {
+  const program = `${load} try { createEnsembleNode({ id: 'one', servers: [] }); } catch (error) { console.log(error.stack); }`;
+  const stack = node(`--input-type=${type}`, '--stack-trace-limit=50', '-e', program);
+  const [, file, line] = /at createEnsembleNode \(.*(dist.[\w.-]+):(\d+):\d{1,3}\)/.exec(stack) ?? expect.fail(stack);
+  const above = readFileSync(join(installed, file), 'utf8').split('\n', Number(line));
+  const source = above.findLast((text) => text.startsWith('// src/'))!.slice('// '.length);
+  expect(readFileSync(join(root, source), 'utf8')).toContain('function createEnsembleNode');
 });
 
 test('no script runs when it is installed', () => {
@@ -83,7 +101,11 @@ test('the links of its pages lead to files that are in it', () => {
   const names = new Set(files(installed));
   const pages = [...names].filter((name) => name.endsWith('.md'));
   const dead = pages.flatMap((page) =>
-    [...readFileSync(join(installed, page), 'utf8').matchAll(/\]\((?!https?:|#)([^)\s#]+)/g)]
+    [
+      ...readFileSync(join(installed, page), 'utf8')
+        .replaceAll(/^```.*?^```$/gms, '')
+        .matchAll(/(?:\]\(|^\[\w+\]: )(?!https?:|#)([^)\s#]+)/gm),
+    ]
       .map(([, link]) => relative(installed, join(installed, dirname(page), link)))
       .filter((target) => !names.has(target))
       .map((target) => `${page}: ${target}`),
