@@ -96,7 +96,8 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
   /** Resolves after the node has been stopped. If the node fails, it rejects with the error that stopped it. */
   readonly closed: Promise<void>;
   /**
-   * Starts the replica, and resolves when it serves for the first time, which requires a quorum.
+   * Starts the replica, and resolves when it serves for the first time, which requires a quorum. It is idempotent, so
+   * it can follow every form of `createEnsembleNode`.
    *
    * Rejects with PORT_UNAVAILABLE if a client, quorum or election port cannot be opened, with DIRECTORY_LOCKED if the
    * data directory is in use, with a `DataError` if the data is corrupt, and with NODE_STOPPED if the node is stopped
@@ -160,12 +161,13 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    */
   watch(path: string, options?: WatchOptions): AsyncIterableIterator<WatchEvent>;
   /**
-   * Returns the committed transactions that change `path` or its descendants: in order, whole, with their data, and each
-   * once. It starts after `since`, or with a consistent copy of the subtree, and then stays live. A consumer that is
-   * behind reads from the log and delays nobody. ACLs do not apply.
+   * Returns the committed transactions that change `path` or its descendants: in order, whole, with their data, and
+   * each once. It starts after `since`, or with a consistent copy of the subtree, and then stays live. A consumer that
+   * is behind reads from the log and delays nobody. ACLs do not apply.
    *
-   * It waits while the node is not serving, and ends when the signal aborts, the loop exits or the node stops. It throws
-   * EXPIRED_HISTORY where it would have to skip a transaction, and NODE_STOPPED if the node fails or has stopped.
+   * It waits while the node is not serving, and ends when the signal aborts, the loop exits or the node stops. It
+   * throws EXPIRED_HISTORY where it would have to skip a transaction, and NODE_STOPPED if the node fails or has
+   * stopped.
    */
   changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeSet>;
   /** Returns the counters and gauges of this node by name, for monitoring. Counters accumulate from the start. */

@@ -7,6 +7,7 @@ import { type DiscoveredOptions, type JoinSettings, joinEnsemble } from '../node
 import { type FoundEnsemble, MemberSearch, type SearchTarget } from '../node/joining/member-search.ts';
 import { loggerOf } from '../session/logging.ts';
 import { type Warn, warnerOf, warnIneffective } from '../session/option-rules.ts';
+import { badOption } from '../session/options.ts';
 import { detached } from '../util/detached.ts';
 import { buildNode } from './build-node.ts';
 import { createInstance, createSingleServer, FLEET_ONLY } from './create-instance.ts';
@@ -21,16 +22,15 @@ import { membershipStore } from './zoo-cfg/stored-members.ts';
 export interface JoinOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions>, JoinSettings {}
 
 /**
- * Creates a replica of an ensemble in this process. It does nothing until `start()` is called. Throws a ZabError with
- * code BAD_OPTIONS for an invalid option, and emits a warning for an unknown one.
+ * Creates one of a fixed list of members in this process. It does nothing until `start()` is called. Throws a ZabError
+ * with code BAD_OPTIONS for an invalid option, and emits a warning for an unknown one.
  */
 export function createEnsembleNode<Procedures = any>(options: EnsembleNodeOptions): EnsembleNode<Procedures>;
 /**
  * Starts one of several identical instances of an application, and resolves once it serves as a member of their
  * ensemble. The instances find each other through `discover`, form one ensemble, and replace members that fail. The
  * options are the same on every start. It keeps waiting while there are too few instances or there is no quorum, and
- * logs why. Without
- * `discover`, it starts a single server that opens no port for other servers.
+ * logs why. Without `discover`, it starts a single server that opens no port for other servers.
  *
  * Rejects with BAD_OPTIONS, with ABORTED if the signal aborts, with DIRECTORY_LOCKED or PORT_UNAVAILABLE after
  * `releaseTimeout`, and with a {@link DataError} if the data directory belongs to another server or ensemble. Unless
@@ -58,6 +58,8 @@ function createFrom(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   if (options?.discover !== undefined) return createInstance(options as FleetOptions, warn);
   const fleetOnly = FLEET_ONLY.filter((name) => options?.[name] !== undefined);
   if (isSingleServer(options)) {
+    const unset = NAMING_AN_ENSEMBLE.find((name) => name in options);
+    if (unset !== undefined) throw badOption(unset, 'must have a value, or be omitted for a single server', undefined);
     if (fleetOnly.length === 0) return createSingleServer(options as SingleServerOptions, warn);
     // Most likely an unset variable. Every instance would serve a tree of its own.
     return Promise.reject(new ZabError('BAD_OPTIONS', `option discover: required with ${fleetOnly.join(', ')}`));
@@ -67,10 +69,12 @@ function createFrom(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   return buildNode(checkedNodeOptions(own as EnsembleNodeOptions, warn), warn).node;
 }
 
-/** Whether the options name no ensemble, not even through a variable that is unset. */
+/** If one of these is present but undefined, a variable is probably unset, and a single server would split the data. */
+const NAMING_AN_ENSEMBLE = ['join', 'servers', 'id', 'self', 'transport'] as const;
+
 const isSingleServer = (options: AnyOptions): boolean =>
   (options?.dataDir ?? options?.storage) !== undefined &&
-  ['id', 'servers', 'join', 'self', 'transport'].every((name) => !(name in options));
+  NAMING_AN_ENSEMBLE.every((name) => options[name] === undefined);
 
 function withoutFleetOptions(options: AnyOptions, warn: Warn): AnyOptions {
   warnIneffective(options, FLEET_ONLY, 'without discover', warn);
