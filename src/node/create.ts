@@ -1,10 +1,10 @@
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
+import { NODE_RULES, warnIfSecretHasNoPort } from '../options/tables.ts';
 import { resolveOptions } from '../replica/options.ts';
 import { Replica } from '../replica/replica.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import { LocalNode } from './ensemble-node.ts';
-import { NODE_RULES, warnIfSecretHasNoPort } from './option-tables.ts';
 
 /**
  * Creates a replica whose transport, storage, clock and random numbers the caller supplies: for runtimes other than

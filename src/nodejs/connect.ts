@@ -3,7 +3,7 @@
 import type { Session } from '../api/session.ts';
 import { connectSession as uncheckedConnect } from '../client/connect.ts';
 import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/options.ts';
-import { CONNECT_RULES, CONNECT_SESSION_RULES } from '../node/option-tables.ts';
+import { CONNECT_RULES, CONNECT_SESSION_RULES } from '../options/tables.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';

@@ -1,8 +1,8 @@
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../model/errors.ts';
 import type { DiscoveredOptions, JoinSettings } from '../node/joining/join.ts';
-import { ENSEMBLE_NODE_RULES, warnIfSecretHasNoPort } from '../node/option-tables.ts';
 import type { Service } from '../node/service.ts';
+import { ENSEMBLE_NODE_RULES, warnIfSecretHasNoPort } from '../options/tables.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import { checkedOptions, type Warn, warnIneffective } from '../session/option-rules.ts';
 import { memoryStorage } from '../storage/memory-storage.ts';

@@ -1,5 +1,5 @@
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { FILE_STORAGE_RULES } from '../node/option-tables.ts';
+import { FILE_STORAGE_RULES } from '../options/tables.ts';
 import type { Storage } from '../seams/storage.ts';
 import { checkedOptions, warnerOf, warnIneffective } from '../session/option-rules.ts';
 import {

@@ -1,4 +1,4 @@
-import { NODE_SOCKETS_RULES, TCP_TRANSPORT_RULES } from '../node/option-tables.ts';
+import { NODE_SOCKETS_RULES, TCP_TRANSPORT_RULES } from '../options/tables.ts';
 import type { QuorumSecurity } from '../seams/quorum-security.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemRandom } from '../seams/system-clock.ts';

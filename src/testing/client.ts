@@ -1,7 +1,7 @@
 import type { Session } from '../api/session.ts';
 import { connectSession } from '../client/connect.ts';
 import type { ConnectOptions } from '../client/options.ts';
-import { CONNECT_SESSION_RULES } from '../node/option-tables.ts';
+import { CONNECT_SESSION_RULES } from '../options/tables.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { LISTENER_FAILED } from '../session/listeners.ts';
 import { loggerOf } from '../session/logging.ts';

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { NODE_RULES } from '../node/option-tables.ts';
+import { NODE_RULES } from '../options/tables.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Sockets } from '../seams/sockets.ts';

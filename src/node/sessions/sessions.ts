@@ -4,6 +4,7 @@ import { type Abortable, listenToAbort, unlistenToAbort } from '../../async/abor
 import { Err, Op } from '../../model/codes.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Request, Txn, TxnHeader } from '../../model/records.ts';
+import { SESSION_RULES } from '../../options/tables.ts';
 import type { HolderHost, ReplicaControl, SessionHolder } from '../../replica/hooks.ts';
 import type { ResolvedOptions } from '../../replica/options.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -25,7 +26,6 @@ import type { Watches } from '../../session/watches.ts';
 import type { TxnResult } from '../../tree/tree.ts';
 import { LongMap } from '../../util/long-map.ts';
 import type { SessionTouch } from '../../zab/messages.ts';
-import { SESSION_RULES } from '../option-tables.ts';
 import { type OpenSteps, openAcrossFailovers } from './failover-open.ts';
 import { OutstandingCalls } from './outstanding-calls.ts';
 import { LocalSession, type SessionHost, type SessionSettings } from './session.ts';

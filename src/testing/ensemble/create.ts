@@ -1,6 +1,6 @@
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
-import { NODE_RULES } from '../../node/option-tables.ts';
+import { NODE_RULES } from '../../options/tables.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
 import { boolean, checkedOnUse, checkedOptions, type OptionRules, warnerOf } from '../../session/option-rules.ts';
 import { integerOption } from '../../session/options.ts';

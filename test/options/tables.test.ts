@@ -21,6 +21,8 @@ import {
   systemRandom,
   tcpTransport,
 } from '../../src/index.ts';
+import { reconfigureWithRetry } from '../../src/node/reconfiguration.ts';
+import { FLEET_ONLY } from '../../src/nodejs/create-instance.ts';
 import {
   CONNECT_RULES,
   CONNECT_SESSION_RULES,
@@ -30,9 +32,7 @@ import {
   NODE_SOCKETS_RULES,
   SESSION_RULES,
   TCP_TRANSPORT_RULES,
-} from '../../src/node/option-tables.ts';
-import { reconfigureWithRetry } from '../../src/node/reconfiguration.ts';
-import { FLEET_ONLY } from '../../src/nodejs/create-instance.ts';
+} from '../../src/options/tables.ts';
 import { renewable, string } from '../../src/session/option-rules.ts';
 import { sharedOptionsOf } from '../../src/testing/simulation-options.ts';
 import { emitHostWarning } from '../../src/util/host-warning.ts';
