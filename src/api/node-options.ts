@@ -25,9 +25,9 @@ export interface PortableNodeOptions {
   /** The members of the ensemble: 1 to 31 participants, and any number of observers. */
   readonly servers: readonly ServerSpec[];
   /**
-   * The configuration version of `servers`, as reported by the `config` event. If the data directory holds a newer
-   * version with different members, the replica requires a quorum of both the old and the new members until another
-   * server confirms the current membership.
+   * The configuration version of `servers`, as reported by the `config` event: a `Long`, its JSON form, a `bigint` or
+   * decimal text. If the data directory holds a newer version with different members, the replica requires a quorum of
+   * both the old and the new members until another server confirms the current membership.
    *
    * @default 0
    */
@@ -42,7 +42,7 @@ export interface PortableNodeOptions {
   readonly reconfigEnabled?: boolean;
   /**
    * Runs a single server that no other server will join, like a standalone ZooKeeper server. Over TCP it opens neither
-   * a quorum port nor an election port.
+   * a quorum port nor an election port, and the four-letter words report it as `standalone`.
    *
    * @default false
    */
@@ -74,10 +74,13 @@ export interface PortableNodeOptions {
    * How long the leader can be silent before its followers elect a new one, in ms. Lower values speed up failover, and
    * do not affect session timeouts. Must be at least 50, or 0 to rely on `syncLimit` alone.
    *
-   * @default 600 with `thread` unless `tickTime` or `syncLimit` is set, otherwise 0
+   * @default 0; 1000 in a fleet; 600 with `thread`, unless a static member sets `tickTime` or `syncLimit`
    */
   readonly leaderTimeout?: number;
-  /** The leader election algorithm. ZooKeeper 3.6 and later support only `'fast'`. @default 'fast' */
+  /**
+   * The leader election algorithm. ZooKeeper 3.6 and later support only `'fast'`. With `reconfigEnabled`, and so in a
+   * fleet, the election is always fast, because only its votes carry the current members. @default 'fast'
+   */
   readonly election?: 'fast' | 'basic';
   /**
    * How long a fast election that has reached a quorum waits for a better vote from a connected server that has not
@@ -99,9 +102,12 @@ export interface PortableNodeOptions {
   readonly snapCount?: number;
   /** The size of the transactions between snapshots, in KiB. With 0, only `snapCount` applies. @default 262144 */
   readonly snapSizeLimitInKb?: number;
-  /** How many snapshots to retain, along with the logs that they need: at least 3, or Infinity for all. @default 3 */
+  /** How many snapshots to retain, along with the logs that they need. Infinity keeps all. @default 3 */
   readonly snapRetainCount?: number;
-  /** How many committed transactions to cache in memory for followers and observers that lag slightly. @default 500 */
+  /**
+   * How many committed transactions to cache in memory for followers and observers that lag slightly, up to 8 MiB.
+   * @default 500
+   */
   readonly commitLogCount?: number;
   /**
    * The maximum size of a request, and therefore of a znode's data, in bytes (ZooKeeper's `jute.maxbuffer`).
@@ -143,7 +149,9 @@ export interface PortableNodeOptions {
   readonly earlyCommit?: boolean;
   /**
    * If this server's files are corrupt or its history has diverged, quarantine them and resynchronise
-   * from a healthy quorum, instead of stopping with a `DataError`. @default false
+   * from a healthy quorum, instead of stopping with a `DataError`.
+   *
+   * @default false; true in a fleet
    */
   readonly selfRepair?: boolean;
   /**
@@ -174,7 +182,10 @@ export interface PortableNodeOptions {
   readonly saslUsers?: Readonly<Record<string, string>>;
   /** Lets a client continue without a SASL identity after its SASL authentication has failed. @default false */
   readonly allowSaslFailedClients?: boolean;
-  /** Identities of the scheme `sasl` or `x509` that bypass all ACLs. @default none */
+  /**
+   * Identities of the scheme `sasl` or `x509` that bypass all ACLs, such as `{ scheme: 'x509', id: 'CN=admin' }`.
+   * @default none
+   */
   readonly superUsers?: readonly Id[];
   /**
    * Requires clients to authenticate with one of these schemes, such as `sasl`, before they make requests.
@@ -185,8 +196,8 @@ export interface PortableNodeOptions {
   /**
    * Closes the client ports and the admin port to strangers. A client gets in if it passes one of these secrets to
    * `connect`, which also encrypts its connection to `clientPort`, or if it has a SASL login, a client certificate or
-   * another credential that this server verifies. `enforceAuthSchemes` limits those other ways. Use a long random string.
-   * In a list, entries after the first can be undefined, and their use is logged.
+   * another credential that this server verifies. `enforceAuthSchemes` limits those other ways. Use a long random
+   * string. In a list, entries after the first can be undefined, and their use is logged.
    *
    * @default none, which admits every client
    */
@@ -240,7 +251,8 @@ export interface PortableNodeOptions {
   readonly clientHost?: string;
   /**
    * How many attempts to make, one second apart, to open the quorum and election ports while they are in use or this
-   * server's host name does not resolve to this machine. 0 means no limit.
+   * server's host name does not resolve to this machine. 0 means no limit. An unresolved name is retried for at least 5
+   * s.
    *
    * @default 3
    */
@@ -249,7 +261,7 @@ export interface PortableNodeOptions {
    * How long `start()` waits for the previous process to release the data directory and the ports, in ms. It then
    * rejects with DIRECTORY_LOCKED or PORT_UNAVAILABLE, also for an admin or Prometheus port.
    *
-   * @default 0
+   * @default 0; 60000 in a fleet or a single server
    */
   readonly releaseTimeout?: number;
   /** The sockets for the client port. Required with `clientPort`. */
@@ -260,7 +272,10 @@ export interface PortableNodeOptions {
   readonly secureClientHost?: string;
   /** The TLS sockets for the secure client port. Required with `secureClientPort`. */
   readonly secureSockets?: Sockets;
-  /** The maximum number of concurrent client connections from one IP address, or 0 for no limit. @default 60 */
+  /**
+   * The maximum number of concurrent client connections from one IP address to both ports, or 0 for no limit. @default
+   * 60
+   */
   readonly maxClientCnxns?: number;
   /** The maximum total number of concurrent client connections, or 0 for no limit. @default 0 */
   readonly maxCnxns?: number;

@@ -38,7 +38,10 @@ export interface ConnectOptions extends SessionOptions {
   readonly random: Random;
   /** Receives log lines about connections and session expiry. @default no logging */
   readonly logger?: Logger | ObjectLogger;
-  /** Credentials to authenticate with on every connection. `addAuth` can add more later. */
+  /**
+   * Credentials to authenticate with on every connection, such as `{ scheme: 'digest', credential: 'user:password' }`.
+   * `addAuth` can add more later.
+   */
   readonly auth?: readonly Credential[];
   /**
    * Authenticates with SASL (DIGEST-MD5) on every connection, before any request is sent. If a server rejects it, the
@@ -62,7 +65,7 @@ export interface ConnectOptions extends SessionOptions {
   /**
    * Tracks reconfigurations: the client also tries servers that were added later, and tries removed ones only if no
    * other responds. The members must have client addresses in the ensemble's configuration, and the client must be able
-   * to reach those.
+   * to reach those. With `tls`, their `clientPort` must accept TLS too.
    *
    * @default false
    */
@@ -76,7 +79,8 @@ export interface ConnectOptions extends SessionOptions {
    */
   readonly connectTimeout?: number;
   /**
-   * The exponential backoff between passes over the server list while every server refuses, in ms. The delay doubles from
+   * The exponential backoff between passes over the server list while every server refuses, in ms. The delay doubles
+   * from
    * `min` to `max`, and jitter shortens it by up to half. It never exceeds a sixth of the session timeout.
    *
    * @default min 50, max 1000

@@ -1,6 +1,8 @@
 import { HOW_TO_MAKE_SECRET, type SecretOption, secretsOf, warnIfWeak } from '../auth/secrets.ts';
 import { canBeHost } from '../client/host-syntax.ts';
 import { ZabError } from '../model/errors.ts';
+import { valuesOf } from '../options/setting.ts';
+import { FLEET_SETTINGS } from '../options/settings.ts';
 import type { Warn } from '../session/option-rules.ts';
 import { badOption, integerOption } from '../session/options.ts';
 import { asError } from '../util/assert.ts';
@@ -9,8 +11,6 @@ import { type DiscoverySource, parseList } from './discovery.ts';
 import { type Address, formatAddress, isHost, MAX_PORT, PORTS_PER_INSTANCE } from './status.ts';
 
 const DEFAULT_PORT = 2880;
-/** A replacement needs the old and the new voters together, and more would only slow down every write. */
-const MAX_VOTERS = 15;
 const MAX_STABLE_AFTER = 1000;
 
 /** The options of `FleetOptions` that this layer interprets. */
@@ -50,13 +50,13 @@ export interface ResolvedFleet {
 
 /** Validates the options of a fleet. Throws BAD_OPTIONS. */
 export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet {
-  const { discover, name = 'default', secret, allowPlaintext = false, host, listenHost } = settings;
+  const { discover, name = 'default', secret, host, listenHost } = settings;
   if (!/^[\w.-]{1,100}$/.test(name)) throw badOption('name', 'must have 1 to 100 letters, digits, _, - or .', name);
   const secrets = secretsOf('secret', secret ?? name);
   if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || !canBeHost(host)))
     throw badOption('host', 'must be a name or an address, without a port, at which others reach this instance', host);
   const defaultPort = integerOption('port', settings.port ?? DEFAULT_PORT, 1, MAX_PORT);
-  const replaceAfter = integerOption('replaceAfter', settings.replaceAfter ?? 5000, 100);
+  const { voters, replaceAfter, allowPlaintext } = valuesOf(FLEET_SETTINGS, settings);
   const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
   const isLocal = slots.every((slot) => isLoopback(slot.host ?? '')) && isLoopback(listenHost ?? 'localhost');
   if (secret !== undefined) warnIfWeak('secret', secrets, warn, [name]);
@@ -71,7 +71,7 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
     name,
     secrets,
     allowPlaintext,
-    voters: integerOption('voters', settings.voters ?? 3, 1, MAX_VOTERS),
+    voters,
     slots,
     defaultPort,
     replaceAfter,

@@ -2,10 +2,7 @@ import type { DiscoveredOptions } from '../node/joining/join.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 
 /**
- * Options of `createEnsembleNode` for identical instances that form one ensemble. Four options have other defaults
- * here:
- * `selfRepair` is true, `leaderTimeout` is 1000 (600 with `thread`), `releaseTimeout` is 60000, and sessions have
- * `transparentFailover`.
+ * Options of `createEnsembleNode` for identical instances that form one ensemble.
  */
 export interface FleetOptions
   extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'dataDir' | 'transport' | 'quorumSasl' | 'autocreate'> {
@@ -19,11 +16,13 @@ export interface FleetOptions
     | (() => string | readonly string[] | Promise<string | readonly string[]>);
   /** The name of the application. Instances with different names refuse each other. @default 'default' */
   readonly name?: string;
-  /** How many instances vote, from 1 to 15. The others are observers. @default 3 */
+  /**
+   * How many instances vote. Three tolerate one failure, and five tolerate two. The others are observers. @default 3
+   */
   readonly voters?: number;
   /**
    * Encrypts and authenticates all connections between the instances. Generate it with `openssl rand -hex 32`. In a
-   * list, the first is used and all are accepted, for a rotation; later entries that are undefined or empty are
+   * list, the first is used and up to 8 are accepted, for a rotation; later entries that are undefined or empty are
    * ignored.
    *
    * @default none, which lets any process that reaches the ports join, and causes a warning
@@ -36,16 +35,20 @@ export interface FleetOptions
    * @default false
    */
   readonly allowPlaintext?: boolean;
-  /** Holds the id of this instance and its data. Every instance needs a directory of its own. */
+  /**
+   * Holds the id of this instance and its data, so it is needed with `storage` too. Every instance needs a directory of
+   * its own.
+   */
   readonly dataDir: string;
   /**
-   * The address at which the other instances reach this one.
+   * The address at which the other instances reach this one. It listens there unless `listenHost` is set.
    *
    * @default the discovered address that leads to this instance, or else the source address that other instances see
    */
   readonly host?: string;
   /**
-   * The discovery port. The next two ports are the quorum port and the election port.
+   * The discovery port. The next two ports are the quorum port and the election port. It is also the port of discovered
+   * addresses that have none.
    *
    * @default the port in `discover`, or 2880
    */
@@ -57,8 +60,7 @@ export interface FleetOptions
 }
 
 /**
- * Options of `createEnsembleNode` for a single server, for development. As with {@link FleetOptions}, `releaseTimeout`
- * is 60000 by default, and sessions have `transparentFailover`.
+ * Options of `createEnsembleNode` for a single server, for development.
  */
 export interface SingleServerOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'transport'> {
   /** Not available: with `id` and `servers`, the call returns a node that has not started. */

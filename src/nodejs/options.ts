@@ -56,13 +56,15 @@ export interface EnsembleNodeOptions
   readonly sockets?: PortableNodeOptions['sockets'];
   /**
    * Runs the replica in a worker thread, so that its protocol, disk and ports keep working while the application blocks
-   * its event loop. See docs/guides/threads.md.
+   * its event loop. `{ module }` also names a module, by its URL or absolute path, that exports the options that
+   * contain functions.
    *
    * @default false
    */
   readonly thread?: boolean | ThreadOptions;
   /**
-   * The hash for ids of the scheme `digest`, by its Java name, such as `SHA-256`. Must be the same on every server.
+   * The hash for ids of the scheme `digest`, by its Java name, such as `SHA-256`. Must be the same on every server. Ids
+   * in existing ACLs match only under the hash that produced them.
    *
    * @default 'SHA1'
    */

@@ -28,6 +28,7 @@ import {
 } from '../session/option-rules.ts';
 import { badOption } from '../session/options.ts';
 import { FILE_MODE_RULE, isFileMode } from '../util/file-mode.ts';
+import { NODE_SETTINGS } from './settings.ts';
 
 /*
  * Every option of the public functions, with the rule for its type. A table without `satisfies` belongs
@@ -131,44 +132,25 @@ const clientSecret: OptionRule = (value, name, warn) => {
 
 const sockets: OptionRule = withMethods('connect', 'listen', 'lookup');
 
+const SIMPLE_RULES = Object.fromEntries(Object.keys(NODE_SETTINGS).map((name) => [name, checkedOnUse])) as OptionRules<
+  typeof NODE_SETTINGS
+>;
+
 /** The options of `createNode`. */
 export const NODE_RULES = {
+  ...SIMPLE_RULES,
   id: checkedOnUse,
   servers: listOf(fields<ServerSpec>({ id: checkedOnUse, ...SERVER })),
   configVersion: checkedOnUse,
   reconfigEnabled: orNull(boolean),
-  standalone: checkedOnUse,
-  standaloneEnabled: checkedOnUse,
   transport: checkedOnUse,
   storage: checkedOnUse,
   clock: checkedOnUse,
   random: checkedOnUse,
   logger: checkedOnUse,
-  tickTime: checkedOnUse,
-  initLimit: checkedOnUse,
-  syncLimit: checkedOnUse,
-  leaderTimeout: checkedOnUse,
-  election: checkedOnUse,
-  finalizeWait: checkedOnUse,
-  minSessionTimeout: checkedOnUse,
-  maxSessionTimeout: checkedOnUse,
-  snapCount: checkedOnUse,
-  snapSizeLimitInKb: checkedOnUse,
-  snapRetainCount: checkedOnUse,
-  commitLogCount: checkedOnUse,
-  maxRequestBytes: checkedOnUse,
-  maxOutstanding: checkedOnUse,
-  maxOutstandingBytes: checkedOnUse,
-  maxLearnerBacklog: checkedOnUse,
-  fsyncWarningThreshold: checkedOnUse,
-  snapshotConcurrency: checkedOnUse,
-  earlyCommit: checkedOnUse,
-  selfRepair: checkedOnUse,
-  autocreate: checkedOnUse,
   ensembleId: checkedOnUse,
   superDigest: checkedOnUse,
   digestAlg: checkedOnUse,
-  skipAcl: checkedOnUse,
   saslUsers: orNull(passwords),
   allowSaslFailedClients: checkedOnUse,
   superUsers: orNull(listOf(fields<Id>({ scheme: checkedOnUse, id: checkedOnUse }))),
@@ -176,27 +158,16 @@ export const NODE_RULES = {
   clientSecret,
   authProviders: orNull(record),
   audit: checkedOnUse,
-  extendedTypes: checkedOnUse,
-  enforceQuota: checkedOnUse,
-  digest: checkedOnUse,
-  containerCheckInterval: checkedOnUse,
   procedures: orNull(record),
-  procedureReads: checkedOnUse,
   clientPort: checkedOnUse,
   clientHost: checkedOnUse,
-  electionPortBindRetry: checkedOnUse,
-  releaseTimeout: checkedOnUse,
   sockets: orNull(sockets),
   secureClientPort: checkedOnUse,
   secureClientHost: checkedOnUse,
   secureSockets: orNull(sockets),
-  maxClientCnxns: checkedOnUse,
-  maxCnxns: checkedOnUse,
-  globalOutstandingLimit: checkedOnUse,
   fourLetterWords: checkedOnUse,
   environment: checkedOnUse,
   processMeter: checkedOnUse,
-  readOnlyMode: checkedOnUse,
 } satisfies OptionRules<PortableNodeOptions>;
 
 /** A client proves its secret on `clientPort`. The secure port has only certificates. */

@@ -29,7 +29,7 @@ export interface AdminOptions extends HttpAddress {
   readonly commandUrl?: string;
   /**
    * Host names under which the port is reached, in addition to `localhost`, the machine's name and the members' hosts.
-   * Behind a reverse proxy, list the name that it passes in `Host` or `X-Forwarded-Host`.
+   * Behind a reverse proxy, list the name that it passes in `Host` or `X-Forwarded-Host`, without a port or wildcard.
    */
   readonly allowedHosts?: readonly string[];
   /**

@@ -18,6 +18,7 @@ export interface QuorumTlsOptions extends TlsServerOptions {
 export interface QuorumSaslOptions {
   /** The user name with which this server authenticates on outgoing connections. */
   readonly username: string;
+  /** The password of that user. */
   readonly password: string;
   /**
    * The passwords of the servers that are allowed to connect to this one, by user name.
@@ -38,7 +39,10 @@ export interface QuorumSaslOptions {
 
 /** How the servers of an ensemble secure their connections. The names follow ZooKeeper's configuration keys. */
 export interface QuorumSecurity {
-  /** The key, certificate and CAs for TLS between servers. */
+  /**
+   * The key, certificate and CAs for mutual TLS between servers: `{ key, cert, ca }` or `{ pfx, passphrase, ca }`. A
+   * function is called for each new connection, so certificates can be rotated.
+   */
   readonly quorumTls?: Renewable<QuorumTlsOptions>;
   /**
    * Whether this server uses TLS for outgoing connections.
@@ -52,6 +56,6 @@ export interface QuorumSecurity {
    * @default false
    */
   readonly portUnification?: boolean;
-  /** Servers authenticate to each other, with or without TLS. */
+  /** Servers authenticate to each other with a password, with or without TLS. */
   readonly quorumSasl?: QuorumSaslOptions;
 }

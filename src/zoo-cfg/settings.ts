@@ -1,11 +1,12 @@
 import { readRole } from '../membership/server-line.ts';
 import { parseZxidHex } from '../model/zxid.ts';
+import { NODE_SETTINGS } from '../options/settings.ts';
 import { closest } from '../util/closest.ts';
 import { parseFileMode } from '../util/file-mode.ts';
 import { MAX_INT, parseInteger } from '../util/integer.ts';
 import { ADMIN_SETTINGS } from './admin-settings.ts';
 import { CLIENT_AUTH_KEYS, clientAuthSetting } from './client-auth.ts';
-import type { KeysOf, Setting } from './draft.ts';
+import type { Setting } from './draft.ts';
 import { type Flag, onlyIf, sets } from './flags.ts';
 import { reasonWithoutEffect } from './no-effect.ts';
 import { SYSTEM_PROPERTIES } from './system-properties.ts';
@@ -13,8 +14,9 @@ import { TLS_KEYS, tlsSetting } from './tls-settings.ts';
 import { hours, nonEmpty, trueOrFalse } from './values.ts';
 
 const number =
-  (option: KeysOf<number>, min: number, max = MAX_INT): Setting =>
+  (option: 'tickTime' | 'initLimit' | 'syncLimit'): Setting =>
   (value, { options }) => {
+    const { min, max } = NODE_SETTINGS[option].range!;
     options[option] = parseInteger(value, min, max);
   };
 
@@ -91,9 +93,9 @@ const FILE_KEYS = new Map<string, Setting>([
     'maxClientCnxns',
     (value, { options }) => void (options.maxClientCnxns = Math.max(parseInteger(value, -MAX_INT), 0)),
   ],
-  ['tickTime', number('tickTime', 1, 3_600_000)],
-  ['initLimit', number('initLimit', 1)],
-  ['syncLimit', number('syncLimit', 1)],
+  ['tickTime', number('tickTime')],
+  ['initLimit', number('initLimit')],
+  ['syncLimit', number('syncLimit')],
   ['minSessionTimeout', sessionTimeout('minSessionTimeout')],
   ['maxSessionTimeout', sessionTimeout('maxSessionTimeout')],
   ['electionAlg', electionAlg],

@@ -1,4 +1,5 @@
 import { parseWord } from '../client-port/four-letter.ts';
+import { NODE_SETTINGS } from '../options/settings.ts';
 import { ALGORITHM_RULE, algorithmOf, hashLengthOf } from '../tree/digest-id.ts';
 import type { KeysOf, Setting } from './draft.ts';
 import { systemFlag as flag, onlyIf, refusedIf, sets } from './flags.ts';
@@ -75,28 +76,25 @@ const fourLetterWords: Setting = (value, { options }, warn) => {
   options.fourLetterWords = words.filter(isOffered);
 };
 
+/** The keys of the simple options. The entries below, and the keys that ZooKeeper reads itself, take precedence. */
+const SIMPLE = Object.entries(NODE_SETTINGS).flatMap(
+  ([option, { key, range, default: value }]): [string, Setting][] => {
+    if (key === undefined) return [];
+    if (range !== undefined) return [[key, number(option as KeysOf<number>, range.min)]];
+    return typeof value === 'boolean' ? [[key, flag(sets(option as KeysOf<boolean>))]] : [];
+  },
+);
+
 export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, Setting>([
-  ['snapCount', number('snapCount', 2)],
+  ...SIMPLE,
   ['snapSizeLimitInKb', snapSizeLimit],
   ['commitLogCount', number('commitLogCount', 500)],
-  ['globalOutstandingLimit', number('globalOutstandingLimit', 1)],
-  ['maxCnxns', number('maxCnxns', 0)],
-  ['fsync.warningthresholdms', number('fsyncWarningThreshold', 1)],
-  ['maxConcurrentSnapSyncs', number('snapshotConcurrency', 1)],
   ['leader.maxConcurrentSnapSyncs', number('snapshotConcurrency', 1)],
   ['electionPortBindRetry', electionPortBindRetry],
   ['4lw.commands.whitelist', fourLetterWords],
   ['skipACL', skipAcl],
   ['DigestAuthenticationProvider.superDigest', superDigest],
-  ['enforceQuota', flag(sets('enforceQuota'))],
-  ['digest.enabled', flag(sets('digest'))],
-  ['extendedTypesEnabled', flag(sets('extendedTypes'))],
-  ['db.autocreate', flag(sets('autocreate'))],
   ['datadir.autocreate', flag((on, draft) => void (draft.autocreate = on))],
-  // ZooKeeper accepts these only on the JVM command line. Here they go in the file.
-  ['znode.container.checkIntervalMs', number('containerCheckInterval', 1)],
-  ['jute.maxbuffer', number('maxRequestBytes', 1024)],
-  ['readonlymode.enabled', flag(sets('readOnlyMode'))],
   [
     'superDigest',
     (value, draft, warn) => {
@@ -104,17 +102,13 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
       superDigest(value, draft, warn);
     },
   ],
-  // ZooKeeper has none of these, and ignores the keys.
-  ['leaderTimeout', number('leaderTimeout', 0)],
-  ['selfRepair', flag(sets('selfRepair'))],
-  ['earlyCommit', flag(sets('earlyCommit'))],
   // Accepted without a warning, because it makes no visible difference.
   ['preAllocSize', () => {}],
   // Errors: the file relies on a feature that does not exist here.
   ['emulate353TTLNodes', flag(refusedIf(true, 'the TTL znodes of ZooKeeper 3.5.3 are not supported'))],
   ['client.portUnification', flag(sets('clientPortUnification'))],
   ['client.certReload', flag((on, { tls }) => void (tls.client.reload = on))],
-  // ZooKeeper also accepts this only on the JVM command line.
+  // ZooKeeper accepts this only on the JVM command line.
   ['java.security.auth.login.config', (value, { sasl }) => void (sasl.jaasFile = nonEmpty(value))],
   ['DigestAuthenticationProvider.digestAlg', digestAlg],
   // Warnings: the server behaves differently, but gives no weaker guarantee.

@@ -113,28 +113,6 @@ test('every page is linked from the README', () => {
   expect(pages.filter((page) => page.startsWith('docs/') && !reached.has(page))).toEqual([]);
 });
 
-/** Names of the properties of an interface in `src`. */
-function propertiesOf(path: string, name: string): string[] {
-  const source = ts.createSourceFile(path, read(path), ts.ScriptTarget.Latest);
-  const found = source.statements.find(
-    (statement) => ts.isInterfaceDeclaration(statement) && statement.name.text === name,
-  );
-  return (found as ts.InterfaceDeclaration).members.map((member) => (member.name as ts.Identifier).text);
-}
-
-test.each([
-  ['src/api/node-options.ts', 'PortableNodeOptions'],
-  ['src/api/members.ts', 'ServerSpec'],
-  ['src/api/session.ts', 'SessionOptions'],
-  ['src/nodejs/options.ts', 'EnsembleNodeOptions'],
-  ['src/client/options.ts', 'ConnectOptions'],
-])('every option of %s %s is in docs/reference/options.md', (path, name) => {
-  const page = read('docs/reference/options.md');
-  const options = propertiesOf(path, name);
-  expect(options.length).toBeGreaterThan(2);
-  expect(options.filter((option) => !page.includes(`\`${option}\``))).toEqual([]);
-});
-
 test('every metric of a node is in docs/operations/monitoring.md', async () => {
   const sim = createSimulation({ seed: 1 });
   await sim.start();
