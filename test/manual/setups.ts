@@ -120,6 +120,6 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
   },
   'docs/operations/server.md#close-the-port-with-a-secret': () =>
     Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
-  'docs/operations/server.md#load-the-file-from-code': (ports) =>
+  'docs/operations/zoo-cfg.md#load-the-file-from-code': (ports) =>
     writeFileSync('zoo.cfg', `dataDir=./data/1\nclientPort=${ports[2181]}\nclientPortAddress=${host}\n`),
 };
