@@ -11,10 +11,7 @@ import { failOnLostOutput } from './cli/standard-output.ts';
 import type { Subcommand } from './cli/subcommand.ts';
 import { printable } from './util/printable.ts';
 
-/*
- * The `zab-ensemble` command. It and the modules in cli/ import the library through index.ts, which the build keeps
- * external, so that there is one copy of each class.
- */
+/* The `zab-ensemble` command. */
 
 /** Subcommands that parse their own arguments and resolve to the exit code. Each is loaded on demand. */
 const SUBCOMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<number>>> = {

@@ -22,8 +22,9 @@ import { membershipStore } from './zoo-cfg/stored-members.ts';
 export interface JoinOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions>, JoinSettings {}
 
 /**
- * Creates one of a fixed list of members in this process. It does nothing until `start()` is called. Throws a ZabError
- * with code BAD_OPTIONS for an invalid option, and emits a warning for an unknown one.
+ * Creates one of a fixed list of members in this process. Most applications want the next form, a fleet. This one does
+ * nothing until `start()` is called. Throws a ZabError with code BAD_OPTIONS for an invalid option, and emits a warning
+ * for an unknown one.
  */
 export function createEnsembleNode<Procedures = any>(options: EnsembleNodeOptions): EnsembleNode<Procedures>;
 /**

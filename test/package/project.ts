@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../examples/support/ports.ts';
 
 /** The repository. */
 export const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -43,13 +42,10 @@ export function install(folder: string, source: string): { installed: string; pr
   return { installed: join(folder, 'node_modules', 'zab-ensemble'), printed };
 }
 
-/** Runs the first example of the manual that came with the package, on ports that are free. Returns what it prints. */
+/** Runs the first example of the manual that came with the package. Returns what it prints. */
 export async function runFirstExample(folder: string, installed: string): Promise<string> {
   const [, example] =
     readFileSync(join(installed, 'docs/getting-started/first-server.md'), 'utf8').match(/^```ts\n(.*?)^```$/ms) ?? [];
-  const [quorumPort, electionPort] = await freePorts(2);
-  // In one go: a free port may have the digits of the other.
-  const onFreePorts = example.replace(/2888|3888/g, (port) => `${port === '2888' ? quorumPort : electionPort}`);
-  writeFileSync(join(folder, 'example.js'), onFreePorts);
+  writeFileSync(join(folder, 'example.js'), example);
   return run(folder, NODE, 'example.js');
 }

@@ -72,7 +72,7 @@ function moduleOf(thread: unknown): string | null {
 }
 
 /**
- * Starts the thread of a replica. It prefers the installed file, which has a source map and shares its classes with a
+ * Starts the thread of a replica. It prefers the installed file, which shares its classes with a
  * `thread.module` that imports the package.
  */
 export function startThread(name: string, start: ThreadStart, warn: Warn): ReplicaLink {
