@@ -4,6 +4,7 @@ import { resolveServers } from '../membership/resolve-servers.ts';
 import { MAX_SERVER_ID } from '../session/session-id.ts';
 import type { Plaintext } from '../transport/fleet-sockets.ts';
 import { type JsonLimits, parseLimitedJson } from '../util/json.ts';
+import { type Check, integer, listOf, optional, shape } from '../util/shape.ts';
 import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import { isEnsembleId } from '../zab/identity.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';
@@ -78,30 +79,6 @@ export const addressOf = ({ host, quorumPort }: ServerSpec): Address => ({ host,
 
 export const formatAddress = ({ host, port }: Address): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
-type Check = (value: unknown) => boolean;
-
-const integer =
-  (min: number, max = Number.MAX_SAFE_INTEGER): Check =>
-  (value) =>
-    Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
-
-const optional =
-  (check: Check): Check =>
-  (value) =>
-    value === undefined || check(value);
-
-const listOf =
-  (check: Check, max = MAX_INSTANCES): Check =>
-  (value) =>
-    Array.isArray(value) && value.length <= max && value.every(check);
-
-const shape =
-  (checks: Readonly<Record<string, Check>>): Check =>
-  (value) =>
-    typeof value === 'object' &&
-    value !== null &&
-    Object.entries(checks).every(([name, check]) => check((value as Record<string, unknown>)[name]));
-
 /** Excludes the characters that would change the meaning of a configuration line. */
 export const isHost: Check = (value) => typeof value === 'string' && /^[\w.:%-]{1,255}$/.test(value);
 
@@ -138,7 +115,7 @@ export const isInstanceState = shape(STATE) as (value: unknown) => value is Inst
 /** Unknown fields are allowed, for later releases. */
 export const isInstanceStatus = shape({
   ...STATE,
-  leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId) })),
+  leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId, MAX_INSTANCES) })),
   isLeaving: optional(isFlag),
   isTentative: optional(isFlag),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
@@ -147,7 +124,7 @@ export const isInstanceStatus = shape({
   seq: integer(0),
   host: optional(isHost),
   port: isPort,
-  known: listOf(isKnown),
+  known: listOf(isKnown, MAX_INSTANCES),
   source: optional(isHost),
 }) as (value: unknown) => value is InstanceStatus;
 
