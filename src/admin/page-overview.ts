@@ -5,6 +5,7 @@ import type { ServiceHost } from '../node/service.ts';
 import type { LearnerReport } from '../replica/hooks.ts';
 import type { Caller } from './caller.ts';
 import { failuresTolerated } from './fault-tolerance.ts';
+import { type FleetOverview, fleetOverview } from './fleet-overview.ts';
 import type { PageArchive } from './page-archive.ts';
 import { hasTree } from './page-error.ts';
 import { operators } from './policy.ts';
@@ -47,30 +48,66 @@ export async function overview(
   query: (server: ServerSpec) => Promise<MemberState>,
 ): Promise<unknown> {
   const { node, report } = host;
-  const { servers } = node.members;
-  const [isRepairing, states] = await Promise.all([
-    node.serving ? false : (archive?.isRepairing().catch(() => null) ?? null),
-    Promise.all(servers.map((server) => (server.id === node.id ? undefined : query(server)))),
-  ]);
   const canMonitor = operators('mntr')(caller, host) === undefined;
-  const learners = canMonitor && node.role === 'leading' ? report.learners : undefined;
-  const members = servers.map((server, i): Member => {
-    const state = states[i];
-    const facts = state === undefined ? ownFacts(host) : factsOf(server, state, learners, node.leaderId);
-    return { id: server.id, host: server.host, ...facts };
-  });
+  const fleet = host.fleet();
+  const [isRepairing, membership] = await Promise.all([
+    node.serving ? false : (archive?.isRepairing().catch(() => null) ?? null),
+    fleet === undefined
+      ? staticMembership(host, canMonitor, query)
+      : fleetOverview(host, fleet, canMonitor).then((view) => fleetMembership(host, view)),
+  ]);
   return {
     ...status(host),
     ensembleId: node.ensembleId ?? null,
     zxid: hasTree(host) ? formatZxid(report.lastZxid) : null,
     version: report.version,
     time: Date.now(),
-    members,
-    tolerated: tolerated(servers, members, canMonitor && node.serving ? node.metrics().failuresTolerated : undefined),
+    ...membership,
     isRepairing,
-    synchronising: (learners ?? []).flatMap(({ id, isActive }) => (isActive || id === null ? [] : [id])),
     metrics: canMonitor ? metricsOf(host) : null,
   };
+}
+
+interface Membership {
+  readonly members: readonly Member[];
+  readonly tolerated: { readonly least: number; readonly most: number };
+  readonly synchronising: readonly number[];
+  readonly fleet: FleetOverview | null;
+}
+
+async function staticMembership(
+  host: ServiceHost,
+  canMonitor: boolean,
+  query: (server: ServerSpec) => Promise<MemberState>,
+): Promise<Membership> {
+  const { node, report } = host;
+  const { servers } = node.members;
+  const states = await Promise.all(servers.map((server) => (server.id === node.id ? undefined : query(server))));
+  const learners = canMonitor && node.role === 'leading' ? report.learners : undefined;
+  const members = servers.map((server, i): Member => {
+    const state = states[i];
+    const facts = state === undefined ? ownFacts(host) : factsOf(server, state, learners, node.leaderId);
+    return { id: server.id, host: server.host, ...facts };
+  });
+  const synchronising = (learners ?? []).flatMap(({ id, isActive }) => (isActive || id === null ? [] : [id]));
+  return { members, tolerated: tolerated(servers, members, null), synchronising, fleet: null };
+}
+
+/** The page needs only `fleet`. The other fields are derived from it, for programs that read any server's overview. */
+function fleetMembership(host: ServiceHost, fleet: FleetOverview): Membership {
+  const { node } = host;
+  const { servers } = node.members;
+  const members = servers.map(({ id, host: name, role }): Member => {
+    if (id === node.id) return { id, host: name, ...ownFacts(host) };
+    const problems = fleet.instances.find((instance) => instance.id === id)?.problems;
+    const absence = problems?.find((problem) => problem === 'down' || problem === 'synchronising');
+    const mode = id === fleet.leaderId ? 'leader' : role === 'observer' ? role : 'follower';
+    const isUp = problems || mode === 'leader' ? absence === undefined : null;
+    const status = absence === 'down' ? 'not connected' : (absence ?? (isUp ? mode : 'unknown'));
+    return { id, host: name, status, isUp, zxid: null, clients: null };
+  });
+  const synchronising = fleet.instances.flatMap(({ id, problems }) => (problems?.includes('synchronising') ? id : []));
+  return { members, tolerated: tolerated(servers, members, fleet.failuresTolerated), synchronising, fleet };
 }
 
 type MemberFacts = Omit<Member, 'id' | 'host'>;
@@ -114,9 +151,9 @@ function factsOf(
 function tolerated(
   servers: readonly ServerSpec[],
   members: readonly Member[],
-  ofFleet: number | undefined,
-): { readonly least: number; readonly most: number } {
-  if (ofFleet !== undefined) return { least: ofFleet, most: ofFleet };
+  ofFleet: number | null,
+): Membership['tolerated'] {
+  if (ofFleet !== null) return { least: ofFleet, most: ofFleet };
   const assuming = (isUp: boolean): number =>
     failuresTolerated(servers, (id) => members.find((member) => member.id === id)?.isUp ?? isUp);
   return { least: assuming(false), most: assuming(true) };

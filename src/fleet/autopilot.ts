@@ -5,6 +5,7 @@ import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import { asError } from '../util/assert.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
+import { diagnose } from './diagnosis.ts';
 import { HealthHistory } from './health.ts';
 import { type Change, type FleetView, failuresTolerated, isHandoverPending, nextChange, voterIds } from './policy.ts';
 
@@ -38,6 +39,7 @@ export class Autopilot {
   /** The verdict, and the connections that were last pinged with it. */
   #announced = '';
   #isOversized = false;
+  #completedChanges = 0;
 
   constructor(host: AutopilotHost) {
     this.#host = host;
@@ -63,6 +65,7 @@ export class Autopilot {
       if (change !== null) void this.#apply(change);
       const verdict = { failuresTolerated: failuresTolerated(view), released: this.#released(view) };
       replica.publish(verdict);
+      replica.reports.publish(() => diagnose(view, survey, guidance));
       const before = this.#announced;
       this.#announced = JSON.stringify([verdict, survey.progress.map(({ id, connection }) => [id, connection < 0])]);
       if (this.#announced !== before) replica.ping();
@@ -89,7 +92,7 @@ export class Autopilot {
 
   /** The change is conditional on the membership from which it was computed, and is abandoned when the term ends. */
   async #apply({ servers, reason }: Change): Promise<void> {
-    const { node, clock, logger } = this.#host;
+    const { node, replica, clock, logger } = this.#host;
     const { signal } = this.#stop;
     const { version, servers: before } = node.members;
     const [voters, current] = [voterIds(servers), voterIds(before)];
@@ -99,17 +102,29 @@ export class Autopilot {
       const added = voters.find((id) => !current.includes(id));
       if (this.#nextVoters.length > 0) await this.#confirm(voters, added);
       logger('info', `autopilot: ${reason}`, { server: node.id });
+      this.#record(reason);
+      // A leader that gives up its vote has no later chance to pass the decision on.
+      if (!voters.includes(node.id)) replica.ping();
       await node.reconfigure({ servers }, { version, signal });
+      this.#completedChanges++;
       this.#changeAt = 0;
       this.#wakeup.notify();
     } catch (error) {
       this.#changeAt = clock.now() + RETRY_DELAY;
       const { message } = asError(error);
-      if (!signal.aborted && this.#throttle.admits(message, clock.now()))
+      if (signal.aborted) return;
+      this.#record(reason, message);
+      if (this.#throttle.admits(message, clock.now()))
         logger('warn', `autopilot: ${reason} failed, and will be retried: ${message}`, { server: node.id });
     } finally {
       this.#nextVoters = [];
     }
+  }
+
+  #record(text: string, failure?: string): void {
+    const { node, replica, clock } = this.#host;
+    const { epoch, id: leaderId } = node;
+    replica.reports.record({ epoch, step: this.#completedChanges, leaderId, time: clock.wall(), text, failure });
   }
 
   /**

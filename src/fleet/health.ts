@@ -12,6 +12,7 @@ interface Course {
   /** When it came up or went down. */
   since: number;
   failures: number;
+  hasHungDisk?: boolean;
   /** Since when it has had strangers; undefined if it has none. */
   estrangedAt?: number;
   /** The last report on its connection. */
@@ -55,6 +56,7 @@ export class HealthHistory {
         isFlapping: failures > 1 && (up === undefined || duration < probation),
         hasDeparted: departed.has(id),
         isSynchronising: survey.synchronising.includes(id),
+        hasHungDisk: course.hasHungDisk === true,
         strangers,
         estrangedFor: now - (course.estrangedAt ?? now),
         spec: report?.spec ?? discovered?.spec ?? member,
@@ -79,5 +81,6 @@ function advance(course: Course, current: Progress | undefined, member: ServerSp
     course.since = now;
   } else if (up !== undefined && now - course.since >= FAILURE_MEMORY) course.failures = 0;
   course.up = up;
+  course.hasHungDisk = up === undefined && (course.hasHungDisk || current?.lateBecause === 'hung disk');
   if (up !== undefined || current?.report !== undefined) course.report = current?.report;
 }

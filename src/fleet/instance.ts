@@ -392,6 +392,7 @@ class Instance {
       const isRecorded = this.#record.hasServed && this.#record.ensemble?.id === membership.ensembleId;
       // It might serve all the same, but a rollout must stop here.
       const mismatch = this.#encryption.mismatchWith(this.#peers.round.peers);
+      membership.holdBack(mismatch !== undefined);
       if (node.serving && !isRecorded)
         await this.#store({ ...this.#record, hasServed: true, ensemble: membership.state.ensemble });
       else if (membership.isActive && mismatch === undefined) return node;

@@ -47,6 +47,7 @@ export class Membership {
   #failuresTolerated = 0;
   #guidance = '';
   #isLeaving = false;
+  #isHeldBack = false;
   #isNew: boolean;
 
   constructor(host: MembershipHost) {
@@ -108,6 +109,13 @@ export class Membership {
     if (hasChanged) node.emit('failuresTolerated', this.#failuresTolerated);
   }
 
+  /** Keeps this instance unready even if it serves as a member, or ends that. */
+  holdBack(isHeldBack: boolean): void {
+    if (isHeldBack === this.#isHeldBack) return;
+    this.#isHeldBack = isHeldBack;
+    this.update();
+  }
+
   /** Reports the shutdown to the leader, which then passes this instance's vote on, if it can. */
   leave(): void {
     const { node, peers, replica } = this.#host;
@@ -167,7 +175,7 @@ export class Membership {
     ];
     const { name, secrets, voters, replaceAfter, stableAfter } = fleet;
     const own = { isNew: this.#isNew, plaintext: this.#host.plaintext(), failuresTolerated: this.#failuresTolerated };
-    const guidance = { ...own, addresses, config, instances };
+    const guidance = { ...own, isHeldBack: this.#isHeldBack, addresses, config, instances };
     const before = this.#guidance;
     this.#guidance = JSON.stringify(guidance);
     if (this.#guidance !== before)

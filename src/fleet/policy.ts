@@ -25,6 +25,8 @@ export interface InstanceHealth {
   readonly hasDeparted: boolean;
   /** Whether it is receiving the leader's history. It is not up before it has that. */
   readonly isSynchronising: boolean;
+  /** Whether it went down because of a late disk write. */
+  readonly hasHungDisk: boolean;
   /** The voters that are up but cut off from it, and for how many ms there have been any. */
   readonly strangers: readonly number[];
   readonly estrangedFor: number;
@@ -79,6 +81,12 @@ export function isHandoverPending(view: FleetView): boolean {
   return voters.some((voter) => voter.isLeaving && isPresent(voter)) && (hasSpare || canShrink);
 }
 
+/** Whether an instance without a vote can be given a role. */
+export const isSpare = ({ isUp, isLeaving, spec }: InstanceHealth): boolean => isUp && !isLeaving && spec !== undefined;
+
+export const isStable = ({ duration, isFlapping }: InstanceHealth, { stableAfter }: FleetView): boolean =>
+  duration >= stableAfter && !isFlapping;
+
 const isSound = ({ isUp, isFlapping, isLeaving }: InstanceHealth): boolean => isUp && !isFlapping && !isLeaving;
 
 const votersOf = ({ members, instances }: FleetView): InstanceHealth[] =>
@@ -88,7 +96,7 @@ function* candidateChanges(view: FleetView): Generator<Change> {
   const { members, instances } = view;
   const voters = votersOf(view);
   const others = instances.filter((instance) => !voters.includes(instance));
-  const spares = others.filter(({ isUp, isLeaving, spec }) => isUp && !isLeaving && spec !== undefined);
+  const spares = others.filter(isSpare);
   const flaws = ({ isFlapping, strangers }: InstanceHealth): number => (isFlapping ? voters.length : strangers.length);
   spares.sort((a, b) => flaws(a) - flaws(b) || b.duration - a.duration || a.id - b.id);
   yield* voterChanges(view, voters, spares);
@@ -117,7 +125,7 @@ function* voterChanges(view: FleetView, voters: InstanceHealth[], spares: Instan
     id === leaderId ? 3 : !isUp ? 0 : isFlapping ? 1 : 2;
   voters.sort((a, b) => rank(a) - rank(b));
   const gone = voters.filter((voter) => isGone(voter, view));
-  const stable = spares.filter(({ duration, isFlapping }) => duration >= view.stableAfter && !isFlapping);
+  const stable = spares.filter((spare) => isStable(spare, view));
   if (voters.length > view.voters) {
     for (const voter of gone) yield removal(members, voter);
     for (const voter of voters)
@@ -235,8 +243,11 @@ function withRole(servers: readonly ServerSpec[], instance: InstanceHealth, role
   return [...without(servers, instance), { ...entry, role }];
 }
 
-const stateOf = ({ isLeaving, isFlapping, duration }: InstanceHealth): string =>
-  isLeaving ? 'is shutting down' : isFlapping ? 'keeps failing' : `has been down for ${Math.round(duration)} ms`;
+function stateOf({ isLeaving, isFlapping, hasHungDisk, duration }: InstanceHealth): string {
+  if (isLeaving) return 'is shutting down';
+  if (isFlapping) return 'keeps failing';
+  return `has been down for ${Math.round(duration)} ms${hasHungDisk ? ' (hung disk)' : ''}`;
+}
 
 const removal = (members: readonly ServerSpec[], voter: InstanceHealth): Change => ({
   servers: without(members, voter),

@@ -15,6 +15,7 @@ import { frozenLong, ZXID_NONE } from '../model/zxid.ts';
 import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { SavedState } from '../replica/restore.ts';
+import type { Surveyed } from '../replica/survey.ts';
 import { Access } from '../session/access.ts';
 import { Authentication } from '../session/authentication.ts';
 import { CallSettler } from '../session/call-settler.ts';
@@ -67,6 +68,10 @@ export interface Engine extends ReplicaControl {
    */
   stop(done: () => void): void;
   metrics(): Record<string, number>;
+  /** Tells a node in another thread, which answers the readiness probes. */
+  shutdownBegun?(): void;
+  /** Set for an instance of a fleet, unless the replica is in another thread. */
+  readonly surveyed?: Surveyed;
   /** The open ports, if they belong to a node in another thread. */
   readonly ports?: EnsembleNode['ports'];
 }
@@ -150,6 +155,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#sessions = new Sessions(options, host, this.#watches, this.listenerFailed, (id, state) =>
       this.emit('session', id, state),
     );
+    this.#sessions.drain.signal.addEventListener('abort', () => this.#engine.shutdownBegun?.());
     this.#port = new ClientPort(options, host, this.#events);
     this.#servesClients = this.#port.isEnabled;
     this.#guests = guests?.(host) ?? null;
@@ -166,6 +172,9 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       fourLetterWords: options.port.fourLetterWords,
       audit: options.audit,
       logger: options.logger,
+      clock: options.clock,
+      fleet: () => this.#engine.surveyed,
+      isStopping: () => this.isStopping,
       listening: this.#listening,
       openSession: (ids, call) => this.#openSessionAs(ids, call),
       restore,

@@ -5,6 +5,8 @@ import type { Session } from '../api/session.ts';
 import type { PortView } from '../client-port/port-view.ts';
 import type { Id } from '../model/records.ts';
 import type { SavedState } from '../replica/restore.ts';
+import type { Surveyed } from '../replica/survey.ts';
+import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Access } from '../session/access.ts';
 import type { Audit } from '../session/audit.ts';
@@ -23,6 +25,11 @@ export interface ServiceHost {
   /** Null if the audit log is disabled. */
   readonly audit: Audit | null;
   readonly logger: Logger;
+  readonly clock: Clock;
+  /** Undefined unless the node is an instance of a fleet, and has its replica in this thread. */
+  fleet(): Surveyed | undefined;
+  /** Whether a stop or a shutdown has begun. */
+  isStopping(): boolean;
   /** Reports the port that the service has opened. */
   listening(name: PortName, port: number): void;
   /** Opens a session of this process whose requests have the rights of `ids`. */

@@ -6,6 +6,7 @@ import type { LearnerHandle } from '../zab/learner-handle.ts';
 import { Packet, type PingMessage } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
 import type { Peer } from '../zab/peer.ts';
+import { FleetReports } from './fleet-reports.ts';
 import { type Guidance, NO_VERDICT, type Verdict } from './guidance.ts';
 import {
   FAILURE_MEMORY,
@@ -50,6 +51,7 @@ export class FleetLinks implements Surveyed {
   /** See {@link Guided.verdict}. */
   verdict: Verdict | null = NO_VERDICT;
   readonly contacts: VoterContacts;
+  readonly reports = new FleetReports();
   readonly #peer: Peer;
   readonly #host: FleetLinksHost;
   readonly #links = new Map<LinkToken, LinkState>();
@@ -78,12 +80,16 @@ export class FleetLinks implements Surveyed {
     this.contacts = new VoterContacts(peer);
   }
 
-  get #patience(): number {
+  get patience(): number {
     return PATIENCE * this.#peer.config.tickTime;
   }
 
+  get isCutOff(): boolean {
+    return this.#leader !== undefined && this.#host.now() - this.#leader.pingedAt > this.patience;
+  }
+
   get #isStalled(): boolean {
-    return this.#peer.now - this.#host.writingSince() > this.#patience;
+    return this.#peer.now - this.#host.writingSince() > this.patience;
   }
 
   get #isLeader(): boolean {
@@ -96,9 +102,11 @@ export class FleetLinks implements Surveyed {
   sending(link: LinkToken, ping: PingMessage): PingMessage {
     const isReply = ping.touches !== null;
     const news = isReply ? [this.guidance, this.contacts.unreached, this.#pauses, this.#isStalled] : [this.verdict];
-    if (this.#told.get(link)?.every((told, i) => told === news[i])) return ping;
+    const report = isReply ? this.reports.toLeader() : this.reports.toLearner(link);
+    if (report === undefined && this.#told.get(link)?.every((told, i) => told === news[i])) return ping;
     this.#told.set(link, news);
-    return { ...ping, extension: { ...ping.extension, ...(isReply ? this.#ownReport() : this.#verdictFor(link)) } };
+    const state = isReply ? this.#ownReport() : this.#verdictFor(link);
+    return { ...ping, extension: { ...ping.extension, ...state, ...report } };
   }
 
   received(link: LinkToken, ping: PingMessage): void {
@@ -109,6 +117,7 @@ export class FleetLinks implements Surveyed {
       this.#links.set(link, state);
     }
     state.pingedAt = now;
+    if (ping.touches === null && ping.extension !== undefined) this.reports.fromLeader(ping.extension);
     if (ping.touches === null) this.#pinged(link, state, ping.extension);
     else this.#answered(link, state, ping);
   }
@@ -128,10 +137,12 @@ export class FleetLinks implements Surveyed {
     if (this.#links.get(link) === this.#leader) this.#leader = undefined;
     this.#links.delete(link);
     this.#told.delete(link);
+    this.reports.forget(link);
   }
 
   servingChanged(serving: boolean): void {
     this.#tickedAt = Number.POSITIVE_INFINITY;
+    this.reports.withdraw();
     if (!serving) this.#setVerdict(NO_VERDICT);
     // Only the leader sees who returns.
     else if (!this.#isLeader) this.#departed.clear();
@@ -149,13 +160,14 @@ export class FleetLinks implements Surveyed {
     this.#tickedAt = clockTime;
     if (gap <= config.leaderTimeout || gap <= app.longestStall()) return;
     this.#pauses++;
+    this.reports.withdraw();
     this.#resumedAt = this.#host.now();
     this.#adoptVerdict();
   }
 
   /** Must be called twice per tick. */
   check(): void {
-    if (!this.#isLeader && this.#peer.serving) this.contacts.probe(this.#patience);
+    if (!this.#isLeader && this.#peer.serving) this.contacts.probe(this.patience);
     this.#probeDisk();
     this.#adoptVerdict();
   }
@@ -177,7 +189,7 @@ export class FleetLinks implements Surveyed {
   }
 
   #isAlive({ pingedAt }: LinkState): boolean {
-    return pingedAt > this.#resumedAt && this.#host.now() - pingedAt <= this.#patience;
+    return pingedAt > this.#resumedAt && this.#host.now() - pingedAt <= this.patience;
   }
 
   #setVerdict(verdict: Verdict | null): void {
@@ -229,6 +241,7 @@ export class FleetLinks implements Surveyed {
   #answered(link: LinkToken, state: LinkState, { zxid, extension }: PingMessage): void {
     state.zxid = zxid;
     if (extension?.leaving === undefined) return;
+    this.reports.fromLearner(link, extension);
     const sender = this.#peer.learners.get(link)?.serverId;
     const spec = serversIn(extension.entry ?? '')?.find(({ id }) => id === sender);
     const {
@@ -252,10 +265,17 @@ export class FleetLinks implements Surveyed {
   survey(): Survey {
     const { learners, history, config } = this.#peer;
     const now = this.#host.now();
-    const horizon = now - this.#patience;
+    const horizon = now - this.patience;
     const mark = this.#marks.add(history, now, horizon);
     const behindSince = this.#host.writingSince();
-    const own = { id: config.id, connection: 0, isFollower: true, isTimely: behindSince >= horizon, behindSince };
+    const own: Progress = {
+      id: config.id,
+      connection: 0,
+      isFollower: true,
+      isTimely: behindSince >= horizon,
+      lateBecause: 'hung disk',
+      behindSince,
+    };
     const others = [...learners.values()].flatMap((learner) => this.#progressOf(learner, mark, horizon) ?? []);
     for (const { serverId } of learners.values()) this.#departed.delete(serverId as number);
     for (const id of this.#departed) if (!config.ensemble.ids.has(id)) this.#departed.delete(id);
@@ -270,7 +290,8 @@ export class FleetLinks implements Surveyed {
     if (phase !== 'active') return undefined;
     const state = this.#links.get(link);
     const id = serverId as number;
-    if (state === undefined) return { id, connection: -1, isFollower, isTimely: false, behindSince: 0 };
+    if (state === undefined)
+      return { id, connection: -1, isFollower, isTimely: false, lateBecause: 'synchronising', behindSince: 0 };
     const { connection, report } = state;
     state.joined ??= mark;
     // An observer of release 0.3.0 acknowledges only pings.
@@ -281,6 +302,7 @@ export class FleetLinks implements Surveyed {
       connection,
       isFollower,
       isTimely: this.#isAlive(state) && behindSince >= horizon && report?.isStalled !== true,
+      lateBecause: !this.#isAlive(state) ? 'down' : report?.isStalled ? 'hung disk' : 'lagging',
       behindSince,
       report,
     };

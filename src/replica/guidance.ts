@@ -25,6 +25,8 @@ export interface Guidance extends FleetLogin {
   readonly plaintext: Plaintext;
   /** Whether this server id has never served, so that an empty history cannot mean lost writes. */
   readonly isNew: boolean;
+  /** Whether the start waits even if this server is a member, because its secrets do not suit the fleet. */
+  readonly isHeldBack: boolean;
   /** The current addresses of this server and of others. They override those in the configuration. */
   readonly addresses: readonly ServerAddress[];
   /** The latest committed configuration that another server of the ensemble has reported. */

@@ -1,6 +1,8 @@
 import type Long from 'long';
 import { compareZxid, maxZxid, zxidEquals } from '../model/zxid.ts';
+import type { Problem } from '../zab/extension.ts';
 import type { History } from '../zab/history.ts';
+import type { FleetReports } from './fleet-reports.ts';
 import type { Guidance, InstanceReport, Verdict } from './guidance.ts';
 
 /** For how long a failure counts against an instance, in ms. */
@@ -27,6 +29,8 @@ export interface Progress {
   readonly isFollower: boolean;
   /** Whether it answers pings and acknowledges writes in time. */
   readonly isTimely: boolean;
+  /** The cause, if it is not timely. */
+  readonly lateBecause: Problem;
   /** It has every write on disk that was made before this time. Infinity if it has them all. */
   readonly behindSince: number;
   /** What it has said on its connection. Undefined for the leader, and for an instance of release 0.3.0. */
@@ -45,9 +49,16 @@ export interface Survey {
   readonly synchronising: readonly number[];
 }
 
-/** The calls from the autopilot into the replica, which is in the same thread. */
+/** The calls from the autopilot and the HTTP ports into the replica, which is in the same thread. */
 export interface Surveyed {
   readonly guidance: Guidance;
+  readonly reports: FleetReports;
+  /** Null while this server follows a leader of release 0.3.0. */
+  readonly verdict: Verdict | null;
+  /** How long a ping or a write can stay unanswered, in ms. */
+  readonly patience: number;
+  /** Whether this server's leader has been silent for longer than that. */
+  readonly isCutOff: boolean;
   survey(): Survey;
   /** Has no effect unless this server leads. The learners get it with their next ping. */
   publish(verdict: Verdict): void;

@@ -75,6 +75,8 @@ export type ToReplica =
   | { readonly kind: 'guide'; readonly guidance: Guidance }
   | { readonly kind: 'readBatch'; readonly id: number; readonly query: LogQuery }
   | { readonly kind: 'start' }
+  /** The application has begun its shutdown. */
+  | { readonly kind: 'shutdownBegun' }
   | { readonly kind: 'stop' }
   /** Acknowledges this many bytes of packets. */
   | { readonly kind: 'read'; readonly bytes: number }

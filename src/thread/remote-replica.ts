@@ -110,6 +110,10 @@ export class RemoteReplica implements Engine, Guided {
     this.#options.clock.defer(() => done(null));
   }
 
+  shutdownBegun(): void {
+    if (!this.#hasEnded) this.#link?.post({ kind: 'shutdownBegun' });
+  }
+
   stop(done: () => void): void {
     const link = this.#link;
     if (link === null) return this.#options.clock.defer(done);

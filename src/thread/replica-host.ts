@@ -87,6 +87,8 @@ export class ReplicaHost {
         return this.#engine.guide?.(message.guidance);
       case 'start':
         return this.#start();
+      case 'shutdownBegun':
+        return void this.#node.shutdownSequence.drain();
       case 'stop':
         this.#node.stop();
         return;

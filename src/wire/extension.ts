@@ -1,14 +1,36 @@
+import { listOf, optional, shape } from '../util/shape.ts';
 import type { Extension } from '../zab/extension.ts';
 import { isEnsembleId } from '../zab/identity.ts';
 
 /** Marks an extension on the wire (docs/internals/protocol/extension.md). */
 export const EXTENSION_SCHEME = 'zab-ensemble';
 const MAX_LENGTH = 4096;
+/** The further characters that an extension can have if it carries a fleet's decisions and health. */
+export const MAX_REPORT_LENGTH = 200_000;
 
 const isText = (value: unknown): boolean => typeof value === 'string' && /^[ -~]*$/.test(value);
 const isFlag = (value: unknown): boolean => typeof value === 'boolean';
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 const isUint32 = (value: unknown): boolean => typeof value === 'number' && value >>> 0 === value;
+const isString = (value: unknown): boolean => typeof value === 'string';
+
+/** A later release can add roles and problems. */
+const isDiagnosis = shape({
+  id: isCount,
+  address: (value) => value === null || isString(value),
+  role: isText,
+  isSpare: isFlag,
+  problems: listOf(isText),
+  cutOffFrom: listOf(isCount),
+});
+const isDecision = shape({
+  epoch: isUint32,
+  step: isCount,
+  leaderId: isCount,
+  time: Number.isFinite,
+  text: isString,
+  failure: optional(isString),
+});
 
 const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   ensemble: isEnsembleId,
@@ -40,14 +62,18 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   pauses: isUint32,
   leaderRestarts: isUint32,
   run: isUint32,
-  unreached: (value) => Array.isArray(value) && value.every(isUint32),
+  unreached: listOf(isUint32),
   failuresTolerated: isUint32,
   released: isFlag,
+  decisions: listOf(isDecision),
+  inquiry: isCount,
+  health: shape({ targetVoters: isCount, failuresTolerated: isCount, instances: listOf(isDiagnosis) }),
 };
 
 /** Undefined if the text is malformed. Unknown fields are dropped: a later release may have added them. */
 export function parseExtension(text: string): Extension | undefined {
-  if (text.length > MAX_LENGTH || !text.startsWith('{')) return undefined;
+  const limit = MAX_LENGTH + (text.includes('"decisions":') ? MAX_REPORT_LENGTH : 0);
+  if (text.length > limit || !text.startsWith('{')) return undefined;
   let given: Record<string, unknown>;
   try {
     given = JSON.parse(text);

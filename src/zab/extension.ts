@@ -82,4 +82,45 @@ export interface Extension {
   readonly failuresTolerated?: number;
   /** Whether this learner is shutting down and need not wait any longer. */
   readonly released?: boolean;
+  /** The decisions that it has not yet sent on this link. */
+  readonly decisions?: readonly Decision[];
+
+  // With a PING in a fleet, on demand:
+  /** From a learner: the number of a request for `health`. From the leader: the request that it answers. */
+  readonly inquiry?: number;
+  readonly health?: FleetHealth;
+}
+
+/** Why an instance is unhealthy (docs/operations/admin-page.md#a-fleet). */
+export type Problem = 'down' | 'synchronising' | 'hung disk' | 'lagging' | 'flapping' | 'cut off' | 'shutting down';
+
+export interface InstanceDiagnosis {
+  readonly id: number;
+  /** That of its discovery port, if the leader knows it. */
+  readonly address: string | null;
+  readonly role: 'voter' | 'observer' | 'non-member';
+  /** Whether it could take over a vote now. */
+  readonly isSpare: boolean;
+  readonly problems: readonly Problem[];
+  /** The voters that it does not reach, although they are up. */
+  readonly cutOffFrom: readonly number[];
+}
+
+/** A fleet as its leader sees it. */
+export interface FleetHealth {
+  readonly targetVoters: number;
+  readonly failuresTolerated: number;
+  readonly instances: readonly InstanceDiagnosis[];
+}
+
+/** A change of the membership that an autopilot has attempted. */
+export interface Decision {
+  /** The leader's epoch, and how many changes it had completed before. Together they order the decisions. */
+  readonly epoch: number;
+  readonly step: number;
+  readonly leaderId: number;
+  /** By the leader's clock, in ms since 1970. */
+  readonly time: number;
+  readonly text: string;
+  readonly failure?: string;
 }

@@ -283,7 +283,7 @@ const ROWS: Record<string, Row> = {
   '/metrics': metrics,
 };
 
-const ROUTES = [...adminRoutes({ port: 1 }, undefined), ...prometheusRoutes({ port: 1 })];
+const ROUTES = [...new Set([...adminRoutes({ port: 1 }, undefined), ...prometheusRoutes({ port: 1 })])];
 
 it('has a row for every route', () => {
   expect(Object.keys(ROWS).sort()).toEqual(ROUTES.map(({ paths }) => paths[0]).sort());

@@ -35,12 +35,12 @@ it.each<[string, Partial<ServerSpec>[]]>([
 
 describe('the overview of server 1 of three', () => {
   /** Server 2 leads unless `learners` is set. The client port of each other server is in the state `kind`. */
-  function overviewOf(kind: MemberState['kind'], learners?: object[], fleet?: number) {
+  function overviewOf(kind: MemberState['kind'], learners?: object[]) {
     const role = learners === undefined ? { role: 'following', leaderId: 2 } : { role: 'leading', leaderId: 1 };
     const members = { servers: serversOf([{}, {}, {}]) };
-    const node = { id: 1, serving: true, ...role, members, tree: {}, metrics: () => ({ failuresTolerated: fleet }) };
+    const node = { id: 1, serving: true, ...role, members, tree: {} };
     const report = { mode: 'any', lastZxid: ZXID_NONE, learners, connections: () => [], families: () => [] };
-    const host = { node, report } as unknown as ServiceHost;
+    const host = { node, report, fleet: () => undefined } as unknown as ServiceHost;
     return overview(host, { isServerOpen: true } as Caller, undefined, async () => ({ kind }) as MemberState);
   }
 
@@ -54,10 +54,6 @@ describe('the overview of server 1 of three', () => {
       members: [{}, {}, { status, zxid: null, clients: null }],
       tolerated: { least: Math.min(0, most), most },
     });
-  });
-
-  it("takes a fleet's figure from its autopilot", async () => {
-    expect(await overviewOf('unknown', undefined, 1)).toMatchObject({ tolerated: { least: 1, most: 1 } });
   });
 
   it('on the leader, uses its links and does not count a server that is synchronising', async () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { readiness } from '../../src/admin/readiness.ts';
 import { rotation } from '../sim/fleet/rollout.ts';
 import { type Deployment, type SimInstance, World } from '../sim/fleet/world.ts';
 
@@ -183,6 +184,7 @@ test.each<[Deployment['secret'], string]>([
     world.boot(instance);
     await world.kernel.sleep(20_000);
     expect(instance.isReady).toBe(false);
+    expect(readiness(instance.host!)).not.toBe('serving');
     expect(count(world, /waiting to start: the leader .* uses a secret that this instance does not have/)).not.toBe(0);
     await roll(world, { secret }, [instance]);
   }

@@ -35,6 +35,7 @@ function viewOf(rows: readonly Row[], voters = 3): FleetView {
       isFlapping: false,
       hasDeparted: false,
       isSynchronising: false,
+      hasHungDisk: false,
       strangers: [],
       estrangedFor: 0,
       spec: spec(row.id, row.at ?? row.id),

@@ -9,6 +9,32 @@ export interface MemberView {
   readonly clients: number | null;
 }
 
+export interface InstanceView {
+  readonly id: number;
+  readonly address: string | null;
+  readonly role: string;
+  readonly isSpare: boolean | null;
+  readonly problems: readonly string[] | null;
+  readonly cutOffFrom: readonly number[] | null;
+}
+
+export interface DecisionView {
+  readonly time: number;
+  readonly leaderId: number;
+  readonly text: string;
+  readonly failure?: string;
+}
+
+/** See src/admin/fleet-overview.ts. */
+export interface FleetView {
+  readonly state: 'current' | 'no quorum' | 'no answer' | 'old leader' | 'not permitted';
+  readonly leaderId: number | null;
+  readonly targetVoters: number | null;
+  readonly failuresTolerated: number | null;
+  readonly instances: readonly InstanceView[];
+  readonly decisions: readonly DecisionView[] | null;
+}
+
 export interface Status {
   readonly id: number;
   /** Null while the server does not serve. */
@@ -24,6 +50,8 @@ export interface Overview extends Status {
   readonly version: string;
   readonly time: number;
   readonly members: readonly MemberView[];
+  /** Null for static members. Absent if a load balancer has chosen an instance of release 0.3.0. */
+  readonly fleet?: FleetView | null;
   /** The bounds of the number of further failures that the quorum survives. -1 stands for no quorum. */
   readonly tolerated: { readonly least: number; readonly most: number };
   /** Whether this server is replacing a corrupt or diverged history. */

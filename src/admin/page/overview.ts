@@ -1,14 +1,15 @@
 import { fetchApi, type MemberView, type Metrics, type Overview } from './api.ts';
 import { Chart } from './charts.ts';
 import { card, fill, h, table } from './dom.ts';
+import { type Fact, factElement, unknown } from './facts.ts';
+import { FleetCards } from './fleet.ts';
 import { bytes, count, duration } from './format.ts';
 import { nextPoll } from './polling.ts';
 
-type Fact = readonly [name: string, value: HTMLElement | string, isWide?: boolean];
+/** How long the server can take to respond before the overview counts as out of date, in ms. */
+const TIMEOUT = 8000;
 
-const unknown = (): HTMLElement => h('span', { class: 'soft' }, 'unknown');
-
-/** The same for a narrow column. */
+/** An unknown value in a narrow column. */
 const unknownCell = (): HTMLElement => h('abbr', { class: 'soft', title: 'unknown' }, '?');
 
 const orUnknown = <T>(value: T | null, format: (value: T) => string = String): HTMLElement | string =>
@@ -23,22 +24,36 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
   const latency = new Chart('Recent write latency, ms', ['median', 'p99']);
   const disk = new Chart('Average log fsync time, ms', ['fsync']);
   const charts = h('div', { class: 'grid' }, rates.element, latency.element, disk.element);
-  fill(
-    main,
-    h('h1', {}, 'Ensemble'),
-    h('div', { class: 'grid' }, card('Members', members, health), card('This server', facts)),
-    charts,
-  );
+  const fleetCards = new FleetCards();
+  const layout = (isFleet: boolean): HTMLElement[] =>
+    isFleet
+      ? [
+          h('h1', {}, 'Fleet'),
+          ...fleetCards.elements,
+          h('div', { class: 'grid' }, card('This instance', facts, health)),
+        ]
+      : [
+          h('h1', {}, 'Ensemble'),
+          h('div', { class: 'grid' }, card('Members', members, health), card('This server', facts)),
+        ];
+  fill(main);
+  let wasFleet: boolean | undefined;
   let before: Overview | undefined;
   while (!signal.aborted) {
-    const now = await fetchApi<Overview>('overview', {}, signal);
-    fill(members, memberTable(now));
-    fill(health, ...healthFacts(now).map(factElement));
+    const now = await fetchApi<Overview>('overview', {}, AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT)]));
+    const { id, fleet, time, metrics } = now;
+    const isFleet = fleet != null;
+    if (isFleet !== wasFleet) fill(main, ...layout(isFleet), charts);
+    wasFleet = isFleet;
+    if (isFleet) fleetCards.show(fleet, id);
+    else fill(members, memberTable(now));
+    fill(health, !isFleet && factElement(['failures tolerated', toleranceOf(now)]), ...dataFacts(now).map(factElement));
     fill(facts, ...serverFacts(now).map(factElement));
-    const { time, metrics } = now;
     if (metrics === null)
       charts.replaceWith(h('p', { class: 'soft' }, 'Only super users can see the metrics of this server.'));
     else {
+      // Behind a load balancer, the previous counters can be those of another server.
+      if (before?.id !== id) before = undefined;
       const grown = (name: string): number | null => increase(before?.metrics?.[name], metrics[name]);
       const seconds = (time - (before?.time ?? time)) / 1000;
       const writes = grown('cnt_updatelatency');
@@ -58,9 +73,6 @@ const increase = (before: number | null | undefined, now: number | null): number
 
 const ratio = (amount: number | null, divisor: number | null): number | null =>
   amount === null || divisor === null || divisor <= 0 ? null : amount / divisor;
-
-const factElement = ([name, value, isWide]: Fact): HTMLElement =>
-  h('div', { class: isWide === true && 'wide' }, h('dt', {}, name), h('dd', {}, value));
 
 function memberTable({ members }: Overview): HTMLElement {
   const rows = members.map((member) => [
@@ -86,8 +98,7 @@ function lagOf({ zxid, isUp }: MemberView, members: readonly MemberView[]): HTML
   return own >> 32n === newest >> 32n ? count(Number(newest - own)) : unknownCell();
 }
 
-const healthFacts = (now: Overview): Fact[] => [
-  ['failures tolerated', toleranceOf(now)],
+const dataFacts = (now: Overview): Fact[] => [
   ['repair in progress', repairOf(now)],
   ['ensemble identity', now.ensembleId === null ? noIdentity(now) : h('code', {}, now.ensembleId)],
 ];
@@ -110,11 +121,11 @@ function repairOf({ isRepairing, synchronising, members }: Overview): HTMLElemen
   return members.every(({ isUp }) => isUp) ? 'none' : 'none on this server';
 }
 
-const serverFacts = ({ epoch, zxid, version, metrics }: Overview): Fact[] => [
+const serverFacts = ({ epoch, zxid, version, metrics, fleet }: Overview): Fact[] => [
   ...(metrics === null ? [] : measuredFacts(metrics)),
   ['epoch', orUnknown(epoch)],
   ['version', version.split(',')[0].replace('zab-ensemble-', '')],
-  ['last transaction', orUnknown(zxid), true],
+  ['last transaction', orUnknown(zxid), fleet == null],
 ];
 
 const measuredFacts = (metrics: Metrics): Fact[] => [

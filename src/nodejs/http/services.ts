@@ -1,8 +1,9 @@
 import { createServer } from 'node:net';
 import type { PageArchive } from '../../admin/page-archive.ts';
 import { anyone } from '../../admin/policy.ts';
+import { readiness } from '../../admin/readiness.ts';
 import { prometheusText } from '../../metrics/prometheus.ts';
-import type { Service, ServiceHost } from '../../node/service.ts';
+import type { Service } from '../../node/service.ts';
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
 import { portUnavailable } from '../../transport/open-port.ts';
 import { isLoopback } from '../../util/ip-address.ts';
@@ -21,10 +22,23 @@ export interface ServiceContext {
   needsCertificate(): boolean;
 }
 
+const probeRoute = (path: string, unreadyStatus: number): Route => ({
+  paths: [path],
+  policy: anyone,
+  isCrossSite: true,
+  answer: ({ host }) => {
+    const state = readiness(host);
+    const body = `${state}: server ${host.node.id}, ${host.node.role}\n`;
+    return { status: state === 'serving' ? 200 : unreadyStatus, body };
+  },
+});
+
+/** An orchestrator restarts a server that is not live, and routes no clients to one that is not ready. */
+const PROBES: readonly Route[] = [probeRoute('/livez', 200), probeRoute('/readyz', 503)];
+
 /** All routes of the admin port. If `commandUrl` makes two routes share a path, the later one wins. */
 export const adminRoutes = (options: AdminOptions, archive: PageArchive | undefined): Route[] => [
-  { paths: ['/livez'], policy: anyone, isCrossSite: true, answer: ({ host }) => health(false, host) },
-  { paths: ['/readyz'], policy: anyone, isCrossSite: true, answer: ({ host }) => health(true, host) },
+  ...PROBES,
   ...pageRoutes(archive, options.pageChanges ?? false),
   ...commandRoutes(options),
 ];
@@ -50,17 +64,9 @@ export function adminService(options: AdminOptions, { archive, ...access }: Serv
   };
 }
 
-/**
- * Liveness and readiness: an orchestrator restarts a server that is not live, and routes no clients to an unready one.
- */
-function health(wantsReady: boolean, { node, report }: ServiceHost): HttpResponse {
-  const isReady = report.mode !== null;
-  const body = `${isReady ? 'serving' : 'not serving'}: server ${node.id}, ${node.role}\n`;
-  return { status: isReady || !wantsReady ? 200 : 503, body };
-}
-
 /** All routes of the Prometheus port. */
 export const prometheusRoutes = ({ processMetrics = true }: PrometheusOptions): Route[] => [
+  ...PROBES,
   {
     paths: ['/metrics'],
     policy: anyone,

@@ -1,3 +1,4 @@
+import { fleetOverview } from '../../../src/admin/fleet-overview.ts';
 import { Violation } from '../../../src/testing/probes/probe.ts';
 import { type FleetResult, resultOf } from './run.ts';
 import { type SimInstance, World } from './world.ts';
@@ -37,6 +38,12 @@ export async function runLarge(seed: number, size: number, storyLines = 60): Pro
     const changes = proposals.length;
     await phase('idle', () => kernel.sleep(IDLE_TIME));
     if (world.epoch !== epoch || proposals.length !== changes) throw new Violation('Calm', 'an idle fleet has changed');
+    await phase('overview', async () => {
+      const host = observers()[0].host!;
+      const { state, instances } = await kernel.keepRunning(fleetOverview(host, host.fleet()!, true));
+      const healthy = instances.filter(({ problems }) => problems?.length === 0).length;
+      if (healthy !== size) throw new Violation('Visible', `an observer sees ${healthy} healthy instances (${state})`);
+    });
     await phase('leader lost', () => world.destroy(world.leader!, 'power'));
     await phase('a tenth lost', () => {
       for (const instance of observers().slice(0, tenth)) world.destroy(instance);

@@ -4,7 +4,7 @@ import { AutopilotService } from '../../../src/fleet/autopilot-service.ts';
 import { type InstanceHost, startInstance } from '../../../src/fleet/instance.ts';
 import { resolveFleet } from '../../../src/fleet/options.ts';
 import { LocalNode } from '../../../src/node/ensemble-node.ts';
-import type { Service } from '../../../src/node/service.ts';
+import type { Service, ServiceHost } from '../../../src/node/service.ts';
 import type { Guided } from '../../../src/replica/guidance.ts';
 import { resolveOptions } from '../../../src/replica/options.ts';
 import { Replica } from '../../../src/replica/replica.ts';
@@ -47,6 +47,8 @@ export interface SimInstance {
   node: EnsembleNode | null;
   /** The node that has its replica: with threads, the one in the replica's thread. */
   server: EnsembleNode | null;
+  /** What the HTTP ports of its last process would see. */
+  host?: ServiceHost;
   application: ApplicationThread;
   /** Whether the start of the running process has resolved. */
   isReady: boolean;
@@ -310,7 +312,9 @@ export class World implements Disposable {
 
   /** Observes the node that has the replica. */
   #observer(instance: SimInstance): Service {
-    const open: Service['open'] = ({ node }) => {
+    const open: Service['open'] = (host) => {
+      const { node } = host;
+      instance.host = host;
       instance.server = node;
       node.on('serving', (serving) => {
         if (serving) this.#serves(instance, node);

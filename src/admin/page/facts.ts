@@ -1,0 +1,9 @@
+import { h } from './dom.ts';
+
+/** An entry of a description list. */
+export type Fact = readonly [name: string, value: HTMLElement | string, isWide?: boolean];
+
+export const factElement = ([name, value, isWide]: Fact): HTMLElement =>
+  h('div', { class: isWide === true && 'wide' }, h('dt', {}, name), h('dd', {}, value));
+
+export const unknown = (): HTMLElement => h('span', { class: 'soft' }, 'unknown');
