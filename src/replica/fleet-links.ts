@@ -279,8 +279,8 @@ export class FleetLinks implements Surveyed {
     const others = [...learners.values()].flatMap((learner) => this.#progressOf(learner, mark, horizon) ?? []);
     for (const { serverId } of learners.values()) this.#departed.delete(serverId as number);
     for (const id of this.#departed) if (!config.ensemble.ids.has(id)) this.#departed.delete(id);
-    const synchronising = [...learners.values()].flatMap(({ phase, serverId }) =>
-      phase === 'active' ? [] : (serverId ?? []),
+    const synchronising = [...learners.values()].flatMap(({ phase, link, serverId }) =>
+      phase === 'active' && this.#links.has(link) ? [] : (serverId ?? []),
     );
     return { now, leaderId: config.id, progress: [own, ...others], departed: this.#departed, synchronising };
   }

@@ -45,7 +45,7 @@ export interface Survey {
   readonly progress: readonly Progress[];
   /** The members whose connection was closed at their end, as when a process exits, and that have not reconnected. */
   readonly departed: ReadonlySet<number>;
-  /** The learners that are connected, but not yet synchronised. */
+  /** The learners that are connected, but have not yet synchronised and answered their first ping. */
   readonly synchronising: readonly number[];
 }
 

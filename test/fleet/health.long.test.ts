@@ -2,23 +2,11 @@ import { expect, test } from 'vitest';
 import { voterIds } from '../../src/fleet/policy.ts';
 import { Lock } from '../../src/recipes/index.ts';
 import { Ailments } from '../sim/fleet/ailments.ts';
-import { type SimInstance, World, type WorldOptions } from '../sim/fleet/world.ts';
+import type { SimInstance, World } from '../sim/fleet/world.ts';
+import { restart, restartFarBehind, started, within, withRole } from './steps.ts';
 
 /* How the autopilot judges instances, and how soon it acts. All times are simulated. */
 
-/** Returns a fleet whose spares have been up for long enough to get a vote. */
-async function started(size: number, options: Partial<WorldOptions> = {}): Promise<World> {
-  const world = new World({ seed: 1, voters: 3, writes: true, ...options });
-  for (let i = 0; i < size; i++) world.boot(world.add());
-  await world.settle();
-  await world.kernel.sleep(2000);
-  return world;
-}
-
-const withRole = (world: World, role: string): SimInstance =>
-  world.instances.find(({ server }) => server?.role === role)!;
-const within = (world: World, ms: number, condition: () => boolean) =>
-  world.kernel.until(condition, ms, () => `${condition}`);
 const tolerated = ({ server }: SimInstance): number => server!.metrics().failuresTolerated;
 /** True while there is no leader. */
 const hasVote = (world: World, { id }: SimInstance): boolean =>
@@ -88,13 +76,6 @@ test('a vote does not move if the new voters would need a disk that has just hun
   await world.kernel.sleep(2500);
   expect(world.proposals).toHaveLength(changes);
 });
-
-async function restart(world: World, instance: SimInstance): Promise<void> {
-  world.crash(instance);
-  world.boot(instance);
-  await within(world, 5000, () => instance.isReady);
-  await world.kernel.sleep(500);
-}
 
 test('a voter keeps its vote after one quick restart, and loses it after the second', async () => {
   using world = await started(4);
@@ -218,4 +199,15 @@ test.each(['following', 'leading'])('a %s instance passes its vote on before it 
   await world.kernel.keepRunning(node.session.create('/result', 'x').then(() => held.release()));
   await world.kernel.keepRunning(done);
   expect(world.lines.filter((line) => line.includes('timed out'))).toEqual([]);
+});
+
+test('an observer stays a member while its synchronisation outlasts replaceAfter', async () => {
+  using world = await started(4);
+  const observer = withRole(world, 'observing');
+  const [changes, crashedAt] = [world.proposals.length, world.kernel.now];
+  await restartFarBehind(world, observer);
+  await within(world, 30_000, () => observer.isReady);
+  expect(world.kernel.now - crashedAt).toBeGreaterThan(8000);
+  await world.settle();
+  expect(world.proposals).toHaveLength(changes);
 });
