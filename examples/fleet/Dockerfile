@@ -9,5 +9,5 @@ FROM node:22-slim
 RUN install --directory --owner=node /data
 USER 1000
 COPY --from=build /app/service.mjs /app/service.mjs
-ENV DATA_DIR=/data
+ENV DATA_DIR=/data METRICS_PORT=7000
 CMD ["node", "/app/service.mjs"]

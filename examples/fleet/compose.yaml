@@ -9,7 +9,7 @@ x-instance: &instance
     - "127.0.0.1::8080"
   restart: unless-stopped
   healthcheck:
-    test: [CMD, node, -e, "fetch('http://127.0.0.1:8080/health').then((r) => process.exit(r.ok ? 0 : 1))"]
+    test: [CMD, node, -e, "fetch('http://127.0.0.1:7000/readyz').then((r) => process.exit(r.ok ? 0 : 1))"]
     interval: 5s
 
 # A service for each instance, because each needs a named volume of its own. The replicas of one service would share a

@@ -64,9 +64,14 @@ spec:
           lifecycle:
             preStop: # requests still arrive until every proxy has learnt that the pod terminates
               exec: { command: [sleep, "5"] }
+          startupProbe: # the service listens a moment after its node is ready, and can wait long for a quorum
+            tcpSocket: { port: 8080 }
+            periodSeconds: 1
+            failureThreshold: 86400
           readinessProbe: # no liveness probe on this path: restarting an instance does not bring a quorum back
-            httpGet: { path: /health, port: 8080 }
+            httpGet: { path: /readyz, port: 7000 }
             periodSeconds: 2
+            failureThreshold: 3 # outlasts an election, during which no instance is ready
           volumeMounts: [{ name: data, mountPath: /data }]
   volumeClaimTemplates:
     - metadata:

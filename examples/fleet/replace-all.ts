@@ -20,6 +20,7 @@ import { count, say } from '../support/print.ts';
 interface Instance {
   readonly child: ChildProcess;
   readonly url: string;
+  readonly metricsUrl: string;
   readonly dataDir: string;
 }
 
@@ -40,9 +41,10 @@ process.on('exit', (code) => {
 });
 
 async function start(): Promise<Instance> {
-  const [port] = await freePorts(1);
+  const [port, metricsPort] = await freePorts(2);
   const dataDir = join(root, `${port}`);
-  const env = { ...process.env, DISCOVER, SECRET, DATA_DIR: dataDir, HOST: '127.0.0.1', PORT: `${port}` };
+  const ports = { PORT: `${port}`, METRICS_PORT: `${metricsPort}` };
+  const env = { ...process.env, DISCOVER, SECRET, DATA_DIR: dataDir, HOST: '127.0.0.1', ...ports };
   const child = fork(bundle, { env, execArgv: [], silent: true });
   for (const input of [child.stdout!, child.stderr!]) {
     createInterface({ input }).on('line', (line) => {
@@ -51,7 +53,7 @@ async function start(): Promise<Instance> {
       if (line.includes('autopilot: ')) say(`  ${line.slice(line.indexOf('autopilot: ')).replace(/ server=\d+$/, '')}`);
     });
   }
-  const instance = { child, url: `http://127.0.0.1:${port}`, dataDir };
+  const instance = { child, url: `http://127.0.0.1:${port}`, metricsUrl: `http://127.0.0.1:${metricsPort}`, dataDir };
   running.add(instance);
   return instance;
 }
@@ -76,7 +78,15 @@ const everyInstance = (what: string, path: string, holds: (body: Record<string, 
     return bodies.every((body) => body !== null && holds(body));
   });
 
-const healthy = (): Promise<void> => everyInstance('is healthy', '/health', (body) => body.failuresTolerated === 1);
+async function isHealthy({ metricsUrl }: Instance): Promise<boolean> {
+  const { ok } = await fetch(`${metricsUrl}/readyz`, { method: 'HEAD' });
+  return ok && /^failures_tolerated 1/m.test(await (await fetch(`${metricsUrl}/metrics`)).text());
+}
+
+const healthy = (): Promise<void> =>
+  until('every instance is ready, and a voter can fail', async () =>
+    (await Promise.all([...running].map((instance) => isHealthy(instance).catch(() => false)))).every(Boolean),
+  );
 
 async function write(writer: number): Promise<void> {
   for (let i = 0; !isDone; i++) {

@@ -23,10 +23,11 @@ async function startService(settings: NodeJS.ProcessEnv) {
 }
 
 test('the service stores concurrent first writes, and survives bad requests', async () => {
-  const [port] = await freePorts(1);
-  (await startService({ HOST: '127.0.0.1', PORT: `${port}` })).stderr.resume();
+  const [port, metricsPort] = await freePorts(2);
+  (await startService({ HOST: '127.0.0.1', PORT: `${port}`, METRICS_PORT: `${metricsPort}` })).stderr.resume();
   const url = `http://127.0.0.1:${port}`;
-  await expect.poll(() => fetch(`${url}/health`).then(({ status }) => status), { timeout: 30_000 }).toBe(200);
+  await expect.poll(() => fetch(`${url}/flags`).then(({ status }) => status), { timeout: 30_000 }).toBe(200);
+  expect((await fetch(`http://127.0.0.1:${metricsPort}/readyz`)).status).toBe(200);
   const flag = `${url}/flags/${encodeURIComponent('dark mode/eu')}`;
   const put = async (to: string, body: string) => (await fetch(to, { method: 'PUT', body })).status;
   const statuses = await Promise.all(Array.from({ length: 60 }, () => put(flag, '{"percent":10}')));

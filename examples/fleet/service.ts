@@ -5,12 +5,21 @@ import { json, Schedule, SharedMap } from 'zab-ensemble/recipes';
 
 // Feature flags and a scheduled job. Every instance runs this file with the same settings; without DISCOVER it
 // is a single server.
-const { DISCOVER: discover, SECRET: secret, DATA_DIR: dataDir = './data', PORT = '8080', HOST } = process.env;
+const {
+  DISCOVER: discover,
+  SECRET: secret,
+  DATA_DIR: dataDir = './data',
+  PORT = '8080',
+  METRICS_PORT,
+  HOST,
+} = process.env;
+// The port for /metrics and /readyz. It offers no administration, so the kubelet can be allowed to reach it.
+const prometheus = METRICS_PORT === undefined ? undefined : { host: HOST ?? '::', port: Number(METRICS_PORT) };
 const fleet = discover === undefined ? {} : { name: 'flags', discover, voters: 3, secret };
 // As process 1 of a container, Node.js ignores a signal without a handler, and the start can wait for long.
 let stop = (): unknown => process.exit();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop());
-const node = await createEnsembleNode({ ...fleet, dataDir, maxSessionTimeout: 5000, logger: lineLogger() });
+const node = await createEnsembleNode({ ...fleet, dataDir, prometheus, maxSessionTimeout: 5000, logger: lineLogger() });
 
 // A flag is on for a percentage of users. A Zod, Valibot or ArkType schema can take the place of this function.
 function checkFlag(value: unknown): { percent: number } {
@@ -23,7 +32,6 @@ stop = () => node.shutdown();
 
 async function handle(request: IncomingMessage): Promise<[status: number, result: unknown]> {
   const { method, url = '', headers } = request;
-  if (url === '/health') return [node.serving ? 200 : 503, { failuresTolerated: node.metrics().failuresTolerated }];
   if (url === '/flags' && method === 'GET') return [200, Object.fromEntries(flags)];
   if (!url.startsWith('/flags/')) return [404, 'not found'];
   const key = decodeURIComponent(url.slice('/flags/'.length).split('?')[0]);
