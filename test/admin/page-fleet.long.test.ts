@@ -42,7 +42,7 @@ describe.each([false, true])('thread: %s', (thread) => {
       expect.poll(async () => (await page.locator(selector).allInnerTexts()).join().replace(/\s+/g, ' '), WAIT);
     await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
     await shown('#summary').toBe('failures tolerated 1 unhealthy 0 voters 3 observers 1 spares 1');
-    await shown('#instances').toMatch(/\(this\) \S+ observer, spare healthy$/);
+    await shown('#instances').toMatch(/\(this\) observer, spare healthy 127\.0\.0\.1:\d+$/);
     expect(await askJson(own.ports.admin!, '/api/overview')).toMatchObject({
       members: Array(4).fill({ isUp: true }),
       tolerated: { least: 1, most: 1 },
@@ -52,7 +52,7 @@ describe.each([false, true])('thread: %s', (thread) => {
     await shown('#decisions').toMatch(new RegExp(`replacing voter ${others[0].id}, .* with server ${own.id}`));
     await shown('#summary').toBe('failures tolerated 1 unhealthy 0 voters 3 observers 0 spares 0');
     await others[1].stop();
-    await shown('#instances').toMatch(new RegExp(`${others[1].id} \\S+ voter down`));
+    await shown('#instances').toMatch(new RegExp(`${others[1].id} voter down`));
     await others[2].stop();
     await shown('#summary').toMatch(/has no quorum.* failures tolerated unknown unhealthy unknown/);
     expect(await page.textContent('#instances')).not.toMatch(/healthy|leader/);

@@ -20,7 +20,7 @@ export class FleetCards {
   readonly #decisions = h('div', { class: 'scroll', id: 'decisions', tabindex: 0 });
   readonly elements: readonly HTMLElement[] = [
     h('div', { class: 'grid' }, this.#summary),
-    h('div', { class: 'grid' }, card('Instances', this.#instances), card('Autopilot decisions', this.#decisions)),
+    h('div', { class: 'grid fleet' }, card('Instances', this.#instances), card('Autopilot decisions', this.#decisions)),
   ];
 
   show(fleet: FleetView, ownId: number): void {
@@ -60,12 +60,12 @@ function instanceTable({ instances, leaderId }: FleetView, ownId: number): HTMLE
       const { id, address, role, isSpare } = instance;
       return [
         h('span', {}, h('strong', {}, id), id === ownId && h('span', { class: 'soft' }, ' (this)')),
-        address ?? unknown(),
         id === leaderId ? `${role}, leader` : isSpare ? `${role}, spare` : role,
         healthOf(instance),
+        address ?? unknown(),
       ];
     });
-  return table(['id', 'address', 'role', 'health'], rows);
+  return table(['id', 'role', 'health', 'address'], rows);
 }
 
 function healthOf({ problems, cutOffFrom }: InstanceView): HTMLElement {

@@ -112,9 +112,10 @@ function toleranceOf({ tolerated: { least, most } }: Overview): HTMLElement {
   return least > 0 ? h('span', { class: 'good' }, `at least ${least}`) : unknown();
 }
 
-function repairOf({ isRepairing, synchronising, members }: Overview): HTMLElement | string {
+function repairOf({ isRepairing, synchronising, members, fleet }: Overview): HTMLElement | string {
   if (isRepairing === null) return unknown();
   if (isRepairing) return h('span', { class: 'warn' }, "this server has quarantined its data and needs the leader's");
+  if (fleet != null) return 'none';
   if (synchronising.length > 0)
     return h('span', { class: 'warn' }, synchronising.map((id) => `server ${id} is synchronising`).join(', '));
   // A server that repairs itself does not serve, and does not tell the others why.

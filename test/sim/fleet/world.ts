@@ -148,7 +148,7 @@ export class World implements Disposable {
     return instance;
   }
 
-  /** Adds a machine with an instance of a disk. It is not one of {@link instances}, and DNS does not list it. */
+  /** Adds a machine with a copy of a disk. It is not one of {@link instances}, and DNS does not list it. */
   clone({ disk }: SimInstance): SimInstance {
     return this.#newMachine(this.newAddress(), disk.image('all'));
   }
