@@ -19,10 +19,12 @@ import {
   ZXID_NONE,
 } from '../../src/index.ts';
 import type { TxnBody } from '../../src/model/records.ts';
-import { Restore } from '../../src/replica/restore.ts';
+import { Restorer } from '../../src/replica/restore.ts';
+import type { Clock } from '../../src/seams/clock.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
 import { SnapshotFileWriter } from '../../src/wire/snapshot.ts';
+import type { Peer } from '../../src/zab/peer.ts';
 import { eventually } from '../ensemble/client.ts';
 
 /* The command `restore`, on ensembles whose ports and disks are real. */
@@ -282,10 +284,14 @@ it('rejects a state whose zxids the ensemble cannot exceed', async () => {
 it('reports an unknown outcome if this server rejoins with a different state', () => {
   const ends: unknown[] = [];
   const state = { tree: new ZnodeTree(), highest: ZXID_NONE };
-  const restore = new Restore(state, (error, zxid) => ends.push(error?.outcome ?? zxid));
-  restore.zxid = makeZxid(1, 1);
-  restore.established(new ZnodeTree());
-  restore.established(state.tree);
+  const peer = { epoch: 1, history: { heardEpoch: 1 }, mayReplace: true, replace: () => makeZxid(1, 1) };
+  const clock = { wall: () => Date.now(), defer: (run: () => void) => run() } as Clock;
+  for (const served of [new ZnodeTree(), state.tree]) {
+    const host = { serving: () => true, tree: () => served, stage() {}, drain() {}, step: clock.defer };
+    const restorer = new Restorer(peer as unknown as Peer, clock, host);
+    restorer.begin(state, (error, zxid) => ends.push(error?.outcome ?? zxid));
+    restorer.servingResumed();
+  }
   expect(ends).toEqual(['unknown', makeZxid(1, 1)]);
 });
 
