@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
+import { fleetOverview } from '../../src/admin/fleet-overview.ts';
+import { makeZxid } from '../../src/model/zxid.ts';
+import type { ServiceHost } from '../../src/node/service.ts';
 import { FleetReports } from '../../src/replica/fleet-reports.ts';
+import type { Surveyed } from '../../src/replica/survey.ts';
 import { parseExtension } from '../../src/wire/extension.ts';
 import type { Decision, FleetHealth } from '../../src/zab/extension.ts';
 
@@ -55,3 +59,14 @@ test.each([{ decisions: [null] }, { inquiry: -1 }, { health: { ...healthOf(0), i
   'rejects %j',
   (report) => expect(parseExtension(JSON.stringify(report))).toBeUndefined(),
 );
+
+test('under a leader of release 0.3.0, the overview has only the failures tolerated', async () => {
+  const members = { version: makeZxid(1, 1), servers: [{ id: 1, host: 'a', quorumPort: 2881 }] };
+  const node = { serving: true, members, metrics: () => ({ failuresTolerated: 1 }) };
+  const fleet = { verdict: null, reports: new FleetReports() } as Surveyed;
+  expect(await fleetOverview({ node } as unknown as ServiceHost, fleet, true)).toMatchObject({
+    state: 'old leader',
+    failuresTolerated: 1,
+    instances: [{ address: 'a:2880', problems: null }],
+  });
+});
