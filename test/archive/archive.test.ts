@@ -128,14 +128,14 @@ describe('a directory that a server is writing', () => {
     expect(Number(last.getData('/a')!.text())).toBe(25);
   });
 
-  it('tells every change of a znode', async () => {
+  it('reports every change of a znode', async () => {
     expect(await all(history(dataDir, '/a/x'))).toEqual(changes);
     const below = await all(history(dataDir, '/a', { recursive: true }));
     expect(below.filter((line) => line.includes('/a/x'))).toEqual(changes);
     expect(below).toHaveLength(changes.length + 1 + 60 + 60 + 49);
   });
 
-  it('can be left, and given up', async () => {
+  it('can be read in part, and rejects on an aborted signal', async () => {
     for await (const change of history(dataDir, '/a')) {
       expect(change.type).toBe('created');
       break;
@@ -145,7 +145,7 @@ describe('a directory that a server is writing', () => {
     await expect(history(dataDir, '/a', { signal }).next()).rejects.toMatchObject({ code: 'ABORTED' });
   });
 
-  it.runIf(has('/proc'))('closes its files when the loop is left', async () => {
+  it.runIf(has('/proc'))('closes its files when the loop exits early', async () => {
     const openFiles = () => readdirSync('/proc/self/fd').length;
     const before = openFiles();
     for (let i = 0; i < 20; i++) for await (const _ of history(dataDir, '/a')) break;
@@ -153,8 +153,8 @@ describe('a directory that a server is writing', () => {
   });
 });
 
-describe('a directory of ZooKeeper', () => {
-  it.each(DIRECTORIES)('shows every moment of %s', async (name) => {
+describe('a ZooKeeper data directory', () => {
+  it.each(DIRECTORIES)('shows %s at every point in time', async (name) => {
     const dataDir = join(root, name);
     writeFiles(dataDir, unpack(name));
     const zxids = decodedLogs(name).flatMap(([, { records }]) => records.map(({ decoded }) => decoded.hdr.zxid));
@@ -175,8 +175,8 @@ describe('a directory of ZooKeeper', () => {
   });
 });
 
-describe('damaged and foreign files', () => {
-  it('shows what stands before the damage', async () => {
+describe('corrupt and foreign files', () => {
+  it('shows the history before the corruption', async () => {
     const dataDir = join(root, 'damaged');
     writeFiles(dataDir, unpack('standalone-default'));
     const [name, { records }] = decodedLogs('standalone-default').at(-1)!;

@@ -45,7 +45,7 @@ it.each<[string, (logs: string[]) => unknown]>([
   expect((await openAt(dataDir, { time: Date.now() })).damage).toMatch(/missing/);
 });
 
-it('refuses a directory of ZooKeeper whose log is elsewhere, and saves its snapshot on request', async () => {
+it('refuses a ZooKeeper directory whose log is elsewhere, and saves its snapshot on request', async () => {
   const at = scratch();
   await createEach({ dataDir: at('data'), dataLogDir: at('log') }, '/a');
   for (const name of ['log-dir', 'watermark']) rmSync(at(`data/version-2/zab-ensemble.${name}`));
@@ -64,7 +64,7 @@ it('finds a log that is not in a new dataLogDir yet, and refuses that of another
   await expect(backup(at('data'), at('backups'), { dataLogDir: at('new') })).rejects.toThrow('does not belong to');
 });
 
-it('keeps a copy apart from the log that its original has continued', async () => {
+it('does not combine a copied directory with the log that its original has continued', async () => {
   const at = scratch();
   const live = { dataDir: at('data'), dataLogDir: at('log') };
   const copy = { dataDir: at('data-copy'), dataLogDir: at('log-copy') };
@@ -126,7 +126,7 @@ it('does not back up a member that waits for its first synchronisation', async (
   await checkData(options, () => {});
 });
 
-it('accepts directories that rightly have no log', async () => {
+it('accepts directories that legitimately have no log', async () => {
   const at = scratch();
   await withServer({ dataDir: at('unused') }, () => {});
   await restore((await backup(at('unused'), at('backups'))).file, at('restored'));

@@ -30,7 +30,7 @@ function clockAt(wall: number): Clock {
   };
 }
 
-it('takes a backup of any name, compressed or not, and writes the same files each time', async () => {
+it('accepts a backup of any name, compressed or not, and writes the same files each time', async () => {
   const at = scratch();
   await createEach({ dataDir: at('old') }, '/a');
   const { file, ...made } = await backup(at('old'), at('backups'));
@@ -86,7 +86,7 @@ it('ends the sessions in the backup', async () => {
   });
 });
 
-it('never turns tokens back, whichever backup is restored and how often', async () => {
+it('never lowers fencing tokens, whichever backup is restored and how often', async () => {
   const at = scratch();
   const tokens: Long[] = [];
   for (const [minute, source] of [undefined, 0, 0, 2, 2, 1].entries()) {

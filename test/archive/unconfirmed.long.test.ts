@@ -91,7 +91,7 @@ it('marks the write that an isolated leader has logged, until that server rejoin
   expect((await all(history(dataDir, '/balance'))).map(({ unconfirmed }) => unconfirmed)).toEqual([undefined]);
 });
 
-it('shows an acknowledged write at once, and as a fact on the page of a serving node and after a stop', async () => {
+it('shows an acknowledged write at once, and as confirmed on the page of a serving node and after a stop', async () => {
   const dataDir = scratch()('data');
   // The commit point is not stored before the stop.
   await withServer({ dataDir, tickTime: 600_000, admin: { port: 0 } }, async (node) => {
@@ -104,7 +104,7 @@ it('shows an acknowledged write at once, and as a fact on the page of a serving 
   expect(await openAt(dataDir, LATEST)).toMatchObject({ unconfirmed: false, unconfirmedAfter: undefined });
 });
 
-it('takes a restored directory for a fact', async () => {
+it('treats a restored directory as confirmed', async () => {
   const at = scratch();
   await createEach({ dataDir: at('data') }, '/a');
   expect(await backup(at('data'), at('backups'))).not.toHaveProperty('unconfirmedAfter');
@@ -133,7 +133,7 @@ describe('without a watermark', () => {
     expect(await marked(dataDir)).toEqual(['/a', '/b?']);
   });
 
-  it('doubts an epoch that was left by a snapshot, also after this release has used the directory', async () => {
+  it('does not confirm an epoch that was left by a snapshot, also after this release has used the directory', async () => {
     const dataDir = scratch()('data');
     await createEach({ dataDir }, '/a', '/b', '/c');
     removeWatermark(dataDir);

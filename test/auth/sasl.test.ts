@@ -106,7 +106,7 @@ describe('authentication', () => {
     ['another protection', /qop=auth/, 'qop=auth-int'],
     ['no proof', /response=[^,]*,/, ''],
     ['an unreadable message', /username/, '"username'],
-    ['too long a message', /$/, `,more="${'x'.repeat(5000)}"`],
+    ['an oversized message', /$/, `,more="${'x'.repeat(5000)}"`],
   ])('is rejected with %s', (_, part, replacement) => {
     expect(() => logIn('alice', 'secret', (message) => message.replace(part, replacement))).toThrow(/directive/);
   });

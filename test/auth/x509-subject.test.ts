@@ -26,7 +26,7 @@ function certificate(type: Uint8Array, tag: number, value: Uint8Array): Uint8Arr
 }
 
 /* What Java 17's X500Principal.getName() makes of the same bytes. */
-describe('as Java writes', () => {
+describe('formatted as in Java', () => {
   test.each<[number, string, string]>([
     [20, 'e978', 'CN=\ufffdx'],
     [18, '3132', 'CN=#12023132'],
@@ -53,7 +53,7 @@ describe('as Java writes', () => {
   });
 });
 
-test('a certificate that is cut off is refused at every byte', () => {
+test('a certificate truncated at any byte is rejected', () => {
   const whole = Buffer.from(vectors[0].certificate, 'base64');
   for (let end = 0; end < whole.length; end++) expect(() => subjectOf(whole.subarray(0, end))).toThrow(RangeError);
 });

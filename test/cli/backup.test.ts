@@ -161,11 +161,11 @@ const contentOf = (tree: PastTree): string[] =>
     )
     .sort();
 
-describe('files of ZooKeeper', () => {
+describe("ZooKeeper's files", () => {
   const dataDir = join(folder, 'apache');
   writeFiles(dataDir, unpack('quorum-leader'));
 
-  it('are kept as they were at an earlier transaction', async () => {
+  it('are backed up as of an earlier transaction', async () => {
     const { code, stdout } = await run('backup', '--to', '0x100000030', dataDir, join(folder, 'earlier'));
     expect([code, stdout]).toEqual([
       0,
@@ -183,7 +183,7 @@ describe('files of ZooKeeper', () => {
     expect(contentOf(restored)).toEqual(contentOf(past));
   });
 
-  it('are not kept if a change in them has no damaged checksum but another digest', async () => {
+  it('are not backed up if a transaction has a valid checksum but a digest mismatch', async () => {
     const changed = join(folder, 'changed');
     writeFiles(changed, unpack('quorum-leader'));
     const [name, { records }] = decodedLogs('quorum-leader').at(-1)!;
@@ -203,7 +203,7 @@ describe('a restore', () => {
   const target = join(folder, 'kept');
   writeFiles(dataDir, unpack('standalone-default'));
 
-  it('refuses a directory that is not empty or in use, and what is no backup', async () => {
+  it('refuses a directory that is not empty or in use, and input that is not a backup', async () => {
     expect((await run('backup', dataDir, target)).code).toBe(0);
     // Once more: nothing has changed.
     expect((await run('backup', dataDir, target)).code).toBe(0);
@@ -226,7 +226,7 @@ describe('a restore', () => {
     expect(await refusal(target, used)).toContain(`is in use by process ${server.process.pid}`);
   });
 
-  it('refuses a damaged backup, and leaves nothing of it', async () => {
+  it('rejects a corrupt backup, and leaves no partial files', async () => {
     const { file } = await backup(dataDir, join(folder, 'bad'));
     const bytes = readFileSync(file);
     bytes[bytes.indexOf('version 4')] ^= 1;

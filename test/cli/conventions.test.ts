@@ -38,7 +38,7 @@ describe.concurrent('output that cannot be written', () => {
     expect([code, stderr]).toEqual([1, expect.stringContaining(`cannot write the output: ${cause}`)]);
   });
 
-  it('is no failure if the reader has closed the pipe', async () => {
+  it('is not an error if the reader has closed the pipe', async () => {
     expect(await script('zab history -r data / | true')).toMatchObject({ code: 0, stderr: '' });
   });
 });
@@ -68,8 +68,8 @@ describe.concurrent('help and typos', () => {
   });
 });
 
-describe('moments', () => {
-  it('are printed as they were understood', async () => {
+describe('points in time', () => {
+  it('are printed as they were parsed', async () => {
     const { stderr } = await run('history', '--from', '2026-11-22 01:00+01', '--to', '0x3', dataDir, '/app');
     expect(stderr).toMatch(/--from is 2026-11-22T00:00:00.000Z.*\n.*--to is the transaction 0x3\n$/);
   });

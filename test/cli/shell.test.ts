@@ -199,7 +199,7 @@ describe('a script', () => {
 });
 
 describe('binary data', () => {
-  it('leaves through a pipe unchanged', async () => {
+  it('is written to a pipe unchanged', async () => {
     expect((await run('get', '/a/b')).bytes).toEqual(BINARY);
     expect((await run('get', '-raw', '/a')).stdout).toBe('one');
     expect((await run('get', '-b', '/a/b')).stdout).toBe('/wAKwygN\n');
@@ -209,7 +209,7 @@ describe('binary data', () => {
     expect(JSON.parse((await run('--json', 'get', '/bom')).stdout).data).toBe('\ufeffx');
   });
 
-  it('arrives from standard input, a file, base64 or a script', async () => {
+  it('is read from standard input, a file, base64 or a script', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'zab-shell-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     writeFileSync(join(directory, 'data'), BINARY);

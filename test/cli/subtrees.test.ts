@@ -153,7 +153,7 @@ describe('existing znodes', () => {
     expect(after['/changed']).toEqual({ data: Buffer.from('new').toString('hex'), acl: READ_ACL });
   });
 
-  it('says how far it came when a quota stops it, and finishes in a second run', async () => {
+  it('reports its progress when a quota stops it, and finishes in a second run', async () => {
     const limited = await server({ enforceQuota: true });
     await limited.session.create('/q');
     await limited.session.createPath('/zookeeper/quota/q/zookeeper_limits', 'count=-1,bytes=-1=;countHardLimit=1100');
@@ -182,7 +182,7 @@ describe('exports that would be wrong', () => {
     expect(JSON.parse(stdout).znodes).toEqual([{ path: '/hidden', data: 'x' }]);
   });
 
-  it('tells the mode of a znode only to those who can read it', async () => {
+  it('reveals the mode of a znode only to clients that can read it', async () => {
     const anonymous = await other.node.openSession();
     await anonymous.create('/private', null, { mode: 'container', acl: [ANN] });
     const shell = promisify(execFile)(process.execPath, [
@@ -273,7 +273,7 @@ it('finds a deletion that was interrupted, and points to it after a second attem
   expect((await undo()).stderr).toMatch(new RegExp(`separately, the deletion of 2 znodes .* --before ${first}\n`));
 });
 
-it("does not take the servers' removal of a container for the deletion", async () => {
+it("does not mistake the servers' removal of a container for the deletion", async () => {
   const quick = await server({
     dataDir: join(folder, 'quick'),
     containerCheckInterval: 10,

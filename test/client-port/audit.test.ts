@@ -25,7 +25,7 @@ afterAll(() => rig.end());
 const changes = (id: number) =>
   told.get(id)?.map(({ user, operation, znode, result }) => [user, operation, znode, result].join(' '));
 
-test('each change is told by the server of its session, and the end of ephemeral znodes by all', async () => {
+test('each change is audited by the server of its session, and ephemeral cleanup by all servers', async () => {
   const { leader, others } = await rig.roles();
   for (const { id } of [leader, others[0]]) {
     const auth = [{ scheme: 'digest', credential: 'alice:secret' }];
@@ -43,7 +43,7 @@ test('each change is told by the server of its session, and the end of ephemeral
   }
 });
 
-test('sessions in process are told of too, also when they do much at a time', async () => {
+test('in-process sessions are audited too, even with many concurrent calls', async () => {
   const { others } = await rig.roles();
   const [node] = others;
   await using session = await node.openSession();
@@ -51,7 +51,7 @@ test('sessions in process are told of too, also when they do much at a time', as
   expect(changes(node.id)).toEqual(Array.from({ length: 50 }, (_, i) => `127.0.0.1 create /p${i} success`));
 });
 
-test('a write whose client has left is told of when it is applied', async () => {
+test('a write whose client has disconnected is audited when it is applied', async () => {
   const { leader, others } = await rig.roles();
   const { id } = others[0];
   const client = await rig.client(id);
@@ -65,7 +65,7 @@ test('a write whose client has left is told of when it is applied', async () => 
   await eventually('the line', () => changes(id)?.includes('127.0.0.1 create /left success') === true);
 });
 
-test('a request that can’t be read is told of by nobody', async () => {
+test('a malformed request is not audited', async () => {
   const client = await rig.client(1);
   expect(await client.send(Op.setAcl, new Uint8Array(2))).toMatchObject({ err: -5 });
   expect(told.size).toBe(0);

@@ -18,7 +18,7 @@ afterEach(() => rig.end());
 
 const proves = (client: RawClient, credential: string) => client.send(100, bodyOf(auth(credential)), -4);
 
-it('a multiRead gathers no more than some megabytes', async () => {
+it('a multiRead response is limited to a few megabytes', async () => {
   rig = await PortRig.start({ voters: 1, maxSessionTimeout: 60_000 });
   const client = await rig.client();
   ok(await client.call(create('/large', LARGE)));
@@ -32,7 +32,7 @@ it('a multiRead gathers no more than some megabytes', async () => {
   expect((await children(40_000)).err).toBe(-8);
 });
 
-it('answers to reads that were sent behind a write pile up only so far', async () => {
+it('buffering is bounded for responses to reads that are pipelined after a write', async () => {
   rig = await PortRig.start({ voters: 1, maxSessionTimeout: 60_000 });
   const [greedy, other] = [await rig.client(), await rig.client()];
   ok(await greedy.call(create('/large')));
@@ -47,7 +47,7 @@ it('answers to reads that were sent behind a write pile up only so far', async (
   await greedy.closed;
 });
 
-it('a flood of listings behind a write is answered in portions, and completely', async () => {
+it('a flood of listings after a write is answered completely, in batches', async () => {
   rig = await PortRig.start({ voters: 1, maxSessionTimeout: 60_000 });
   const client = await rig.client();
   ok(await client.call(create('/dir')));
@@ -60,7 +60,7 @@ it('a flood of listings behind a write is answered in portions, and completely',
   expect((await Promise.all(calls)).filter(({ err }) => err === 0)).toHaveLength(1001);
 });
 
-it('what many clients do not read is bounded for all of them together', async () => {
+it('unread responses are bounded across all clients', async () => {
   rig = await PortRig.start({ voters: 1, maxSessionTimeout: 60_000 });
   const other = await rig.client();
   ok(await other.call(create('/large', LARGE)));
@@ -79,7 +79,7 @@ it('what many clients do not read is bounded for all of them together', async ()
   ok(await other.call({ op: 4, path: '/large', watch: false }));
 });
 
-it('nobody proves more identities than travel with a request', async () => {
+it('the identities of a connection are limited in number and size', async () => {
   rig = await HostileRig.create();
   const { leader, others } = await rig.roles();
   for (const { id } of [leader, ...others]) {
@@ -97,7 +97,7 @@ it('nobody proves more identities than travel with a request', async () => {
   }
 });
 
-it('no list grows by identities beyond what a transaction may be', async () => {
+it('expanding identities cannot grow an ACL beyond the transaction size limit', async () => {
   rig = await HostileRig.create();
   const { leader, others } = await rig.roles();
   const epoch = leader.epoch;

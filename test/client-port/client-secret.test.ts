@@ -91,7 +91,7 @@ async function relayTo(port: number): Promise<{ address: string; seen(): string 
 }
 
 describe('a client with a secret', () => {
-  test('gets in, encrypted, and has no identity from it', async () => {
+  test('connects with encryption, and gets no identity from the secret', async () => {
     using relay = await relayTo((await start()).port(1));
     const session = await open(relay.address, { secret: ` ${secret}\n` });
     await session.create('/some-path', 'some value');
@@ -180,7 +180,7 @@ describe('a client without a secret', () => {
     ['SASL', { sasl }],
     ['the digest of the super user', digest('root:pass')],
     ['a custom scheme after a digest', { auth: [...digest('a:b').auth!, { scheme: 'token', credential: 'good' }] }],
-  ])('gets in with %s, and resumes its session', async (_, options) => {
+  ])('is admitted with %s, and resumes its session', async (_, options) => {
     const token = { authenticate: (bytes: Uint8Array) => (Buffer.from(bytes).toString() === 'good' ? 'ann' : null) };
     const servers = await start({ saslUsers, superDigest: digestId('root:pass'), authProviders: { token } });
     const session = await open(servers, options);
@@ -209,7 +209,7 @@ describe('a client without a secret', () => {
   });
 });
 
-describe('a stranger', () => {
+describe('an unauthenticated client', () => {
   test('cannot keep its connection open with useless credentials', async () => {
     const client = await (await start({ minSessionTimeout: 100 })).client(1, { timeout: 1000 });
     const auth = { op: Op.auth, type: 0, scheme: 'digest', auth: Buffer.from('a:b') } as const;
@@ -230,7 +230,7 @@ describe('a stranger', () => {
     ok(await heir.call(READ));
   });
 
-  test('learns that its session has ended, also if that happens before it logs in', async () => {
+  test('learns that its session has ended, even if that happens before it logs in', async () => {
     const servers = await start({ saslUsers });
     const owner = await servers.client();
     ok(await logIn(owner));

@@ -179,7 +179,7 @@ it.each(PATHS)('logs and documents "$reason"', async ({ reason, options, names, 
   expect(MANUAL).toContain(reason);
 });
 
-it('has one line for all clients of a server that loses its quorum', async () => {
+it('logs one line for all clients of a server that loses its quorum', async () => {
   const servers = await PortRig.start(THREE);
   rig = servers;
   const clients = await Promise.all([1, 2, 3].map(() => servers.client()));

@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => rig.end());
 
-it("tells a client of a change though another session's watch in the process, and its own last one, have just been spent", async () => {
+it('fires a watch that is set right after all other watches, including an in-process one, have fired', async () => {
   await using session = await rig.node(1).openSession();
   const seen: string[] = [];
   expect(await session.exists('/first', { watch: ({ path }) => seen.push(path) })).toBeNull();

@@ -26,7 +26,7 @@ afterAll(async () => {
 });
 
 describe('many clients', () => {
-  it('serves 5,000 sessions with a watch each, and nobody notices those who misbehave', async () => {
+  it('serves 5,000 sessions with a watch each, and misbehaving clients do not affect the others', async () => {
     rig = await PortRig.start(
       { voters: 3, tickTime: 1000, minSessionTimeout: 60_000, maxSessionTimeout: 120_000 },
       folder,

@@ -13,7 +13,7 @@ test.each([
   ['SHA-512/256', 'sha512-256'],
   ['SHA3-512', 'sha3-512'],
   ['MD5', 'md5'],
-])('digestAlg %s makes the ids of clients, of the admin port and of the super user', async (digestAlg, name) => {
+])('digestAlg %s computes the ids of clients, of the admin port and of the super user', async (digestAlg, name) => {
   const { clients, port } = await startServer({ digestAlg, superDigest: digestId('super:secret', digestAlg) });
   const zoe = await connect(clients, { auth: [{ scheme: 'digest', credential: 'zoë:pa:ss' }] });
   await zoe.create('/a', 'x', { acl: CREATOR_ALL_ACL });
@@ -24,11 +24,11 @@ test.each([
   expect(await askJson(port, '/api/znode?path=/a', as('digest super:wrong'))).toMatchObject({ isHidden: true });
 });
 
-test('digestId stays a callback for map', () => {
+test('digestId remains usable as a map callback', () => {
   expect(['a:b', 'a:b'].map(digestId)).toEqual([digestId('a:b', 'SHA1'), digestId('a:b')]);
 });
 
-test('an unknown algorithm, and a superDigest by another one, are refused', async () => {
+test('an unknown algorithm, and a superDigest from a different algorithm, are rejected', async () => {
   for (const digestAlg of ['CRC32', '', 5, null, () => 'text'])
     await expect(startServer({ digestAlg } as never)).rejects.toThrow('option digestAlg');
   await expect(startServer({ digestAlg: 'SHA-256', superDigest: digestId('super:x') })).rejects.toThrow(
@@ -36,7 +36,7 @@ test('an unknown algorithm, and a superDigest by another one, are refused', asyn
   );
 });
 
-test('a file may name the algorithm after the superDigest, which must be made by it', () => {
+test('a file may name the algorithm after the superDigest, which must match it', () => {
   const superDigest = digestId('super:x', 'SHA3-256');
   const file = `dataDir=/d\nDigestAuthenticationProvider.superDigest=${superDigest}\n`;
   expect(parseZooCfg(`${file}DigestAuthenticationProvider.digestAlg=SHA3-256`).options).toMatchObject({

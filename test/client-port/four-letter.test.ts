@@ -28,7 +28,7 @@ function answer(word: string, view: PortView): string {
 /** Apache ZooKeeper keeps a session whose watches have all fired in its list, and counts it. */
 const withoutEmpty = (text: string): string => text.replace(/^0x\w+\n(?!\t)/gm, '');
 
-describe.each(FILES)('a server like the one of %s answers as it did', (file, mode) => {
+describe.each(FILES)('responses match the capture %s', (file, mode) => {
   const answers = answersOf(file);
   it.each(WORDS.filter((word) => answers.has(word)))('%s', (word) => {
     const text = answers.get(word)!;
@@ -53,7 +53,7 @@ function sameMeasures(own: string, text: string): void {
   expect(lines[0]).toMatch(/^zk_version\t3\.8\.0-/);
 }
 
-it('every word of the captures but those for the trace mask is a word, and nothing else is', () => {
+it('recognises exactly the captured words, except those for the trace mask', () => {
   const bytes = (text: string) => new TextEncoder().encode(text);
   const seen = new Set(FILES.flatMap(([file]) => [...answersOf(file).keys()]));
   for (const none of ['gtmk', 'stmk', 'nope']) seen.delete(none);
@@ -64,7 +64,7 @@ it('every word of the captures but those for the trace mask is a word, and nothi
   expect(parseWord(Uint8Array.of(0xff, 0xf4, 0xff, 0xfd))).toBeNull();
 });
 
-it('the white list: srvr is always on it, isro in read-only mode, * is all', () => {
+it('the whitelist always has srvr, has isro in read-only mode, and * allows all', () => {
   const allowed = (list: string[], readOnly = false) =>
     WORDS.filter((word) => isAllowed(word, new Set(list), readOnly));
   expect(allowed([])).toEqual(['srvr']);
@@ -82,7 +82,7 @@ describe('numbers', () => {
         .slice(19),
     )![1];
 
-  it('a mean has one to four places', () => {
+  it('a mean has one to four decimal places', () => {
     expect([0, 3, 0.5, 2 / 3, 17.500001, 0.00004, 123456.78915].map(latencies)).toEqual([
       '0.0',
       '3.0',
@@ -115,7 +115,7 @@ it('names the release of this package', () => {
   expect(VERSION_DATE).toMatch(/^\d{4}-\d\d-\d\d$/);
 });
 
-it('resets, and says so', () => {
+it('resets statistics, and confirms the reset', () => {
   let [server, connections] = [0, 0];
   const view = viewWith('leader', { resetServer: () => void server++, resetConnections: () => void connections++ });
   answer('srst', view);
@@ -124,7 +124,7 @@ it('resets, and says so', () => {
   expect([server, connections]).toEqual([1, 1]);
 });
 
-it('a server that stops serving while it looks at its disk says so', () => {
+it('a server that stops serving while it measures disk usage reports that', () => {
   const told: string[] = [];
   let looked = (): void => {};
   const view = { ...viewWith('leader', {}), mode: 'leader' as ServerMode | null };

@@ -35,24 +35,24 @@ it('grants a timeout within the bounds', async () => {
   expect((await rig.client(1, { timeout: 1_000_000 })).timeout).toBe(4000);
 });
 
-it('answers an old client without the byte that it does not know', async () => {
+it('answers an old client without the readOnly byte', async () => {
   const client = await rig.dial();
   expect(await client.hello({ readOnly: null })).toMatchObject({ readOnly: null });
   const newer = await rig.dial();
   expect(await newer.hello({ readOnly: true })).toMatchObject({ readOnly: false });
 });
 
-it('takes a client without a password', async () => {
+it('accepts a client without a password', async () => {
   const client = await rig.client(1, { password: null });
   expect(client.password.some((byte) => byte !== 0)).toBe(true);
 });
 
-it('turns away a client that has seen more than the server has', async () => {
+it('rejects a client that has seen a later zxid than the server', async () => {
   const client = await rig.dial();
   expect(await client.hello({ lastZxidSeen: Long.fromString('7fffffff00000000', true, 16) })).toBe('closed');
 });
 
-it('lets a client go on at another server, with its watches gone and its old connection told nothing', async () => {
+it('resumes a session on another server, and closes the old connection at its next write', async () => {
   const first = await rig.client(1);
   ok(
     await first.call({
@@ -73,7 +73,7 @@ it('lets a client go on at another server, with its watches gone and its old con
   expect(ok(await second.call({ op: 3, path: '/moves', watch: false })).body).toHaveLength(68);
 });
 
-it('lets a client go on at the same server, and ends its old connection', async () => {
+it('resumes a session on the same server, and closes the old connection', async () => {
   const first = await rig.client(2);
   const second = await rig.client(2, { sessionId: first.sessionId, password: first.password });
   await first.closed;
@@ -112,14 +112,14 @@ it.each([
   ['a length over the limit', frameOf(new Uint8Array(40), 0x100000)],
   ['a frame that is too short', frameOf(new Uint8Array(10))],
   ['a password of negative length', frameOf(badPassword())],
-  ['a request for a web page', new TextEncoder().encode('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n')],
+  ['an HTTP request', new TextEncoder().encode('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n')],
 ])('closes a connection that begins with %s', async (_, bytes) => {
   const client = await rig.dial();
   client.write(bytes);
   await client.closed;
 });
 
-it('waits for the rest of a frame that comes byte by byte', async () => {
+it('waits for the rest of a frame that arrives byte by byte', async () => {
   const client = await rig.dial();
   const answer = new Promise((resolve) => void client.hello().then(resolve));
   expect(await answer).toMatchObject({ protocolVersion: 0 });
@@ -132,7 +132,7 @@ it('waits for the rest of a frame that comes byte by byte', async () => {
   ok(await pong);
 });
 
-it('ends a session whose client is silent, and its connection; pings keep one alive', async () => {
+it('expires the session of a silent client and closes its connection; pings keep a session alive', async () => {
   const silent = await rig.client(2, { timeout: 400 });
   const lively = await rig.client(2, { timeout: 400 });
   ok(
@@ -160,7 +160,7 @@ it('ends a session whose client is silent, and its connection; pings keep one al
   expect(lively.isClosed).toBe(false);
 });
 
-it('gives a session to the process when it is resumed there, and back', async () => {
+it('moves a session to an in-process handle that resumes it, and back', async () => {
   const client = await rig.client(1);
   const session = await rig.node(1).openSession({ resume: { id: client.sessionId, password: client.password } });
   await client.closed;

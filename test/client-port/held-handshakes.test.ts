@@ -28,7 +28,7 @@ class Attempts implements WireProbe {
 }
 
 it.each([1, 2, 3, 4])(
-  'serves a client that comes during an election on the connection that it has (seed %i)',
+  'serves a client that connects during an election without a reconnect (seed %i)',
   async (seed) => {
     using simulation = createSimulation({ seed, ensemble: { clientPort: 2181 } });
     await simulation.start();
@@ -43,7 +43,7 @@ it.each([1, 2, 3, 4])(
   },
 );
 
-it('turns clients away when it has been without a quorum for a second, and then at once', async () => {
+it('rejects waiting clients after a second without a quorum, and new ones immediately', async () => {
   using simulation = createSimulation({ seed: 1, ensemble: { clientPort: 2181 } });
   await simulation.start();
   const [alone, ...others] = simulation.servers;
@@ -60,7 +60,7 @@ it('turns clients away when it has been without a quorum for a second, and then 
   for (const { from, until } of later) expect(until - from).toBeLessThan(100);
 });
 
-it('keeps no more clients waiting than there is room for, and none without need', async () => {
+it('limits the number of held handshakes, and holds none unnecessarily', async () => {
   const clock = new FakeClock();
   const refused: number[] = [];
   const held = new HeldHandshakes<number>(clock, (client) => refused.push(client));

@@ -69,9 +69,9 @@ async function send(bytes: Buffer): Promise<void> {
 }
 
 test.each<[what: string, bytes: Buffer, reason: string]>([
-  ['a plain request', Buffer.from('0000002c00000000', 'hex'), 'it does not use TLS'],
+  ['a plaintext request', Buffer.from('0000002c00000000', 'hex'), 'it does not use TLS'],
   ['a record that is too long', Buffer.from('160301ffff0100', 'hex'), 'the TLS handshake failed: '],
-  ['a record of a version that never was', Buffer.from('160901000501000001ff', 'hex'), 'the TLS handshake failed: '],
+  ['a record with a nonexistent version', Buffer.from('160901000501000001ff', 'hex'), 'the TLS handshake failed: '],
   ['no ClientHello', Buffer.from('1603010004ffffffff', 'hex'), 'the TLS handshake failed: '],
 ])('%s', async (_what, bytes, reason) => {
   log.length = 0;
@@ -80,7 +80,7 @@ test.each<[what: string, bytes: Buffer, reason: string]>([
   await othersNoticeNothing();
 });
 
-test('a handshake that is cut off', async () => {
+test('a truncated handshake', async () => {
   log.length = 0;
   const socket = connectTcp(port, '127.0.0.1');
   socket.end(HALF_A_HELLO);
@@ -90,9 +90,9 @@ test('a handshake that is cut off', async () => {
 });
 
 test.each<[what: string, certificate: TlsClientOptions, reason: string]>([
-  ['out of date', authority.sign({ days: [-3, -1] }), 'is expired or not yet valid (CERT_HAS_EXPIRED)'],
+  ['expired', authority.sign({ days: [-3, -1] }), 'is expired or not yet valid (CERT_HAS_EXPIRED)'],
   ['not yet valid', authority.sign({ days: [1, 3] }), 'is expired or not yet valid (CERT_NOT_YET_VALID)'],
-  ['of another authority', new Authority('other').sign(), 'is not issued by a trusted CA'],
+  ['from another CA', new Authority('other').sign(), 'is not issued by a trusted CA'],
   ['for servers only', authority.sign({ use: 'serverAuth' }), 'cannot be used (INVALID_PURPOSE)'],
 ])('a client’s certificate that is %s', async (_what, certificate, reason) => {
   log.length = 0;
@@ -129,7 +129,7 @@ test('renegotiation is refused', async () => {
   await othersNoticeNothing();
 });
 
-test('many clients at once leave the event loop time for others', async () => {
+test('many concurrent handshakes do not starve the event loop', async () => {
   const [decoy] = await freePorts(1);
   const listener = createServer().listen(decoy, '127.0.0.1');
   const dialled = once(listener, 'connection');
@@ -157,7 +157,7 @@ test('many clients at once leave the event loop time for others', async () => {
   for (const socket of connecting) socket.destroy();
 });
 
-test('1,000 connections that never finish a handshake are ended, and nothing of them is left', async () => {
+test('1,000 connections that never finish a handshake are closed without a leak', async () => {
   const objects = (): number => queryObjects(Socket, { format: 'count' }) as number;
   const handshakes = (): number => queryObjects(TLSSocket, { format: 'count' }) as number;
   await othersNoticeNothing();

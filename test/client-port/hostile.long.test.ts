@@ -180,7 +180,7 @@ at('a %s answers thousands of requests at once, good ones and bad ones, in their
   const xids = client.frames.map((frame) => (frame.kind === 'reply' ? frame.xid : 'event'));
   expect(xids).toEqual(requests.map((_, i) => i + 1));
 });
-test('nobody else has noticed, and every server comes back from its log with the same tree', async () => {
+test('other clients are unaffected, and every server recovers from its log with the same tree', async () => {
   await Promise.all([...foes.values()].map((foe) => foe.end()));
   await Promise.all(bystanders.map((bystander) => bystander.stop()));
   expect(rig.leader()?.epoch).toBe(1);

@@ -31,7 +31,7 @@ function withCertificate(peerCertificate: Uint8Array): Sockets {
   };
 }
 
-describe('users of SASL', () => {
+describe('SASL users', () => {
   let rig: PortRig;
   beforeAll(async () => {
     const saslUsers = { alice: 'alice', bob: 'bob', root: 'root', super: 'super' };
@@ -51,7 +51,7 @@ describe('users of SASL', () => {
     await expect(alice.create('/odd', 'x', only('sasl', 'a/b@C@D'))).rejects.toMatchObject({ code: 'INVALID_ACL' });
   });
 
-  test('a super user passes every ACL, the user super those of SASL', async () => {
+  test('a super user bypasses every ACL, and the user named super only SASL ACLs', async () => {
     await using alice = await at(rig, { ...sasl('alice'), auth: [{ scheme: 'digest', credential: 'a:b' }] });
     await alice.create('/digest', 'x', { acl: [{ perms: 31, scheme: 'digest', id: 'a:x' }] });
     await alice.create('/sasl', 'x', only('sasl', 'alice'));
@@ -106,13 +106,13 @@ describe('with enforceAuthSchemes', () => {
     ['a write', Op.delete],
     ['closeSession', Op.closeSession],
     ['a ping', Op.ping],
-  ])('%s of a stranger is refused, and its connection ends', async (_, op) => {
+  ])('%s from an unauthenticated client is rejected, and its connection is closed', async (_, op) => {
     const stranger = await rig.client();
     expect(await stranger.send(op, new Uint8Array(0))).toMatchObject({ err: -124, body: new Uint8Array(0) });
     await stranger.closed;
   });
 
-  test('our client is told for good', async () => {
+  test('our client gets AUTH_FAILED and closes', async () => {
     const stranger = await at(rig);
     await expect(stranger.getData('/')).rejects.toMatchObject({ code: 'AUTH_FAILED' });
     expect(stranger.state).toBe('closed');
@@ -121,17 +121,17 @@ describe('with enforceAuthSchemes', () => {
   test.each<[string, ConnectOptions]>([
     ['SASL', sasl('alice')],
     ['digest', { auth: [{ scheme: 'digest', credential: 'a:b' }] }],
-  ])('one proof is enough: %s', async (_, options) => {
+  ])('one credential is enough: %s', async (_, options) => {
     await using session = await at(rig, options);
     await session.getData('/');
   });
 
-  test('a failed login has the error that tells of it', async () => {
+  test('a failed login has its own error', async () => {
     await expect(at(rig, { sasl: { username: 'alice', password: 'no' } })).rejects.toThrow('(-124)');
   });
 });
 
-describe('a scheme of the application', () => {
+describe('a custom auth scheme', () => {
   let rig: PortRig;
   const authProviders = {
     token: {
@@ -149,7 +149,7 @@ describe('a scheme of the application', () => {
   });
   afterAll(() => rig.end());
 
-  test('lets in whom it knows', async () => {
+  test('admits known clients', async () => {
     const as = (credential: string) => at(rig, { auth: [{ scheme: 'token', credential }] });
     await using cook = await as('cook:good');
     await using chief = await as('chief:good');
@@ -164,7 +164,7 @@ describe('a scheme of the application', () => {
     expect(rig.log.join('\n')).not.toContain('secret');
   });
 
-  test('counts for sessions in process too', async () => {
+  test('applies to in-process sessions too', async () => {
     const session = await rig.node(1).openSession();
     await session.addAuth('token', 'chief:good');
     expect(await session.whoAmI()).toContainEqual({ scheme: 'token', id: 'chief' });

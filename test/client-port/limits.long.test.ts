@@ -12,7 +12,7 @@ const create = (path: string, text: string | null = null) =>
 let rig: PortRig;
 afterEach(() => rig.end());
 
-it('answers a request that is too large with an error, reads over it and goes on', async () => {
+it('answers an oversized request with an error, skips it and keeps the connection', async () => {
   rig = await PortRig.start({ voters: 1, maxRequestBytes: 4096 });
   const client = await rig.client();
   const [before, large, after] = await Promise.all([
@@ -35,7 +35,7 @@ it('answers a request that is too large with an error, reads over it and goes on
   ok(await next);
 });
 
-it('closes a connection whose frame can be no request', async () => {
+it('closes a connection whose frame cannot be a request', async () => {
   rig = await PortRig.start({ voters: 1 });
   for (const length of [0, -1, 0x7fffffff]) {
     const client = await rig.client();
@@ -47,7 +47,7 @@ it('closes a connection whose frame can be no request', async () => {
 it.each([
   ['from one address', { maxClientCnxns: 3 }],
   ['altogether', { maxCnxns: 3 }],
-])('takes so many connections %s and no more', async (_, limit) => {
+])('limits the number of connections %s', async (_, limit) => {
   rig = await PortRig.start({ voters: 1, ...limit });
   const clients = [await rig.client(), await rig.client(), await rig.client()];
   const fourth = await rig.dial();
@@ -60,7 +60,7 @@ it.each([
   ok(await clients[1].ping());
 });
 
-it('reads no more requests than may be under way, and answers all of them', async () => {
+it('stops reading at the limit of requests in flight, and answers all of them', async () => {
   rig = await PortRig.start({ voters: 1, globalOutstandingLimit: 10 });
   const clients = [await rig.client(), await rig.client(), await rig.client()];
   let most = 0;
@@ -79,7 +79,7 @@ it('reads no more requests than may be under way, and answers all of them', asyn
   expect(underWay()).toBe(0);
 });
 
-it('gives everybody a turn while one asks for more than may be under way', async () => {
+it('serves all clients fairly while one exceeds the limit of requests in flight', async () => {
   rig = await PortRig.start({ voters: 1, globalOutstandingLimit: 2 });
   const [greedy, modest] = [await rig.client(), await rig.client()];
   ok(await greedy.call(create('/n')));
@@ -95,7 +95,7 @@ it('gives everybody a turn while one asks for more than may be under way', async
   await Promise.all(asked);
 });
 
-it('answers pings and reads at once while writes wait for room', async () => {
+it('answers pings and reads immediately while writes are throttled', async () => {
   rig = await PortRig.start({ voters: 1, globalOutstandingLimit: 1, maxRequestBytes: 4096 });
   const [writer, second, reader, other] = [
     await rig.client(),
@@ -133,7 +133,7 @@ it('answers pings and reads at once while writes wait for room', async () => {
   expect(rig.node(1).tree.exists('/n')?.version).toBe(3);
 });
 
-it('keeps the sessions of those who wait for room', async () => {
+it('keeps the sessions of throttled clients alive', async () => {
   rig = await PortRig.start({ voters: 1, globalOutstandingLimit: 1, maxSessionTimeout: 60_000 });
   const [writer, second, silent] = [
     await rig.client(),
@@ -158,7 +158,7 @@ it('keeps the sessions of those who wait for room', async () => {
   ok(await second.call({ op: 4, path: '/n', watch: false }));
 });
 
-it('lets a client that does not read wait, and nobody else', async () => {
+it('applies backpressure only to the client that does not read', async () => {
   rig = await PortRig.start({ voters: 1 });
   const [slow, other] = [await rig.client(), await rig.client()];
   const text = 'x'.repeat(500_000);
@@ -178,7 +178,7 @@ it('lets a client that does not read wait, and nobody else', async () => {
   await Promise.all(asked);
 });
 
-it('drops a client that lets its events pile up', async () => {
+it('disconnects a client with too many unread events', async () => {
   rig = await PortRig.start({ voters: 1 });
   const [slow, writer] = [await rig.client(), await rig.client()];
   const path = `/${'p'.repeat(200_000)}`;
@@ -193,7 +193,7 @@ it('drops a client that lets its events pile up', async () => {
   ok(await writer.ping());
 });
 
-it('notices a connection on which nothing is said, and one whose client has gone without a word', async () => {
+it('closes a connection that sends nothing, and a half-closed one', async () => {
   rig = await PortRig.start({ voters: 1, tickTime: 100 });
   const mute = await rig.dial();
   const halfOpen = await rig.client(1, { timeout: 400 });

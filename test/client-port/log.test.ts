@@ -22,7 +22,7 @@ async function probe(end: (socket: Socket) => void, text?: string): Promise<void
   if (!socket.closed) await once(socket.resume(), 'close');
 }
 
-it('has no line for probes that connect and close, or ask with a word and reset the connection', async () => {
+it('logs nothing for probes that connect and close, or send a four-letter word and reset the connection', async () => {
   rig = await PortRig.start({ voters: 1 });
   const before = rig.log.length;
   for (const text of [undefined, 'srvr']) {
@@ -33,7 +33,7 @@ it('has no line for probes that connect and close, or ask with a word and reset 
   expect(linesSince(before)).toEqual([]);
 });
 
-it('has one line for an address with too many connections, in ZooKeeper’s words', async () => {
+it('logs one line for an address with too many connections, in ZooKeeper’s wording', async () => {
   rig = await PortRig.start({ voters: 1, maxClientCnxns: 1 });
   await rig.client();
   const before = rig.log.length;

@@ -8,7 +8,7 @@ import type { ByteSocket } from '../../src/seams/sockets.ts';
 test.each([
   [true, [0, 8]],
   [false, [4, 8]],
-])('over TLS (%s) the replies to several records leave in one', (isSecure, expected) => {
+])('over TLS (%s) the replies to several records are sent in one', (isSecure, expected) => {
   const deferred: (() => void)[] = [];
   const clock = { now: () => 0, defer: (fn: () => void) => void deferred.push(fn) } as unknown as Clock;
   let sent = 0;

@@ -24,7 +24,7 @@ async function readOnlyClient(id: number, wanted: Parameters<RawClient['hello']>
   return client;
 }
 
-it('serves reads without a quorum to those who ask for it, and nothing else', async () => {
+it('without a quorum, serves only reads, and only to clients that allow read-only mode', async () => {
   rig = await PortRig.start({ voters: 3, tickTime: 100, syncLimit: 5, readOnlyMode: true });
   const before = await rig.client(1);
   ok(await before.call(create('/there')));
@@ -68,7 +68,7 @@ it('serves reads without a quorum to those who ask for it, and nothing else', as
   ok(await late.call(create('/new')));
 }, 60_000);
 
-it('serves nobody without a quorum unless told to', async () => {
+it('serves no client without a quorum unless read-only mode is enabled', async () => {
   rig = await PortRig.start({ voters: 3, tickTime: 100, syncLimit: 5 });
   const client = await rig.client(1);
   await rig.kill(2);

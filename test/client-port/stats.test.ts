@@ -6,7 +6,7 @@ import { ok, PortRig } from './rig.ts';
 
 const ZERO = { min: 0, average: 0, max: 0 };
 
-it('latencies: smallest, mean and largest, nothing before the first and after a reset', () => {
+it('latencies: minimum, mean and maximum, empty before the first sample and after a reset', () => {
   const latencies = new Latencies();
   expect(latencies.spread()).toEqual(ZERO);
   for (const ms of [4, 1, 7]) latencies.add(ms);
@@ -17,7 +17,7 @@ it('latencies: smallest, mean and largest, nothing before the first and after a 
   expect(latencies.spread()).toEqual({ min: 9, average: 9, max: 9 });
 });
 
-it('sizes: -1 while there are none; the count goes on over a reset', () => {
+it('sizes: -1 without samples; the count survives a reset', () => {
   const sizes = new SizeRange();
   for (const bytes of [30, 10, 20]) sizes.add(bytes);
   expect(sizes).toMatchObject({ last: 20, min: 10, max: 30, count: 3 });
@@ -27,7 +27,7 @@ it('sizes: -1 while there are none; the count goes on over a reset', () => {
   expect(sizes).toMatchObject({ last: 0, min: 0, max: 0, count: 4 });
 });
 
-it('a connection counts for itself and for its port, and each is reset by itself', () => {
+it('a connection updates its own counters and those of its port, which are reset independently', () => {
   const port = new PortStats();
   const [one, two] = [new ConnectionStats(port, 5), new ConnectionStats(port, 6)];
   one.packetIn();

@@ -22,7 +22,7 @@ async function events(client: RawClient): Promise<string[]> {
   return told;
 }
 
-it('tells nobody of a znode that he may not read (ZOOKEEPER-4799)', async () => {
+it('sends no event for a znode that the client cannot read (ZOOKEEPER-4799)', async () => {
   const [stranger, friend] = [await rig.client(), await rig.client()];
   ok(await friend.call(alice));
   for (const client of [stranger, friend]) {

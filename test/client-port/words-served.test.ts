@@ -12,7 +12,7 @@ const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n
 let rig: PortRig;
 afterEach(() => rig.end());
 
-it('words that are not on the white list', async () => {
+it('words that are not on the whitelist', async () => {
   rig = await PortRig.start({ voters: 1, tickTime: 100, standalone: true, fourLetterWords: ['ruok', 'envi'] });
   const port = rig.port(1);
   expect(await ask(port, 'ruok')).toBe('imok');
@@ -25,7 +25,7 @@ it('words that are not on the white list', async () => {
   expect(await ask(port, 'envi')).toMatch(/^Environment:\nzookeeper.version=.*\n$/);
 });
 
-it('a standalone server, with a store in memory that takes nothing on the disk', async () => {
+it('a standalone server with in-memory storage and no disk usage', async () => {
   rig = await PortRig.start({ voters: 1, tickTime: 100, standalone: true, fourLetterWords: ['*'] });
   const port = rig.port(1);
   expect(await ask(port, 'conf')).toMatch(
@@ -36,7 +36,7 @@ it('a standalone server, with a store in memory that takes nothing on the disk',
   expect(metricNames(await ask(port, 'mntr'))).toEqual(expectedMetricNames(answersOf('standalone').get('mntr')!));
 });
 
-it('times are taken anew: of each answer, and since it serves', async () => {
+it("lresp advances with each response, and uptime counts from the server's start", async () => {
   const before = performance.now();
   rig = await PortRig.start({ voters: 1, tickTime: 100, fourLetterWords: ['*'] });
   const port = rig.port(1);
@@ -86,7 +86,7 @@ it('a server without a quorum', async () => {
   expect(await ask(port, 'envi')).toContain('zookeeper.version=3.8.0');
 });
 
-it('a server that only reads is asked by clients who look for a better one', async () => {
+it('isro and srvr report read-only mode', async () => {
   rig = await PortRig.start({ voters: 3, tickTime: 100, syncLimit: 5, readOnlyMode: true });
   const port = rig.port(1);
   expect(await ask(port, 'isro')).toBe('rw');

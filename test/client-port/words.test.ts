@@ -92,7 +92,7 @@ it('srvr and stat: each server in its role, at one zxid, with its clients', asyn
   );
 });
 
-it('cons: what each client did last', async () => {
+it('cons: the last operation of each client', async () => {
   const [own] = (await word(follower, 'cons')).split('\n').filter((line) => line.includes('sid='));
   const fields = linesOf(own.replace(/^.*\(|\)$/g, '').replaceAll(',', '\n'), '=');
   expect([...fields.keys()].join()).toBe(
@@ -108,7 +108,7 @@ it('cons: what each client did last', async () => {
   expect(Number(fields.get('maxlat'))).toBeGreaterThanOrEqual(Number(fields.get('avglat')));
 });
 
-it('dump: the leader says when sessions expire, the others which there are; all know the ephemerals', async () => {
+it('dump: the leader lists session expiry times, the others only sessions; all list the ephemerals', async () => {
   const dump = await word(leader, 'dump');
   expect(dump).toMatch(
     /^SessionTracker dump:\nSession Sets \(\d\)\/\(4\):\n\d expire at \w{3} \w{3} \d\d \d\d:\d\d:\d\d UTC \d{4}:\n\t0x/,
@@ -137,7 +137,7 @@ it('dump: the leader says when sessions expire, the others which there are; all 
   }
 });
 
-it('wchs, wchc and wchp: the watches for data at this server', async () => {
+it('wchs, wchc and wchp: the data watches on this server', async () => {
   const own = ids[follower - 1];
   const path = `/of-${follower}`;
   expect(await word(follower, 'wchs')).toBe('1 connections watching 2 paths\nTotal watches:2\n');
@@ -172,7 +172,7 @@ it('conf, dirs and hash', async () => {
   expect(hashes[0]).toMatch(/: -?\d+\n$/);
 });
 
-it('mntr has the names of ZooKeeper in each role, and correct values', async () => {
+it("mntr has ZooKeeper's keys in each role, and correct values", async () => {
   for (const [id, file] of [
     [leader, 'leader'],
     [follower, 'follower'],
@@ -222,7 +222,7 @@ it('mntr has the names of ZooKeeper in each role, and correct values', async () 
   expect(await word(OBSERVER, 'mntr')).toContain(`\nzk_observer_master_id\t${leader}\n`);
 });
 
-it('answers as well who says at once that this was all, whose word comes in pieces, and who sends more behind it', async () => {
+it('answers a word that is fragmented, or followed by a half-close or by extra bytes', async () => {
   for (const text of ['ruok', 'conf', 'dirs', 'mntr']) {
     const plain = await word(1, text);
     expect(plain.length).toBeGreaterThan(3);
@@ -232,7 +232,7 @@ it('answers as well who says at once that this was all, whose word comes in piec
   }
 });
 
-it('knows words only at the beginning of a connection', async () => {
+it('recognises words only at the beginning of a connection', async () => {
   expect(await word(1, 'nope')).toBe('');
   expect(await word(1, 'gtmk')).toBe('');
   const client = await rig.client(1);
@@ -240,7 +240,7 @@ it('knows words only at the beginning of a connection', async () => {
   await within('the end of a client that sends no frame', client.closed);
 });
 
-it('srst and crst begin anew', async () => {
+it('srst and crst reset the statistics', async () => {
   expect(await word(leader, 'srst')).toBe('Server stats reset.\n');
   let srvr = await word(leader, 'srvr');
   // The answer to srst, and the question of srvr.

@@ -7,7 +7,7 @@ import { failure, Lab, settled, statBody } from './fake-servers.ts';
 
 const expiredPassword = new Uint8Array(16);
 
-test('calls leave in the order made, in one write per turn, and are answered in that order', async () => {
+test('calls are sent in order, in one write per event loop turn, and are answered in that order', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const { writes } = server;
@@ -38,7 +38,7 @@ test('calls leave in the order made, in one write per turn, and are answered in 
   expect(order).toEqual(['set', 'exists', 'empty multi', 'sync', 'BAD_VERSION', 'count 8']);
 });
 
-test('numbers go on after a reconnect, and answers of the old connection are nobody’s', async () => {
+test('xids continue after a reconnect, and responses on the old connection are ignored', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const lost = failure(session.exists('/a'));
@@ -55,7 +55,7 @@ test('numbers go on after a reconnect, and answers of the old connection are nob
   expect(await call).toBeNull();
 });
 
-test('a session that somebody else has had: its requests have numbers from elsewhere, so that no late answer to the other is taken for one of its own', async () => {
+test('a resumed session starts at a different xid, so that it cannot match a late response to the previous client', async () => {
   const lab = new Lab();
   const resume = { id: Long.fromNumber(77, true), password: new Uint8Array(16).fill(7) };
   const { session, server } = await lab.session({ resume });
@@ -66,7 +66,7 @@ test('a session that somebody else has had: its requests have numbers from elsew
   expect(server.requests.map(({ xid }) => xid)).toEqual([0x40000000, 0x40000001]);
 });
 
-test('a lost connection: what never left surely did not happen, what did nobody knows', async () => {
+test('a lost connection: unsent calls are not-done, and sent calls have an unknown outcome', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const sent = failure(session.setData('/a', 'x'));
@@ -91,7 +91,7 @@ test('a lost connection: what never left surely did not happen, what did nobody 
   expect(next.requests).toEqual([]);
 });
 
-test('ready waits for a connection, and the session’s end ends it', async () => {
+test('ready waits for a connection, and rejects when the session ends', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   server.close();
@@ -105,7 +105,7 @@ test('ready waits for a connection, and the session’s end ends it', async () =
   expect(await lost).toMatchObject({ code: 'SESSION_EXPIRED', outcome: 'not-done' });
 });
 
-test('a signal stops waiting; the answer that comes later is dropped', async () => {
+test('an abort ends the wait, and the late response is dropped', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const stop = new AbortController();
@@ -127,7 +127,7 @@ test('a signal stops waiting; the answer that comes later is dropped', async () 
   expect(events).toEqual([]);
 });
 
-test('limits: calls under way, and the size of a request', async () => {
+test('limits: calls in flight, and the size of a request', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session({ maxOutstanding: 2, maxRequestBytes: 2000 });
   expect(await failure(session.setData('/a', 'x'.repeat(2000)))).toMatchObject({
@@ -150,24 +150,24 @@ test('limits: calls under way, and the size of a request', async () => {
 
 test.each<[what: string, garbage: (lab: Lab) => void]>([
   ['a frame of a negative length', (lab) => lab.server.raw(new Uint8Array([0xff, 0xff, 0xff, 0xff]))],
-  ['an HTTP answer', (lab) => lab.server.raw(new TextEncoder().encode('HTTP/1.1 400 Bad Request\r\n\r\n'))],
+  ['an HTTP response', (lab) => lab.server.raw(new TextEncoder().encode('HTTP/1.1 400 Bad Request\r\n\r\n'))],
   [
     'a reply over the limit to no request',
     (lab) => lab.server.raw(new Uint8Array([0, 0x20, 0, 0, ...new Uint8Array(16).fill(9)])),
   ],
-  ['an answer to another request', (lab) => lab.server.reply(99, 1, 0, statBody())],
+  ['a response to another request', (lab) => lab.server.reply(99, 1, 0, statBody())],
   [
-    'an answer to a request that was not made',
+    'a response to a request that was not made',
     (lab) => {
       lab.server.reply(1, 1, 0, statBody());
       lab.server.reply(2, 1, 0, statBody());
       lab.server.reply(3, 1, 0, statBody());
     },
   ],
-  ['a body that is cut off', (lab) => lab.server.reply(1, 1, 0, (w) => w.int(1))],
-  ['a header that is cut off', (lab) => lab.server.send((w) => w.int(1))],
-  ['an event that is cut off', (lab) => lab.server.reply(-1, 1, 0, (w) => w.int(1))],
-])('garbage ends its connection and nothing else: %s', async (_what, garbage) => {
+  ['a truncated body', (lab) => lab.server.reply(1, 1, 0, (w) => w.int(1))],
+  ['a truncated header', (lab) => lab.server.send((w) => w.int(1))],
+  ['a truncated event', (lab) => lab.server.reply(-1, 1, 0, (w) => w.int(1))],
+])('garbage closes only its connection: %s', async (_what, garbage) => {
   const lab = new Lab();
   const { session, server, states } = await lab.session({ maxReplyBytes: 1 << 20 });
   const first = session.setData('/a', 'x').catch(() => null);
@@ -181,7 +181,7 @@ test.each<[what: string, garbage: (lab: Lab) => void]>([
   expect(session.state).toBe('connected');
 });
 
-test('a reply over the limit fails its call, and the connection goes on', async () => {
+test('a reply over the limit fails its call, and the connection stays open', async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session({ maxReplyBytes: 1024 });
   const calls = Promise.allSettled([
@@ -220,7 +220,7 @@ test('garbage before the handshake is answered: the next server is tried', async
   expect((await opening).state).toBe('connected');
 });
 
-test('frames in pieces of any size', async () => {
+test('reassembles frames from chunks of any size', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const calls = [session.getChildren('/a'), session.getChildren('/a')];
@@ -246,7 +246,7 @@ test('frames in pieces of any size', async () => {
   ]);
 });
 
-test('identities: every connection is told of them before anything else', async () => {
+test('identities: are sent first on every connection', async () => {
   const lab = new Lab();
   const opening = lab.connect('a:1,b:2', { auth: [{ scheme: 'digest', credential: 'a:b' }] });
   await lab.clock.turn();
@@ -277,7 +277,7 @@ test('identities: every connection is told of them before anything else', async 
   expect(session.state).toBe('connected');
 });
 
-test('identities: one that is refused at the start ends the opening, one that is refused later on the session', async () => {
+test('identities: a rejection fails the initial connect, and later ends the session', async () => {
   const lab = new Lab();
   const opening = failure(lab.connect('a:1', { auth: [{ scheme: 'bogus', credential: 'x' }] }));
   await lab.clock.turn();
@@ -295,7 +295,7 @@ test('identities: one that is refused at the start ends the opening, one that is
   expect((await failure(session.getData('/a'))).code).toBe('AUTH_FAILED');
 });
 
-test('identities: one that is refused when it is added is forgotten, and the session goes on', async () => {
+test('identities: one that is refused when it is added is forgotten, and the session continues', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const added = failure(session.addAuth('bogus', 'x'));
@@ -309,7 +309,7 @@ test('identities: one that is refused when it is added is forgotten, and the ses
   expect(session.state).toBe('connected');
 });
 
-test('a session that another handle goes on with: final', async () => {
+test('SESSION_MOVED closes the handle permanently', async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session();
   const write = failure(session.setData('/a', 'x'));
@@ -321,7 +321,7 @@ test('a session that another handle goes on with: final', async () => {
   expect([states, server.isGone, lab.clock.timers.size]).toEqual([['closed'], true, 0]);
 });
 
-test('a server without a quorum: taken only when a whole round has found no other', async () => {
+test('a server without a quorum: used only when a whole round has found no other', async () => {
   const lab = new Lab();
   const opening = lab.connect('a:1,b:2', { readOnly: true, openTimeout: 60_000 });
   await lab.clock.turn();
@@ -375,7 +375,7 @@ test('a server without a quorum: taken only when a whole round has found no othe
   expect(lab.open.filter((connection) => connection.word === 'isro')).toEqual([]);
 });
 
-test('a server without a quorum: one that does not take the session serves the client as a guest, and the session goes on elsewhere', async () => {
+test('a server without a quorum: if it rejects the session, the client uses a temporary one and later resumes its own', async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session({ readOnly: true }, 'a:1');
   server.close();
@@ -400,7 +400,7 @@ test('a server without a quorum: one that does not take the session serves the c
   expect(states).toEqual(['suspended', 'connected', 'suspended', 'connected']);
 });
 
-test('a guest that finds a quorum: asks for its own session', async () => {
+test('a client whose temporary session reaches a server with a quorum resumes its own session', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session({ readOnly: true }, 'a:1,b:2');
   server.close();
@@ -423,7 +423,7 @@ test('a guest that finds a quorum: asks for its own session', async () => {
   expect([session.id.toString(), session.state, session.readOnly]).toEqual(['77', 'connected', false]);
 });
 
-test('a server without a quorum that is lost: nobody is asked for one any more', async () => {
+test('isro probes stop when the connection to the read-only server is lost', async () => {
   const lab = new Lab();
   const { session } = await lab.session({ readOnly: true }, 'a:1');
   lab.server.close();

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { checkedCredential, resolveConnectOptions } from '../../src/client/options.ts';
 import { systemClock, systemRandom } from '../../src/index.ts';
 
-test('what the caller does with his Buffers later changes nothing', () => {
+test('mutating a Buffer after the call has no effect', () => {
   const password = Buffer.alloc(16, 7);
   const seams = { clock: systemClock(), random: systemRandom(), sockets: {} as never };
   const { resume } = resolveConnectOptions('host:2181', { ...seams, resume: { id: Long.ONE, password } });

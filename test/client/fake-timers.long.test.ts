@@ -57,7 +57,7 @@ test('fake timers can be installed before the library is imported', async () => 
   await expect(late).rejects.toMatchObject({ code: 'CONNECTION_LOSS' });
 });
 
-test('a client that was connected before goes on', async () => {
+test('a client that connected earlier keeps working', async () => {
   const node = replica();
   await node.start();
   const session = await connect(`127.0.0.1:${port}`);

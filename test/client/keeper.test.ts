@@ -7,7 +7,7 @@ import { failure, isPing, Lab, statBody } from './fake-servers.ts';
 
 const GONE = { timeout: 0, sessionId: Long.UZERO, password: new Uint8Array(16) };
 
-test('opening: says who it is, and takes what the server grants', async () => {
+test('opening: sends the handshake, and adopts what the server grants', async () => {
   const lab = new Lab();
   const opening = lab.connect('a:1', { timeout: 12_345 });
   await lab.clock.turn();
@@ -26,7 +26,7 @@ test('opening: says who it is, and takes what the server grants', async () => {
   expect([...session.password]).toEqual(new Array(16).fill(9));
 });
 
-test('opening: tries every server, without a pause within a round, and with longer and longer pauses between rounds', async () => {
+test('opening: tries every server, without a pause within a round, and with increasing backoff between rounds', async () => {
   const lab = new Lab();
   const opening = lab.connect('a:1,b:2', { openTimeout: 100_000, timeout: 30_000 });
   await lab.clock.turn();
@@ -48,7 +48,7 @@ test('opening: tries every server, without a pause within a round, and with long
   await opening;
 });
 
-test('opening: gives a server that does not answer up, before or after the connection stands', async () => {
+test('opening: times out on an unresponsive server, before or after the connection is established', async () => {
   const lab = new Lab();
   const opening = lab.connect('a:1,b:2,c:3', { connectTimeout: 500 });
   await lab.clock.turn();
@@ -67,7 +67,7 @@ test('opening: gives a server that does not answer up, before or after the conne
   expect((await opening).state).toBe('connected');
 });
 
-test('opening: ends with what is known when no server was found, and leaves nothing behind', async () => {
+test('opening: rejects with diagnostics when no server is found, and leaks nothing', async () => {
   const lab = new Lab();
   const opening = failure(lab.connect('a:1,b:2', { openTimeout: 1000 }));
   await lab.clock.turn();
@@ -83,8 +83,8 @@ test('opening: ends with what is known when no server was found, and leaves noth
   expect(lab.open[0].host).toBe('a');
 });
 
-test.each(['it is refused everywhere', 'its signal ends it'])(
-  'opening: surely made no session if no server was reached when %s',
+test.each(['it is refused everywhere', 'its signal aborts it'])(
+  'opening: has the outcome not-done if no server was reached when %s',
   async (how) => {
     const lab = new Lab();
     const stop = new AbortController();
@@ -93,13 +93,13 @@ test.each(['it is refused everywhere', 'its signal ends it'])(
     lab.server.close('connection refused');
     await lab.clock.advance(2);
     lab.server.close('connection refused');
-    if (how === 'its signal ends it') stop.abort();
+    if (how === 'its signal aborts it') stop.abort();
     await lab.clock.advance(1000);
     expect((await opening).outcome).toBe('not-done');
   },
 );
 
-test('opening: is given up by its signal, and leaves nothing behind', async () => {
+test('opening: is aborted by its signal, and leaks nothing', async () => {
   const lab = new Lab();
   const stop = new AbortController();
   const opening = failure(lab.connect('a:1', { signal: stop.signal }));
@@ -115,7 +115,7 @@ test('opening: is given up by its signal, and leaves nothing behind', async () =
   });
 });
 
-test('opening: goes on with a session, or says that it has expired', async () => {
+test('opening: resumes a session, or reports that it has expired', async () => {
   const lab = new Lab();
   const resume = { id: Long.fromNumber(9, true), password: new Uint8Array(16).fill(3) };
   const opening = lab.connect('a:1', { resume });
@@ -136,15 +136,15 @@ test.each([
   ['no server', '', {}],
   ['a port out of range', 'a:70000', {}],
   ['an IPv6 address without brackets', '::1:2181', {}],
-  ['a chroot that is no path', 'a:1/b//c', {}],
-  ['an openTimeout that is none', 'a:1', { openTimeout: 0 }],
-  ['a back-off that shrinks', 'a:1', { backoff: { min: 100, max: 50 } }],
-  ['a limit that is none', 'a:1', { maxOutstanding: 1.5 }],
+  ['an invalid chroot', 'a:1/b//c', {}],
+  ['an invalid openTimeout', 'a:1', { openTimeout: 0 }],
+  ['a backoff that shrinks', 'a:1', { backoff: { min: 100, max: 50 } }],
+  ['an invalid limit', 'a:1', { maxOutstanding: 1.5 }],
 ])('opening: is refused with BAD_OPTIONS for %s', async (_what, servers, options) => {
   expect(await failure(new Lab().connect(servers, options))).toMatchObject({ code: 'BAD_OPTIONS' });
 });
 
-test('a lost server: the session goes on at the next one, with all that it has seen', async () => {
+test('a lost server: the session resumes on the next one, with its last seen zxid', async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session();
   const read = session.exists('/a');
@@ -171,7 +171,7 @@ test('a lost server: the session goes on at the next one, with all that it has s
   expect([session.timeout, session.state]).toEqual([6000, 'connected']);
 });
 
-test('a lost server: a ping shows how far the server is', async () => {
+test('a lost server: the reconnect uses the zxid of the last ping response', async () => {
   const lab = new Lab();
   const { server } = await lab.session();
   await lab.clock.advance(3001);
@@ -181,7 +181,7 @@ test('a lost server: a ping shows how far the server is', async () => {
   expect(formatZxid((await lab.redial()).hello!.lastZxidSeen)).toBe(formatZxid(makeZxid(1, 60)));
 });
 
-test('a server that takes the session and drops it again and again: is asked ever more slowly', async () => {
+test('a server that repeatedly accepts and drops the session: is retried with backoff', async () => {
   const lab = new Lab();
   const { server } = await lab.session({ timeout: 60_000 }, 'a:1');
   await lab.clock.advance(2000);
@@ -202,7 +202,7 @@ test('a server that takes the session and drops it again and again: is asked eve
   expect(pauses).toEqual([1, 1, 1, 1, 3, 6, 12, 25, 50, 100, 200, 400, 800, 1000, 1000, 1]);
 });
 
-test('a short timeout is wanted: a server has a second to answer all the same', async () => {
+test('a short requested timeout: a server still has a second to respond', async () => {
   const lab = new Lab();
   const opening = lab.connect('a:1', { timeout: 0 });
   await lab.clock.turn();
@@ -212,7 +212,7 @@ test('a short timeout is wanted: a server has a second to answer all the same', 
   expect((await opening).timeout).toBe(4000);
 });
 
-test('a quiet connection: pings when nothing was sent for a third of the timeout', async () => {
+test('an idle connection: pings when nothing was sent for a third of the timeout', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   for (let i = 0; i < 10; i++) {
@@ -234,7 +234,7 @@ test('a quiet connection: pings when nothing was sent for a third of the timeout
   expect(server.isGone).toBe(false);
 });
 
-test('a half-open connection: is given up when nothing was heard for two thirds of the timeout', async () => {
+test('a half-open connection: is closed when nothing was received for two thirds of the timeout', async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session();
   await lab.clock.advance(5990);
@@ -249,7 +249,7 @@ test('a half-open connection: is given up when nothing was heard for two thirds 
   expect(session.state).toBe('connected');
 });
 
-test('a half-open connection: a process that stood still reads first what has come meanwhile', async () => {
+test('a half-open connection: a process that was paused first reads the data that has arrived', async () => {
   const lab = new Lab();
   const { server, states } = await lab.session();
   lab.clock.stall(60_000);
@@ -263,7 +263,7 @@ test('a half-open connection: a process that stood still reads first what has co
   expect(server.isGone).toBe(true);
 });
 
-test('a partition: the session expires by this clock, 4/3 of the timeout after the last word', async () => {
+test("a partition: the session expires by the client's clock, 4/3 of the timeout after the last message", async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session();
   await lab.clock.advance(3001);
@@ -279,7 +279,7 @@ test('a partition: the session expires by this clock, 4/3 of the timeout after t
   await session.close();
 });
 
-test('a partition that ends in time: the session goes on', async () => {
+test('a partition that heals in time: the session survives', async () => {
   const lab = new Lab();
   const { server, states } = await lab.session();
   server.close();
@@ -290,7 +290,7 @@ test('a partition that ends in time: the session goes on', async () => {
   expect(states).toEqual(['suspended', 'connected']);
 });
 
-test('an expired session: the servers say so', async () => {
+test('an expired session: the servers report the expiry', async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session();
   server.close();
@@ -302,7 +302,7 @@ test('an expired session: the servers say so', async () => {
   expect([lab.clock.timers.size, next.isGone]).toEqual([0, true]);
 });
 
-test('closing: asks the server, waits for the answer, and leaves nothing behind', async () => {
+test('closing: sends the request, waits for the response, and leaks nothing', async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session();
   const write = session.setData('/a', 'x');

@@ -129,7 +129,7 @@ async function readAll(node: EnsembleNode, session: Session, mirror: recipes.Tre
   ];
 }
 
-test.each(SEATS)('a session $name shares nothing through its results', async (seat) => {
+test.each(SEATS)('a session $name shares no mutable state through its results', async (seat) => {
   const { node, session, other } = await start(seat);
   const heard: string[][] = [[], [], []];
   for (const [i, source] of [node, session, other].entries()) {
@@ -198,7 +198,7 @@ test.each(SEATS)('a session $name lets a program add to the list from getAcl, fo
   await Promise.all([session.close(), other.close()]);
 });
 
-test.each(SEATS)('a session $name keeps nothing of its arguments', async (seat) => {
+test.each(SEATS)('a session $name keeps no reference to its arguments', async (seat) => {
   const { node, session, other } = await start(seat);
   const events: string[] = [];
   await Promise.all([
@@ -264,7 +264,7 @@ test('the exported constants cannot be changed', () => {
   expect(Object.isFrozen(library.Long.UZERO)).toBe(false);
 });
 
-test('the past of a data directory shares nothing', async () => {
+test('historical reads of a data directory share no mutable state', async () => {
   const at = scratch();
   const dataDir = at('data');
   const zxid = await withServer({ dataDir }, async (node) => {

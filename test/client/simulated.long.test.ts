@@ -141,7 +141,7 @@ function storm(seed: number): Promise<string> {
 }
 
 test.each([1, 2, 3, 4])(
-  'seed %i: sessions live through crashes and partitions, and nothing is lost that was acknowledged or watched',
+  'seed %i: sessions survive crashes and partitions, and no acknowledged write or watch event is lost',
   async (seed) => {
     await storm(seed);
   },
@@ -151,7 +151,7 @@ test('the same seed gives the same run', async () => {
   expect(await storm(5)).toBe(await storm(5));
 });
 
-test('a client that is cut off from all learns that its session has expired, no later than the servers', async () => {
+test('a client that is partitioned from all servers learns that its session has expired, no later than the servers', async () => {
   await withClient(7, async (simulation, client, session) => {
     await session.create('/mine', null, { mode: 'ephemeral' });
     const witness = await simulation.client().connect({ timeout: TIMEOUT });
@@ -173,7 +173,7 @@ test('a client that is cut off from all learns that its session has expired, no 
   });
 });
 
-test('a client whose process stands still: the servers say that its session has expired', async () => {
+test('a client whose process is paused: the servers report that its session has expired', async () => {
   await withClient(8, async (simulation, client, session) => {
     const states: string[] = [];
     session.on('state', (state) => states.push(state));

@@ -42,7 +42,7 @@ async function work(
   }
 }
 
-test('what createPath and deleteTree do is seen whole or not at all', async () => {
+test('createPath and deleteTree are atomic', async () => {
   const counts = new Map<string, number>();
   for (const seed of [1, 2]) {
     const { failure } = await runSeed(seed, {

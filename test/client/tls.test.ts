@@ -86,14 +86,14 @@ describe('a server with a good certificate', () => {
 });
 
 it.each([
-  ['out of date', [-3, -1]],
+  ['expired', [-3, -1]],
   ['not yet valid', [1, 3]],
 ] as const)('a certificate that is %s has its own code', async (_name, days) => {
   const port = await serve({ ...authority.sign({ days }), clientAuth: 'none' });
   await expect(write(port, { tls: { ca } })).rejects.toMatchObject({ fault: 'TLS_CERTIFICATE_EXPIRED' });
 });
 
-it('a port without TLS has its own code when the time is over', async () => {
+it('a port without TLS has its own error code after the timeout', async () => {
   const [clientPort] = await freePorts(1);
   await make({ clientPort }).start();
   await expect(write(clientPort, { tls: { ca }, openTimeout: 300 })).rejects.toMatchObject({ fault: 'TLS_PLAIN_PORT' });
@@ -136,7 +136,7 @@ it('one port serves clients with TLS and without', async () => {
   expect(await next.getEphemerals()).toEqual(['/mine']);
 });
 
-it('a session goes on when a certificate is replaced, and later connections get the new one', async () => {
+it('a session survives a certificate rotation, and later connections get the new one', async () => {
   let tls: TlsServerOptions = { ...good, clientAuth: 'none' };
   const [secureClientPort] = await freePorts(1);
   await make({ secureClientPort, clientTls: () => tls }).start();

@@ -9,7 +9,7 @@ const INIT_LIMIT = 50;
 let rig: DiskRig;
 afterEach(() => rig?.close());
 
-test.each(['fast', 'basic'] as const)('leaders come and go over TCP and files, %s election', async (election) => {
+test.each(['fast', 'basic'] as const)('repeated leader changes over TCP and files, %s election', async (election) => {
   rig = await DiskRig.create({
     voters: 3,
     observers: 1,
@@ -36,7 +36,7 @@ test.each(['fast', 'basic'] as const)('leaders come and go over TCP and files, %
   expect(outages.sort((a, b) => a - b)[3]).toBeLessThan((INIT_LIMIT * TICK) / 2);
 });
 
-test('all servers go at once under load, again and again: what was acknowledged is there', async () => {
+test('acknowledged writes survive repeated simultaneous crashes of all servers under load', async () => {
   rig = await DiskRig.create({ voters: 3, observers: 1, tickTime: 100, snapCount: 300 });
   await rig.startAll();
   const writers = rig.servers.map((s) => rig.writer(s.id, 4));

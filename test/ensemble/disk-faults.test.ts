@@ -24,19 +24,19 @@ async function write(node: EnsembleNode, name: string, count: number): Promise<v
 const failures: [what: string, options: Partial<DiskRigOptions>, fault: Fault, fatal: boolean][] = [
   ['is full', {}, (operation) => (operation === 'write' || operation === 'open' ? 'ENOSPC' : null), true],
   [
-    'can not write the log',
+    'cannot write the log',
     {},
     (operation, path) => (operation === 'write' && path.includes('/log.') ? 'EIO' : null),
     true,
   ],
   [
-    'can not sync the log',
+    'cannot sync the log',
     {},
     (operation, path) => (operation === 'datasync' && path.includes('/log.') ? 'EIO' : null),
     true,
   ],
   [
-    'can not write a snapshot',
+    'cannot write a snapshot',
     { snapCount: 40 },
     (operation, path) => (operation === 'write' && /tmp\.[0-9a-f]+$/.test(path) ? 'EIO' : null),
     false,
@@ -82,7 +82,7 @@ describe.each(failures)('a disk that %s', (_, options, fault, fatal) => {
   });
 });
 
-test('calls under way on a disk that fails end with the cause', async () => {
+test('calls in flight on a failing disk reject with the cause', async () => {
   await ensemble();
   const { others } = await rig.roles();
   const session = await others[0].openSession();
@@ -120,7 +120,7 @@ test('calls under way on a disk that fails end with the cause', async () => {
 });
 
 test.each(['acceptedEpoch', 'currentEpoch'] as const)(
-  'a disk that can not replace %s during an election',
+  'a disk that cannot replace %s during an election',
   async (name) => {
     await ensemble();
     const writers = [1, 2, 3].map((server) => rig.writer(server));
@@ -146,7 +146,7 @@ test.each(['acceptedEpoch', 'currentEpoch'] as const)(
   },
 );
 
-test('a disk that fails while a snapshot of the leader is installed: the old history stands, and the next try succeeds', async () => {
+test('a disk that fails while a snapshot of the leader is installed: the old history is intact, and the next attempt succeeds', async () => {
   await ensemble({ commitLogCount: 20 });
   const { leader, others } = await rig.roles();
   const { id } = others[0];

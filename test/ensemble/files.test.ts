@@ -32,7 +32,7 @@ async function write(node: EnsembleNode, name: string, count: number): Promise<v
 const files = async (id: number, prefix: string): Promise<string[]> =>
   (await readdir(join(rig.dataDir(id), 'version-2'))).filter((name) => name.startsWith(prefix)).sort();
 
-test('writes through each server, snapshots and purges; all of it is there after all were stopped', async () => {
+test('writes through each server, snapshots and purges; everything survives a full restart', async () => {
   const { nodes } = await ensemble({ snapCount: 60 });
   const writers = [1, 2, 3].map((id) => rig.writer(id));
   await rig.progress(writers, 1500);
@@ -64,7 +64,7 @@ test('with an infinite snapRetainCount nothing is purged', async () => {
   expect(rig.log.filter((line) => line.includes('purging'))).toEqual([]);
 });
 
-test('a server comes back without its data: by a snapshot, which is on its disk afterwards', async () => {
+test('a server without its data rejoins by a snapshot, and persists it', async () => {
   await ensemble({ commitLogCount: 50 });
   const { others } = await rig.roles();
   const { id } = others[0];
@@ -83,7 +83,7 @@ test('a server comes back without its data: by a snapshot, which is on its disk 
   expect(rig.node(id).tree.exists('/b-9')).toBeDefined();
 });
 
-test('a server comes back further behind than memory reaches: by a DIFF from the log on disk', async () => {
+test('a server that lags beyond the in-memory log rejoins by a DIFF from the log on disk', async () => {
   await ensemble({ commitLogCount: 50 });
   const { leader, others } = await rig.roles();
   const { id } = others[0];
@@ -103,45 +103,42 @@ test.each([
   ['role', 'SNAP'],
   ['process', 'TRUNC'],
   ['process', 'SNAP'],
-] as const)(
-  'a server comes back with a tail that nobody committed, after a restart of the %s: by a %s',
-  async (restart, plan) => {
-    await ensemble({ wire: 'memory', maxSessionTimeout: 60_000 });
-    const { leader, others } = await rig.roles();
-    await write(leader, 'a', 50);
-    await rig.converge();
-    const session = await leader.openSession({ timeout: 60_000 });
-    const lost = Array.from({ length: 20 }, (_, k) => failureOf(session.create(`/lost-${k}`)));
-    rig.network.isolate(leader.id);
-    for (const { outcome } of await Promise.all(lost)) expect(outcome).toBe('unknown');
-    expect(leader.serving).toBe(false);
-    const [log] = (await files(leader.id, 'log.')).slice(-1);
-    await eventually('the tail is on disk', async () =>
-      (await readFile(join(rig.dataDir(leader.id), 'version-2', log))).includes('/lost-19'),
-    );
-    if (restart === 'process') await rig.stop(leader.id);
-    await eventually('another leader', () => others.every((node) => node.serving && node.leaderId !== leader.id));
-    // With anything committed since, the old leader's log ends at no point of the new leader's history.
-    if (plan === 'SNAP') await write(rig.node(others[0].id), 'b', 20);
-    rig.log.length = 0;
-    rig.network.heal();
-    if (restart === 'process') await rig.start(leader.id);
-    await rig.roles();
-    expect(plans(leader.id)).toEqual([plan]);
-    if (plan === 'TRUNC') await write(rig.node(others[0].id), 'b', 20);
-    await rig.verify([]);
-    await write(rig.node(leader.id), 'c', 20);
-    // What each has on its disk is the same as well.
-    await rig.stopAll();
-    await rig.startAll();
-    await rig.verify([]);
-    const names = rig.node(leader.id).tree.getChildren('/') ?? [];
-    expect(names.filter((name) => name.startsWith('lost'))).toEqual([]);
-    for (const [name, count] of [
-      ['a', 50],
-      ['b', 20],
-      ['c', 20],
-    ] as const)
-      expect(names.filter((other) => other.startsWith(`${name}-`)).length, name).toBe(count);
-  },
-);
+] as const)('a server rejoins with an uncommitted tail, after a restart of the %s: by a %s', async (restart, plan) => {
+  await ensemble({ wire: 'memory', maxSessionTimeout: 60_000 });
+  const { leader, others } = await rig.roles();
+  await write(leader, 'a', 50);
+  await rig.converge();
+  const session = await leader.openSession({ timeout: 60_000 });
+  const lost = Array.from({ length: 20 }, (_, k) => failureOf(session.create(`/lost-${k}`)));
+  rig.network.isolate(leader.id);
+  for (const { outcome } of await Promise.all(lost)) expect(outcome).toBe('unknown');
+  expect(leader.serving).toBe(false);
+  const [log] = (await files(leader.id, 'log.')).slice(-1);
+  await eventually('the tail is on disk', async () =>
+    (await readFile(join(rig.dataDir(leader.id), 'version-2', log))).includes('/lost-19'),
+  );
+  if (restart === 'process') await rig.stop(leader.id);
+  await eventually('another leader', () => others.every((node) => node.serving && node.leaderId !== leader.id));
+  // With anything committed since, the old leader's log ends at no point of the new leader's history.
+  if (plan === 'SNAP') await write(rig.node(others[0].id), 'b', 20);
+  rig.log.length = 0;
+  rig.network.heal();
+  if (restart === 'process') await rig.start(leader.id);
+  await rig.roles();
+  expect(plans(leader.id)).toEqual([plan]);
+  if (plan === 'TRUNC') await write(rig.node(others[0].id), 'b', 20);
+  await rig.verify([]);
+  await write(rig.node(leader.id), 'c', 20);
+  // What each has on its disk is the same as well.
+  await rig.stopAll();
+  await rig.startAll();
+  await rig.verify([]);
+  const names = rig.node(leader.id).tree.getChildren('/') ?? [];
+  expect(names.filter((name) => name.startsWith('lost'))).toEqual([]);
+  for (const [name, count] of [
+    ['a', 50],
+    ['b', 20],
+    ['c', 20],
+  ] as const)
+    expect(names.filter((other) => other.startsWith(`${name}-`)).length, name).toBe(count);
+});

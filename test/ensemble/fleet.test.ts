@@ -91,7 +91,7 @@ test('instances find their own addresses, use TLS, and repair a corrupt member',
   await eventually('the gauge is exported', async () => /^failures_tolerated 1/m.test(await metrics()));
 });
 
-test('an instance with another secret or name neither joins nor founds an ensemble', async () => {
+test('an instance with another secret or name neither joins nor bootstraps an ensemble', async () => {
   const ports = await slots(3);
   const member = await start(0, { discover: listOf([ports[0]]), voters: 1 });
   const reasons = await Promise.all(

@@ -98,21 +98,24 @@ function garbage(next: (bound: number) => number): Uint8Array[] {
   ];
 }
 
-test.each(['leader', 'follower'] as const)('random, cut and oversized frames at both ports of the %s', async (role) => {
-  const target = role === 'leader' ? leader : follower;
-  const before = openFiles();
-  const next = seeded(20261);
-  const attackers: Attacker[] = [];
-  for (const port of [target.quorumPort, target.electionPort]) {
-    for (const bytes of garbage(next)) attackers.push(new Attacker(port).send(bytes));
-  }
-  await eventually('all are connected', () => attackers.every(({ connected, closed }) => connected || closed));
-  // Half of them go away in the middle, half wait to be thrown out.
-  for (const [k, attacker] of attackers.entries()) if (k % 2 === 0) attacker.socket.end();
-  await eventually('all connections are closed', () => attackers.every(({ closed }) => closed));
-  await eventually('all files are closed', () => openFiles() <= before);
-  await unharmed();
-});
+test.each(['leader', 'follower'] as const)(
+  'random, truncated and oversized frames at both ports of the %s',
+  async (role) => {
+    const target = role === 'leader' ? leader : follower;
+    const before = openFiles();
+    const next = seeded(20261);
+    const attackers: Attacker[] = [];
+    for (const port of [target.quorumPort, target.electionPort]) {
+      for (const bytes of garbage(next)) attackers.push(new Attacker(port).send(bytes));
+    }
+    await eventually('all are connected', () => attackers.every(({ connected, closed }) => connected || closed));
+    // Half of them go away in the middle, half wait to be thrown out.
+    for (const [k, attacker] of attackers.entries()) if (k % 2 === 0) attacker.socket.end();
+    await eventually('all connections are closed', () => attackers.every(({ closed }) => closed));
+    await eventually('all files are closed', () => openFiles() <= before);
+    await unharmed();
+  },
+);
 
 /** What a learner sends, and what the log says of it. */
 const RULES: [string, () => Uint8Array[], RegExp][] = [
@@ -143,12 +146,12 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
     /protocol version 0x1\b/,
   ],
   [
-    'observes and has accepted an epoch that nobody can have reached',
+    'observes and has accepted an implausibly high epoch',
     () => [introduction(4, { type: Packet.OBSERVERINFO, zxid: makeZxid(0x7ffffffe, 0) })],
     /accepted epoch 2147483646 exceeds the limit/,
   ],
   [
-    'follows and has accepted the last epoch of all',
+    'follows and has accepted the highest possible epoch',
     () => [introduction(follower.id, { zxid: makeZxid(0xffffffff, 0) })],
     /accepted epoch 4294967295 exceeds the limit/,
   ],
@@ -213,7 +216,7 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
     /duplicate FOLLOWERINFO/,
   ],
 ];
-test('a learner that breaks a rule loses its link, for a reason that the log tells', async () => {
+test('a learner that violates the protocol is disconnected, and the reason is logged', async () => {
   for (const [what, parts, reason] of RULES) {
     rig.log.length = 0;
     const attacker = new Attacker(leader.quorumPort).send(...parts());
@@ -259,7 +262,7 @@ const REQUESTS: (WriteRequest | SyncRequest)[] = [
   { op: Op.createSession, timeout: 1000 },
 ];
 
-test('a learner whose requests are cut at every byte: an error each, and the log can be read again', async () => {
+test('a learner whose requests are truncated at every byte: an error each, and the log stays readable', async () => {
   const fake = new FakeObserver(leader, 4);
   await eventually('the observer is up to date', () => fake.active);
   let sent = 0;
@@ -300,7 +303,7 @@ test('a learner whose requests are cut at every byte: an error each, and the log
   expect(rig.node(follower.id).tree.exists('/whole')).toBeDefined();
 });
 
-test('a learner that syncs with a body that is none is answered', async () => {
+test("a learner's sync with a malformed body is answered", async () => {
   const fake = new FakeObserver(leader, 4);
   await eventually('the observer is up to date', () => fake.active);
   for (let k = 0; k < 10; k++) fake.request(Op.sync, new Uint8Array(k), k + 1);
@@ -310,7 +313,7 @@ test('a learner that syncs with a body that is none is answered', async () => {
 });
 
 test.each(['leader', 'follower'] as const)(
-  'hundreds of silent connections to the %s are closed at a limit',
+  'hundreds of silent connections to the %s are closed after a timeout',
   async (role) => {
     const target = role === 'leader' ? leader : follower;
     const before = openFiles();
@@ -327,7 +330,7 @@ test.each(['leader', 'follower'] as const)(
   },
 );
 
-test('more silent connections than can be kept make room for each other long before their limit', async () => {
+test('silent connections over the limit are evicted long before their timeout', async () => {
   await rig.close();
   rig = await DiskRig.create({ voters: 3, observers: 1, tickTime: 100, initLimit: 600 });
   await rig.startAll(VOTERS);
@@ -347,7 +350,7 @@ test('more silent connections than can be kept make room for each other long bef
   await unharmed();
 });
 
-test('silent connections to a server that looks for a leader are closed at a limit', async () => {
+test('silent connections to a server that looks for a leader are closed after a timeout', async () => {
   await Promise.all(writers.map((writer) => writer.stop()));
   await rig.stopAll();
   const starting = rig.start(follower.id);
@@ -367,7 +370,7 @@ test('silent connections to a server that looks for a leader are closed at a lim
   await rig.verify([]);
 });
 
-test('an election goes on among hostile voices (ZOOKEEPER-3769)', async () => {
+test('an election completes despite hostile messages (ZOOKEEPER-3769)', async () => {
   const next = seeded(99);
   const attackers: Attacker[] = [];
   const shout = () => {

@@ -117,7 +117,7 @@ test('every server is replaced by another one', async () => {
   for (const node of nodes) expect(node.tree.exists('/kept')).toBeDefined();
 });
 
-test('a member that was away while all others were replaced finds them again', async () => {
+test('a member that was down while all others were replaced finds them again', async () => {
   const [home, away, ...more] = await Promise.all(Array.from({ length: 5 }, place));
   const founder = first(home);
   await founder.start();

@@ -13,7 +13,7 @@ afterEach(async () => {
 });
 
 describe.each(['fast', 'basic'] as const)('five voters and two observers, %s election', (election) => {
-  it(`lose their leader ${KILLS} times under load and nothing that was acknowledged`, async () => {
+  it(`lose their leader ${KILLS} times under load and no acknowledged write`, async () => {
     const mine = new Rig({
       voters: 5,
       observers: 2,

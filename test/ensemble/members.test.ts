@@ -52,7 +52,7 @@ test('an ensemble of one grows to three under load, and shrinks to another one',
   expect(next.serving).toBe(true);
 });
 
-test('changes at once through all servers are all made', async () => {
+test('concurrent changes through all servers are all applied', async () => {
   const members = await begin(5, 2);
   await within('three follow', Promise.all([3, 4, 5].map((id) => follow(id, members))));
   const changes = [3, 4, 5].map((id) => rig.node(id).reconfigure({ add: [rig.servers[id - 1]] }));
@@ -83,7 +83,7 @@ test('without reconfigEnabled nothing changes', async () => {
   });
 });
 
-test('one server that is left goes on with a later configuration of its own', async () => {
+test('a sole surviving server continues with a newer configuration of its own', async () => {
   rig = await DiskRig.create({ voters: 3, tickTime: 100, reconfigEnabled: true });
   await rig.startAll();
   const session = await rig.node(1).openSession();

@@ -27,7 +27,7 @@ const server = (id: number, group?: number, weight?: number): ServerSpec => ({
   ...(group === undefined ? {} : { group, weight }),
 });
 
-test('observers get everything, forward writes, and keep the sessions of their clients alive', async () => {
+test('observers receive every commit, forward writes, and keep the sessions of their clients alive', async () => {
   rig = new Rig({ voters: 3, observers: 2, tickTime: 50, minSessionTimeout: 100 });
   await rig.startAll();
   const [a, b] = [rig.node(4), rig.node(5)];
@@ -76,7 +76,7 @@ test('observers never count: one voter of three with three observers does not se
   expect(rig.node(6).tree.exists('/a')).toBeDefined();
 });
 
-test('weights and groups: a majority of the servers is no quorum, a majority of weight in most groups is', async () => {
+test('weights and groups: a majority of the servers is not a quorum, a majority of weight in most groups is', async () => {
   // Groups of 1+1+1, 1+1+1 and 1+1+1; a quorum is two servers each in two of them.
   const servers = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((id) => server(id, Math.ceil(id / 3), 1));
   rig = new Rig({ voters: 9, servers, tickTime: 50 });
@@ -110,7 +110,7 @@ test.each(['fast', 'basic'] as const)(
   },
 );
 
-test('an observer that joins under load and one that comes and goes', async () => {
+test('an observer that joins under load and one that leaves and rejoins', async () => {
   rig = new Rig({ voters: 3, observers: 2, tickTime: 100, commitLogCount: 100, snapCount: 500 });
   await rig.startAll([1, 2, 3]);
   const writers = [1, 2, 3].map((id) => rig.writer(id));

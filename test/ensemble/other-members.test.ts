@@ -43,7 +43,7 @@ function reconfig(zxid: Long, servers: readonly ServerSpec[]): LogEntry {
   return new LogEntry(zxid, w.view().slice());
 }
 
-test('a leader that finds it in its log commits it with a quorum of both, and all go on among the new members', async () => {
+test('a leader commits a reconfiguration from its log with both quorums, and all adopt the new membership', async () => {
   rig = new Rig({ voters: 3 });
   await rig.startAll();
   const session = await rig.node(1).openSession();

@@ -72,7 +72,7 @@ test('a leader that is cut off answers no sync, acknowledges no write, and steps
   expect(leader.tree.getChildren('/')?.filter((name) => name.startsWith('lost'))).toEqual([]);
 });
 
-test('a follower that is cut off without a sign stops serving; its syncs are never stale', async () => {
+test('a silently partitioned follower stops serving; its syncs are never stale', async () => {
   const { leader, others } = await ensemble();
   const [cut, other] = others;
   const session = await leader.openSession({ timeout: 60_000 });
@@ -103,14 +103,14 @@ test.each([
   ['from the leader to a follower', (l: number, [a]: number[]) => [[l, a]]],
   ['from a follower to the leader', (l: number, [a]: number[]) => [[a, l]]],
   [
-    'all that the leader sends',
+    'all traffic from the leader',
     (l: number, [a, b]: number[]) => [
       [l, a],
       [l, b],
     ],
   ],
   [
-    'all that the leader is sent',
+    'all traffic to the leader',
     (l: number, [a, b]: number[]) => [
       [a, l],
       [b, l],
@@ -123,7 +123,7 @@ test.each([
       [b, a],
     ],
   ],
-] as const)('a network that loses %s: somebody serves, nothing is lost', async (_, cuts) => {
+] as const)('a network that drops %s: a server still serves, and no write is lost', async (_, cuts) => {
   const { leader, others } = await ensemble({ tickTime: 50 });
   const writers = [1, 2, 3].map((id) => rig.writer(id, 1));
   await rig.progress(writers, 200);
@@ -141,7 +141,7 @@ test.each([
   await rig.verify(writers);
 });
 
-test('a follower behind a slow link slows nobody else', async () => {
+test('a follower behind a slow link does not slow the others', async () => {
   const { leader, others } = await ensemble();
   const [slow, quick] = others;
   const delay = 150;
@@ -198,7 +198,7 @@ function longestPause(writers: readonly Writer[]): () => number {
   };
 }
 
-test('a learner that stalls in the middle of its snapshot stops no write, and is dropped at its limit (ZOOKEEPER-3531)', async () => {
+test('a learner that stalls in the middle of its snapshot blocks no write, and is dropped after its timeout (ZOOKEEPER-3531)', async () => {
   const initLimit = 16;
   const { leader, others } = await ensemble({ commitLogCount: 10, initLimit });
   const [away, other] = others;

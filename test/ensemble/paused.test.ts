@@ -51,7 +51,7 @@ async function progress(of: readonly number[], count: number): Promise<void> {
 }
 
 test.each(['follower', 'leader'] as const)(
-  'a %s that is stopped past syncLimit and goes on: nothing is lost, it joins again',
+  'a %s that is paused past syncLimit rejoins without data loss',
   { timeout: 150_000 },
   async (role) => {
     const { leaderId, epoch } = await child(1).call('status', undefined);

@@ -39,7 +39,7 @@ afterEach(async () => {
   rig = undefined;
 });
 
-test('the last counters of an epoch are used up under load, on disk and over a restart', async () => {
+test('the zxid counter rolls over under load, on disk and across a restart', async () => {
   counter.jump = { epoch: 1, from: 10, to: 0xffffff00 };
   const mine = await DiskRig.create({ voters: 3, observers: 1, tickTime: 100 });
   rig = mine;
@@ -76,7 +76,7 @@ test('the last counters of an epoch are used up under load, on disk and over a r
   expect(new Set([...mine.nodes.values()].map((node) => node.epoch))).toEqual(new Set([3]));
 });
 
-test('a server that was away while the counter ended comes back', async () => {
+test('a server that was down during the rollover rejoins', async () => {
   counter.jump = { epoch: 1, from: 10, to: 0xfffffff8 };
   const mine = new Rig({ voters: 3, tickTime: 100 });
   rig = mine;
@@ -92,7 +92,7 @@ test('a server that was away while the counter ended comes back', async () => {
   expect(mine.node(others[0].id).epoch).toBeGreaterThanOrEqual(2);
 });
 
-test('epochs that end again and again under load', async () => {
+test('repeated rollovers under load', async () => {
   THRESHOLDS.lastCounter = 150;
   const mine = new Rig({ voters: 3, observers: 1, tickTime: 100, snapCount: 100, commitLogCount: 50 });
   rig = mine;

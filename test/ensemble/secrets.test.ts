@@ -149,7 +149,7 @@ async function misconfigure(options: EnsembleNodeOptions): Promise<void> {
   }
 }
 
-test('nothing that is said has a secret', async () => {
+test('no output contains a secret', async () => {
   for (const method of ['log', 'info', 'warn', 'error', 'debug'] as const)
     vi.spyOn(console, method).mockImplementation((...what) => tell(what));
   const servers = await loopbackServers(3);

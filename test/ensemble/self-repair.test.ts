@@ -65,7 +65,7 @@ test.each([false, true])('a corrupt member waits for a healthy quorum and resume
   expect(readdirSync(join(files, 'quarantine'))).toEqual(['corrupt-1']);
 });
 
-test('the only voter has nobody to repair from, and leaves its files alone', async () => {
+test('the only voter has no peer to repair from, and leaves its files alone', async () => {
   const { member, files } = await corrupted(1);
   const before = readdirSync(files);
   await expect(member(1, { selfRepair: true }).start()).rejects.toMatchObject({ code: 'CORRUPT' });

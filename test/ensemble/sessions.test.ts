@@ -77,7 +77,7 @@ test('a session whose server died is closed by the leader after its timeout, in 
   });
 });
 
-test('a session goes on at another server by id and password, and lives past its timeout', async () => {
+test('a session resumes on another server by id and password, and lives past its timeout', async () => {
   const { leader, others } = await ensemble();
   const timeout = 500;
   const session = await others[0].openSession({ timeout });
@@ -108,7 +108,7 @@ test.each([
   ['leader', 'follower'],
   ['follower', 'observer'],
   ['observer', 'follower'],
-] as const)('a handle on the %s whose session went on at the %s gets SESSION_MOVED', async (from, to) => {
+] as const)('a handle on the %s whose session was resumed on the %s gets SESSION_MOVED', async (from, to) => {
   const { leader, others } = await ensemble({ observers: 1 });
   const nodes = { leader, follower: others[0], observer: rig.node(4) };
   const old = await nodes[from].openSession({ timeout: 60_000 });
@@ -187,7 +187,7 @@ test.each(['follower', 'leader'] as const)(
 );
 
 test.each(['leader', 'follower'] as const)(
-  'calls under way on a %s that loses its ensemble end with what became of them',
+  'calls in flight on a %s that loses its ensemble settle with their outcome',
   async (role) => {
     const { leader, others } = await ensemble();
     const node = role === 'leader' ? leader : others[0];
@@ -265,7 +265,7 @@ test('pipelined calls of a session are answered in order, reads between them see
   await rig.verify([busy]);
 });
 
-test('a multi is all or nothing, and says which part was at fault', async () => {
+test('a multi is atomic, and reports which operation failed', async () => {
   const { leader, others } = await ensemble();
   const session = await others[0].openSession({ timeout: 20_000 });
   await session.create('/a', 'x');

@@ -89,7 +89,7 @@ describe.each([
     expect(before.filter((line) => line.includes('/n')).length).toBe(150);
   });
 
-  test('a write that was acknowledged right before stop() is there afterwards; one under way ends with NODE_STOPPED', async () => {
+  test('a write that was acknowledged right before stop() is durable; one in flight rejects with NODE_STOPPED', async () => {
     const same = await options();
     const node = make(same);
     await node.start();
@@ -126,7 +126,7 @@ describe.each([
   });
 });
 
-describe('a node that cannot start says why', () => {
+describe('a node that cannot start reports the cause', () => {
   test('a port in use', async () => {
     const taken = createServer().listen(0, '127.0.0.1');
     await once(taken, 'listening');
@@ -160,7 +160,7 @@ describe('a node that cannot start says why', () => {
     expect(first.serving).toBe(true);
   });
 
-  test('a log that is damaged in the middle: file and offset are named, nothing is deleted', async () => {
+  test('a log that is corrupt in the middle: file and offset are named, nothing is deleted', async () => {
     const options = await onDisk();
     const node = make(options);
     await node.start();
@@ -182,7 +182,7 @@ describe('a node that cannot start says why', () => {
     expect(await listing(logs)).toEqual(before);
   });
 
-  test('options out of rule, at once and by name', () => {
+  test('invalid options, immediately and by name', () => {
     const good = inMemory();
     const bad: [string, Partial<EnsembleNodeOptions>][] = [
       ['id', { id: 2 }],
@@ -199,7 +199,7 @@ describe('a node that cannot start says why', () => {
   });
 });
 
-test('a standalone server opens no port for others', async () => {
+test('a standalone server opens no peer port', async () => {
   const taken = [createServer(), createServer()];
   const ports: number[] = [];
   for (const server of taken) {
@@ -244,7 +244,7 @@ test('without extended types there are no znodes with a TTL', async () => {
   await session.create('/a', null, { mode: 'container' });
 });
 
-test('a process that started a node and stopped it ends by itself', async () => {
+test('a process that started a node and stopped it exits by itself', async () => {
   const [{ quorumPort, electionPort }] = await loopbackServers(1);
   const script = fileURLToPath(new URL('children/solo.ts', import.meta.url));
   const child = spawn(process.execPath, ['--import', 'tsx', script, folder, String(quorumPort), String(electionPort)], {

@@ -7,7 +7,7 @@ import { connect, createEnsembleNode } from '../../src/index.ts';
 import { within } from './client.ts';
 
 test.each([false, true])(
-  'pipelined writes are done once and in order while the leader stops (thread: %s)',
+  'pipelined writes are applied once and in order while the leader stops (thread: %s)',
   async (thread) => {
     const directory = await mkdtemp(join(tmpdir(), 'zab-failover-'));
     const servers = await loopbackServers(3);

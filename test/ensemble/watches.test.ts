@@ -77,7 +77,7 @@ async function churn(sessions: readonly Session[], name: string, count: number):
 }
 
 test.each(['the node', 'a session'] as const)(
-  'watches of %s lose and repeat nothing over leader changes',
+  'watches of %s lose and duplicate no event across leader changes',
   async (owner) => {
     const { others } = await ensemble();
     const node = others[0];
@@ -179,7 +179,7 @@ test('watches get the difference when the replica is replaced by a snapshot', as
   expect(first.sort()).toEqual(['childrenChanged', 'dataChanged']);
 });
 
-test('an iterator sees every change in order; a slow one gets one overflow and goes on from there', async () => {
+test('an iterator sees every change in order; a slow one gets one overflow and continues from there', async () => {
   const { others } = await ensemble();
   const [node] = others;
   const writer = await others[1].openSession({ timeout: 60_000 });

@@ -22,7 +22,7 @@ test('a standalone server starts, answers, and is gone after a kill', async () =
   }
 });
 
-test('a package that is not there is named', () => {
+test('a missing package is named', () => {
   expect(() => requirePackages('zookeeper.jar', '/nowhere/kazoo')).toThrow(
     /CANNOT RUN\n\/nowhere\/kazoo is missing: apt-get install python3-kazoo$/,
   );

@@ -84,7 +84,7 @@ const asApache = (lines: readonly string[]): string[] =>
 /** It writes the digests in ACLs. */
 const withoutDigest = (line: string): string => line.replace('digest:bob:hash=:', 'digest:bob:x:');
 
-test('both kinds of servers tell the same of the same changes', async () => {
+test('both implementations write the same audit entries for the same changes', async () => {
   const ports = await freePorts(2);
   const apache = apacheServer({
     dir,

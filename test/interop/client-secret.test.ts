@@ -42,7 +42,7 @@ const KAZOO = fileURLToPath(new URL('matrix/drivers/kazoo_driver.py', import.met
 test.each([
   ['java', () => java(`-Djava.security.auth.login.config=${jaas}`)],
   ['kazoo', () => new ProcessDriver('kazoo', '/usr/bin/python3', [KAZOO], { SASL_LOGIN: 'alice:wonder' })],
-])('%s gets in with SASL, and keeps its session over a restart', async (name, create) => {
+])('%s authenticates with SASL, and keeps its session across a restart', async (name, create) => {
   const driver = create();
   try {
     await driver.call('connect', 's', `127.0.0.1:${clientPort}`, '30000');

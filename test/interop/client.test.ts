@@ -161,7 +161,7 @@ describe('an ensemble of Apache ZooKeeper', () => {
   afterEach(() => apaches.restore());
   afterAll(() => apaches.end());
 
-  test('a killed server: the session goes on at another, with its ephemeral znodes, identities and watches', async () => {
+  test('a killed server: the session resumes on another, with its ephemeral znodes, identities and watches', async () => {
     const session = await apaches.open();
     const other = await apaches.open();
     await session.addAuth('digest', 'alice:secret');
@@ -198,7 +198,7 @@ describe('an ensemble of Apache ZooKeeper', () => {
   });
 
   test(
-    'changes while the client is away: one-shot watches get them, those that stay are told that there may be some',
+    'changes while the client is disconnected: one-shot watches fire, and persistent ones get overflow',
     changesWhileAway,
   );
 
@@ -223,7 +223,7 @@ describe('an ensemble of Apache ZooKeeper without a quorum', () => {
     await apaches.end();
   });
 
-  test('a client that may only read is served what there is, and its session goes on when there is a quorum again', async () => {
+  test('a read-only client can read, and its session resumes when the quorum returns', async () => {
     const session = await apaches.open({ readOnly: true });
     const { id } = session;
     await session.create('/ro', 'there');

@@ -67,7 +67,7 @@ test('a lone server with standaloneEnabled=false leads', async () => {
   expect(await both({ standaloneEnabled: 'false' }, look)).toEqual(['leader', 'leader']);
 });
 
-test('servers 0, 1001 and 1257 are one ensemble, whoever runs them', async () => {
+test('servers 0, 1001 and 1257 are one ensemble, whichever implementation runs them', async () => {
   const ports = await freePorts(9);
   const servers = [0, 1001, 1257].map((id, k) => ({
     id,

@@ -75,7 +75,7 @@ beforeAll(async () => {
 });
 afterAll(() => apache.stop());
 
-test('Apache ZooKeeper answers hostile requests by the same rules, but where it breaks', async () => {
+test('Apache ZooKeeper answers hostile requests by the same rules, except where it fails', async () => {
   const foe = new Foe(apache.target.ports[0]);
   const cases = [...requestCases(), ...fatalCases()].filter(({ name }) => !name.includes('30,000 different entries'));
   const broken = new Map<Break, number>();
@@ -95,7 +95,7 @@ test('Apache ZooKeeper answers hostile requests by the same rules, but where it 
   expect(BREAKS.filter((one) => !broken.has(one)).map(({ what }) => what)).toEqual([]);
 });
 
-test('Apache ZooKeeper takes first frames as ours do', async () => {
+test('Apache ZooKeeper handles first frames as our server does', async () => {
   const [port] = apache.target.ports;
   const victim = await RawClient.connect(port, { timeout: 600_000 });
   for (const handshake of handshakes(victim))

@@ -17,35 +17,38 @@ afterEach(async () => {
   ensemble = undefined;
 });
 
-test.each(['aoa', 'oao'])('%s: with reconfig enabled a version above 0 goes round, whoever leads', async (servers) => {
-  ensemble = await MixedEnsemble.make({ servers, apache: { config: { reconfigEnabled: 'true' } } });
-  const { members, apaches, ledger } = ensemble;
-  await ensemble.startAll();
-  await ensemble.startClients();
-  const led = new Set<string>();
-  // The one with the largest id leads first; from then on the leader is killed in turn, until all were gone once and
-  // have nothing but their disks.
-  for (let round = 0; round < 4; round++) {
-    const leader = await ensemble.settled();
-    led.add(leader.kind);
-    await ensemble.progress(50);
-    await ensemble.pauseClients();
-    await ensemble.equalTrees();
-    await leader.kill();
-    await ensemble.settled(members.filter((m) => m !== leader));
-    await leader.start();
-    await ensemble.resumeClients();
-  }
-  await ensemble.settled();
-  await ensemble.endClients();
-  const tree = await ensemble.equalTrees();
-  expect(led).toEqual(new Set(['apache', 'ours']));
-  expect(tree.get('/zookeeper/config')?.data).toMatch(/^version=[1-9a-f][0-9a-f]{8}$/m);
-  ledger.verify(tree);
-  for (const m of apaches) expect(m.log()).not.toMatch(/stale config|ahead of the leader/);
-});
+test.each(['aoa', 'oao'])(
+  '%s: with reconfig enabled a version above 0 propagates, whichever server leads',
+  async (servers) => {
+    ensemble = await MixedEnsemble.make({ servers, apache: { config: { reconfigEnabled: 'true' } } });
+    const { members, apaches, ledger } = ensemble;
+    await ensemble.startAll();
+    await ensemble.startClients();
+    const led = new Set<string>();
+    // The one with the largest id leads first; from then on the leader is killed in turn, until all were gone once and
+    // have nothing but their disks.
+    for (let round = 0; round < 4; round++) {
+      const leader = await ensemble.settled();
+      led.add(leader.kind);
+      await ensemble.progress(50);
+      await ensemble.pauseClients();
+      await ensemble.equalTrees();
+      await leader.kill();
+      await ensemble.settled(members.filter((m) => m !== leader));
+      await leader.start();
+      await ensemble.resumeClients();
+    }
+    await ensemble.settled();
+    await ensemble.endClients();
+    const tree = await ensemble.equalTrees();
+    expect(led).toEqual(new Set(['apache', 'ours']));
+    expect(tree.get('/zookeeper/config')?.data).toMatch(/^version=[1-9a-f][0-9a-f]{8}$/m);
+    ledger.verify(tree);
+    for (const m of apaches) expect(m.log()).not.toMatch(/stale config|ahead of the leader/);
+  },
+);
 
-test('our server starts from the files that Apache’s has left: its zoo.cfg, what that names, and the data', async () => {
+test("our server starts from an Apache server's zoo.cfg, the files that it references, and its data", async () => {
   ensemble = await MixedEnsemble.make({
     servers: 'aaa',
     apache: { config: { reconfigEnabled: 'true', 'DigestAuthenticationProvider.superDigest': SUPER_DIGEST } },
@@ -101,7 +104,7 @@ async function oneMore(ensemble: MixedEnsemble): Promise<{ fifth: Member; line: 
   return { fifth, line: `server.5=127.0.0.1:${quorumPort}:${electionPort}:participant;127.0.0.1:${clientPort}` };
 }
 
-test('replicas go along when the ensemble gets other members, vote by them, and follow without a vote when they are none any more', async () => {
+test('replicas adopt a new membership, vote according to it, and follow without a vote once removed', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'aoaO', apache: { config: { reconfigEnabled: 'true' } } });
   const { ledger } = ensemble;
   const [first, second, third, observer] = ensemble.members;
@@ -172,7 +175,7 @@ test('replicas go along when the ensemble gets other members, vote by them, and 
   ledger.verify(tree);
 });
 
-test('a replica that the old leader names leads at once, and the others go straight to it', async () => {
+test('a replica that the old leader designates leads immediately, and the others connect directly to it', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'oaa', apache: { config: { reconfigEnabled: 'true' } } });
   const [first, second, third] = ensemble.members;
   expect(await startApachesFirst(ensemble)).toBe(third);

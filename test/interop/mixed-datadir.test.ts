@@ -78,7 +78,7 @@ test('in a running ensemble, one server after another, with snapshots compressed
   }
 });
 
-test('all of an ensemble at once: every server starts on what one of the other kind has left', async () => {
+test('a whole ensemble at once: every server starts from the data of the other implementation', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'aoa', ours: { digest: true } });
   const { members, ledger } = ensemble;
   await ensemble.startAll();
@@ -139,7 +139,7 @@ async function create(server: Member, prefix: string): Promise<void> {
   for (let k = 0; k < 50; k++) await session.create(`${prefix}-${k}`, `${k}`);
 }
 
-test('a server on its own, with snapshots compressed by gzip', async () => {
+test('a standalone server, with snapshots compressed by gzip', async () => {
   const { apache, ours } = await alone('gz');
   let tree = new Map<string, string>();
   for (const [round, server] of [apache, ours, apache, ours].entries()) {

@@ -63,7 +63,7 @@ async function spoil(running: MixedEnsemble, follower: Member): Promise<void> {
   for (let k = 0; k < 20; k++) await session.create(`/more-${k}`);
 }
 
-test('our follower counts that its tree is not the one of Apache’s leader', async () => {
+test('our follower counts a digest mismatch with an Apache leader', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'oaa', ours: { digest: true } });
   const { ours, apaches } = ensemble;
   await ensemble.startAll();
@@ -72,7 +72,7 @@ test('our follower counts that its tree is not the one of Apache’s leader', as
   expect(await Promise.all(apaches.map(mismatchesAt))).toEqual([0, 0]);
 });
 
-test('Apache’s follower counts that its tree is not the one of our leader', async () => {
+test('an Apache follower counts a digest mismatch with our leader', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'aoo', ours: { digest: true } });
   const { ours, apaches } = ensemble;
   await ensemble.startAll();

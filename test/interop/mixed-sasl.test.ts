@@ -15,11 +15,12 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const apache = { config: QUORUM_SASL, properties: { 'java.security.auth.login.config': jaasFile } };
 
-test.each(some(['aoo'], ['oao', 'aoa']))('leaders of %s are killed, and the servers log in at each other', (servers) =>
-  campaign(servers, { apache, ours: { quorumSasl: BETWEEN } }),
+test.each(some(['aoo'], ['oao', 'aoa']))(
+  'leaders of %s are killed, and the servers authenticate to each other',
+  (servers) => campaign(servers, { apache, ours: { quorumSasl: BETWEEN } }),
 );
 
-test('a server with a wrong password stays out, and says why', async () => {
+test('a server with a wrong password cannot join, and logs why', async () => {
   const quorumSasl = { ...BETWEEN, password: 'wrong', users: { [BETWEEN.username]: BETWEEN.password } };
   const ensemble = await MixedEnsemble.make({ servers: 'aao', apache, ours: { quorumSasl } });
   try {

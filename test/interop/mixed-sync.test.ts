@@ -16,7 +16,7 @@ afterEach(async () => {
   ensemble = undefined;
 });
 
-test('syncs and writes at once, at a follower and an observer of Apache’s under our leader', async () => {
+test('concurrent syncs and writes on an Apache follower and observer under our leader', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'aooA' });
   const { members, ours, apaches } = ensemble;
   await Promise.all(ours.map((m) => m.start()));

@@ -79,7 +79,7 @@ async function tailIsGone(made: MixedEnsemble): Promise<void> {
 test.each([
   ['Apache’s server rejoins our leader', 'aoa', /Truncating log to get in sync with the leader/],
   ['our server rejoins Apache’s leader', 'oao', /truncating the log at 0x1/],
-])('%s, which has gone no further: it is truncated', async (_name, servers, says) => {
+])('%s, which has made no progress: the tail is truncated', async (_name, servers, says) => {
   ensemble = await tailOn3(servers);
   const third = ensemble.members[2];
   await third.start();
@@ -91,7 +91,7 @@ test.each([
 test.each([
   ['Apache’s server rejoins our leader', 'aoa'],
   ['our server rejoins Apache’s leader', 'oao'],
-])('%s, which has gone on meanwhile', async (_name, servers) => {
+])('%s, which has made progress meanwhile', async (_name, servers) => {
   ensemble = await tailOn3(servers);
   const [, second, third] = ensemble.members;
   await create(second, '/next-1', '/next-2', '/next-3', '/next-4', '/next-5');

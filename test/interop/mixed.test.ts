@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import { campaign } from './campaign.ts';
 
-test('two of Apache’s and one of ours', () => campaign('aoa'));
-test('one of Apache’s and two of ours', () => campaign('oao'));
-test('an observer of ours beside three of Apache’s', () => campaign('aaaO'));
-test('an observer of Apache’s beside three of ours', () => campaign('oooA'));
+test('two Apache servers and one of ours', () => campaign('aoa'));
+test('one Apache server and two of ours', () => campaign('oao'));
+test('our observer with three Apache servers', () => campaign('aaaO'));
+test('an Apache observer with three of our servers', () => campaign('oooA'));

@@ -123,7 +123,7 @@ async function carries(from: number, to: number, path: string): Promise<void> {
 test.each([
   ['above theirs', [1, 2, 3], 4],
   ['below theirs', [2, 3, 4], 1],
-])('Apache’s servers need not know the observer, with a number %s', async (_name, ids, id) => {
+])('Apache’s servers need not know the observer, with an id %s', async (_name, ids, id) => {
   beside = await Beside.start(ids, id);
   const { apaches, observerPort } = beside;
   const leader = await beside.leader();
@@ -149,7 +149,7 @@ test.each([
 
 const RECONFIGURABLE = { reconfigEnabled: 'true', 'DigestAuthenticationProvider.superDigest': digestId(SUPER) };
 
-test('with reconfig enabled they must: the observer waits and says why, until it has been added, and nobody is started again', async () => {
+test('with reconfig enabled the observer waits and logs why until it is added, and no server is restarted', async () => {
   beside = await Beside.start([1, 2, 3], 4, RECONFIGURABLE);
   const { apaches, observerPort, line } = beside;
   const waiting = beside.observe();
@@ -163,7 +163,7 @@ test('with reconfig enabled they must: the observer waits and says why, until it
   await carries(observerPort, apaches[1].clientPort, '/and-back');
 });
 
-test('the observer goes along with whoever comes and goes, and keeps the members for its next start', async () => {
+test('the observer follows membership changes, and persists them for its next start', async () => {
   beside = await Beside.start([1, 2, 3], 4, RECONFIGURABLE);
   const { apaches, observerPort, line, file } = beside;
   observer = beside.observe(true);

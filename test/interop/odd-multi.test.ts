@@ -24,7 +24,7 @@ const withoutScheme = (multi: Uint8Array): Uint8Array => {
   return Buffer.concat([multi.subarray(0, at), Buffer.alloc(4, 0xff), multi.subarray(at + scheme.length)]);
 };
 
-test('an odd multi leaves nothing behind at a leader of Apache’s', async () => {
+test('an invalid multi has no side effects on an Apache leader', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'aao' });
   const { apaches, ours } = ensemble;
   await Promise.all(apaches.map((m) => m.start()));

@@ -39,7 +39,7 @@ async function mustRefuse(session: Session, who: string): Promise<void> {
   expect([session.state, ended]).toEqual(['connected', 0]);
 }
 
-test('a leader of Apache’s refuses a call, and nothing else happens', async () => {
+test('an Apache leader rejects a call without side effects', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'aao' });
   const { apaches, ours } = ensemble;
   await Promise.all(apaches.map((member) => member.start()));
@@ -57,7 +57,7 @@ test('a leader of Apache’s refuses a call, and nothing else happens', async ()
   await ensemble.equalTrees();
 });
 
-test('followers of Apache’s apply what procedures do, and read it from their logs', async () => {
+test('Apache followers apply the writes of procedures, and replay them from their logs', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'aoo' });
   const { apaches, ours } = ensemble;
   const [follower, leader] = await Promise.all(ours.map(startHere));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { rollingMove } from './rolling-move.ts';
 
-test('an ensemble moves over and back, the leader last', async () => {
+test('an ensemble migrates to our servers and back, the leader last', async () => {
   const { steps } = await rollingMove({ order: 'leader last', say: console.log });
   expect(steps.map(({ to, wasLeader }) => [to, wasLeader])).toEqual([
     ['ours', false],
@@ -13,7 +13,7 @@ test('an ensemble moves over and back, the leader last', async () => {
   ]);
 });
 
-test('with the leader first, reconfig enabled, and clients that sleep whenever a server goes', async () => {
+test('with the leader first, reconfig enabled, and clients that sleep whenever a server stops', async () => {
   const { steps } = await rollingMove({
     order: 'leader first',
     asleep: true,

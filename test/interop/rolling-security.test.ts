@@ -37,7 +37,7 @@ afterEach(async () => {
 });
 
 test.each<[string, readonly Record<string, boolean>[]]>(some([['TLS', TLS]], [['SASL', SASL]]))(
-  'an ensemble of both kinds of servers changes to %s and back while a client works',
+  'a mixed ensemble changes to %s and back while a client works',
   async (_, rounds) => {
     requirePackages('/usr/lib/python3/dist-packages/kazoo');
     const ensemble = await Seats.make(quorumSections(BETWEEN));

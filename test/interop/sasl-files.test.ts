@@ -93,7 +93,7 @@ async function play(port: number, mustLogIn: boolean): Promise<unknown[]> {
 test.each<[what: string, more: Readonly<Record<string, string>>]>([
   ['users who may log in', {}],
   ['users who must log in', { sessionRequireClientSASLAuth: 'true' }],
-  ['users who may go on when that has failed', { allowSaslFailedClients: 'true' }],
+  ['users who may continue after a failed login', { allowSaslFailedClients: 'true' }],
 ])(
   '%s',
   async (_, more) => {

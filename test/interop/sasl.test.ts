@@ -37,7 +37,7 @@ async function playAt(port: number): Promise<Answer[]> {
   }
 }
 
-test('a client that wants SASL is told by both kinds of servers that it can’t authenticate itself', async () => {
+test('both implementations report an authentication failure to a client that requests SASL', async () => {
   const [theirs, ours] = [await apacheTarget('Apache'), await zabTarget('ours', 1)];
   try {
     const answers = await playAt(ours.target.ports[0]);

@@ -56,7 +56,7 @@ test.each<[string, string, TlsClientOptions, number]>([
   ['TLS_CERTIFICATE_EXPIRED', 'at a server that is out of date', { ...good, ...trusted }, 3],
   ['TLS_FAILED', 'without TLS 1.2', { ...good, ...trusted, minVersion: 'TLSv1.3' }, 2],
   ['TLS_PLAIN_PORT', 'at the port without TLS', { ...good, ...trusted }, 0],
-])('is told %s %s', async (code, _how, tls, at) => {
+])('gets %s %s', async (code, _how, tls, at) => {
   // A port without TLS may be that of a server which starts, so it is tried until the time is over.
   const openTimeout = code === 'TLS_PLAIN_PORT' ? 1000 : Number.POSITIVE_INFINITY;
   await expect(connect(`localhost:${ports[at]}`, { tls, openTimeout })).rejects.toMatchObject({

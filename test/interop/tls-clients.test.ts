@@ -89,15 +89,18 @@ test.each([
   ['old', 'is expired or not yet valid'],
   // It shows none that is of no authority which the server names.
   ['foreign', 'it presented no certificate'],
-] as const)('the Java client with the %s certificate is refused, and the log says why', async (certificate, reason) => {
-  const client = java(files[certificate]);
-  const told = logged(reason);
-  // The client goes on for ever and reports nothing.
-  const never = client.call('connect', 'a', `localhost:${port}`, '10000').catch(() => undefined);
-  await told;
-  await client.end();
-  expect(await never).toBeUndefined();
-});
+] as const)(
+  'the Java client with the %s certificate is refused, and the log reports why',
+  async (certificate, reason) => {
+    const client = java(files[certificate]);
+    const told = logged(reason);
+    // The client goes on for ever and reports nothing.
+    const never = client.call('connect', 'a', `localhost:${port}`, '10000').catch(() => undefined);
+    await told;
+    await client.end();
+    expect(await never).toBeUndefined();
+  },
+);
 
 const python = (...args: string[]) =>
   promisify(execFile)('/usr/bin/python3', [

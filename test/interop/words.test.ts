@@ -98,7 +98,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-it('kazoo asks words, and finds the version out', async () => {
+it('kazoo sends four-letter words, and detects the version', async () => {
   const [ours, theirs] = clients;
   expect(await ours.ask('version')).toBe('3.8.0');
   expect(await theirs.ask('version')).toBe('3.8.0');
@@ -106,7 +106,7 @@ it('kazoo asks words, and finds the version out', async () => {
   expect(await ours.ask('srvr')).toMatch(/^Zookeeper version: 3\.8\.0-zab-ensemble-/);
 });
 
-it('ZooKeeper’s own program for words, which its scripts use, gets its answers', async () => {
+it("ZooKeeper's own four-letter word client, which its scripts use, gets its responses", async () => {
   const main = 'org.apache.zookeeper.client.FourLetterWordMain';
   for (const [word, answer] of [
     ['srvr', /\nMode: standalone\n/],
@@ -134,7 +134,7 @@ const formOf = (text: string): string =>
     .replace(/\d+/g, '*');
 
 it.each(['srvr', 'stat', 'cons', 'conf', 'dirs', 'dump', 'wchs', 'wchc', 'wchp', 'isro', 'ruok', 'crst', 'srst'])(
-  '%s has the form of the answer of Apache’s server',
+  "%s has the same response format as on Apache's server",
   async (word) => {
     // A read is the last that both clients have done, not a ping of one of them.
     for (const client of clients) expect(await client.ask('read')).toBe('x');
@@ -149,7 +149,7 @@ it.each(['srvr', 'stat', 'cons', 'conf', 'dirs', 'dump', 'wchs', 'wchc', 'wchp',
   },
 );
 
-it('mntr has the names of Apache’s server', async () => {
+it('mntr has the keys of Apache’s server', async () => {
   const [ours, theirs] = await Promise.all(ports.slice(0, 2).map((port) => ask(port, 'mntr')));
   expect(metricNames(ours)).toEqual(expectedMetricNames(theirs));
 });

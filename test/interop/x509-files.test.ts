@@ -48,7 +48,7 @@ async function play([plain, secure]: readonly number[]): Promise<unknown[]> {
   return answers;
 }
 
-test('subjects in ACLs, a super user by certificate, and strangers kept out', async () => {
+test('subjects in ACLs, a super user by certificate, and unauthenticated clients rejected', async () => {
   const dir = join(folder.path, 'server');
   const ports = await freePorts(2);
   const config = {

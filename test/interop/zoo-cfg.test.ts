@@ -11,7 +11,7 @@ import { RawClient } from './raw.ts';
 
 /* One configuration file, and one server or the other on it. */
 
-test('the file that the package ships is taken as it is', async () => {
+test('the file that the package ships is accepted unchanged', async () => {
   requirePackages('/etc/zookeeper/conf/zoo.cfg');
   const { options, warnings } = await configFromZooCfg('/etc/zookeeper/conf/zoo.cfg');
   expect(options).toMatchObject({
@@ -43,7 +43,7 @@ async function visit(port: number, path: string): Promise<{ children: string[]; 
 /** The data without the Stat of 68 bytes, whose time is each server's own. */
 const dataOf = (reply: string): string => reply.slice(0, -2 * 68);
 
-test('a standalone server changes hands: the file and both folders are the same, there and back', async () => {
+test('a standalone server migrates and rolls back with the same file and both directories', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'zab-cfg-'));
   const [clientPort] = await freePorts(1);
   const dataLogDir = join(dir, 'log');
@@ -74,7 +74,7 @@ test('a standalone server changes hands: the file and both folders are the same,
   }
 });
 
-test('a server takes the place of one of three that run, with its file and its folder', async () => {
+test('a server replaces one of three running servers, with its file and its directory', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'zab-cfg-'));
   const ports = await freePorts(9);
   const servers = [0, 1, 2].map((k) => ({

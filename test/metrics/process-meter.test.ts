@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { hostProcessMeter } from '../../src/nodejs/process-meter.ts';
 import { has } from '../prerequisites.ts';
 
-it('tells how long the event loop was blocked, and nothing after it was stopped', async () => {
+it('reports how long the event loop was blocked, and nothing after it was stopped', async () => {
   const meter = hostProcessMeter();
   const blocked = new Promise<number>((resolve) => meter.start((ms) => ms > 200 && resolve(ms)));
   // The first interval is measured from the first look.
@@ -13,7 +13,7 @@ it('tells how long the event loop was blocked, and nothing after it was stopped'
   meter.stop();
 });
 
-it.runIf(has('/proc'))('has the files and the memory of this process', () => {
+it.runIf(has('/proc'))('reports the file descriptors and memory of this process', () => {
   const meter = hostProcessMeter();
   const values = new Map(
     [...meter.gauges(), ...meter.families()].map(({ name, values }) => [name, values[0][1] as number]),

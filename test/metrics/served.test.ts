@@ -46,7 +46,7 @@ const measuresOf = async (id: number): Promise<Map<string, number>> =>
     ]),
   );
 
-it('a leader and a follower have every metric that is read of them, and measure what happens', async () => {
+it('a leader and a follower expose every expected metric, and record activity', async () => {
   rig = await PortRig.start({ voters: 3, tickTime: 100, fourLetterWords: ['*'] }, folder);
   const { leader: leading, others } = await rig.roles();
   const [leader, follower] = [leading.id, others[0].id];

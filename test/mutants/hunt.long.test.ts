@@ -24,7 +24,7 @@ async function built(...changes: Change[]): Promise<string> {
 }
 
 describe('a build', () => {
-  it('has the fault, and without one it is the code as it is', { timeout: 2 * MINUTES }, async () => {
+  it('contains the mutation, and is the unchanged code without one', { timeout: 2 * MINUTES }, async () => {
     const { file, find, replace } = named('commit without a quorum');
     const sound = await built();
 
@@ -34,7 +34,7 @@ describe('a build', () => {
     expect(faulty).not.toContain('isQuorum(head.acks)');
   });
 
-  it('leaves the judges without the fault', { timeout: 2 * MINUTES }, async () => {
+  it('does not mutate the checkers', { timeout: 2 * MINUTES }, async () => {
     const { file, find, replace } = named('a quorum is half of the votes');
     const faulty = await built({ file, find, replace });
     // One for those who are judged, one for the judges.
@@ -60,7 +60,7 @@ describe('a hunt', () => {
     expect(await hunt(null, [1], mutant)).toEqual({ seeds: 1, seed: 1, failure: null });
   });
 
-  it('finds nothing in the code as it is', { timeout: 3 * MINUTES }, async () => {
+  it('finds nothing in the unmutated code', { timeout: 3 * MINUTES }, async () => {
     expect(await hunt(null, [1, 2])).toEqual({ seeds: 2, seed: 2, failure: null });
   });
 
@@ -78,7 +78,7 @@ describe('a hunt', () => {
     expect(verdictOf({ seeds: 10 }, { seeds, seed: seeds, failure })).toBe(verdict);
   });
 
-  it('takes the end of the process for a find', { timeout: 2 * MINUTES }, async () => {
+  it('counts a process exit as a kill', { timeout: 2 * MINUTES }, async () => {
     const start = 'start(done: (error: Error | null) => void): void {';
     const change = { file: 'src/replica/replica.ts', find: start, replace: `${start} process.exit(3);` };
     expect((await hunt(change, [1])).failure).toContain('the process ended');

@@ -7,14 +7,14 @@ import { unknownNames } from './unknown-names.ts';
 /* Every mutant still applies to the source. */
 
 describe('the list', () => {
-  it('has enough of them, each with a name of its own and a limit', () => {
+  it('has enough mutants, each with a unique name and a limit', () => {
     expect(mutants.length).toBeGreaterThanOrEqual(45);
     expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
     expect(mutants.filter(({ seeds }) => !Number.isSafeInteger(seeds) || seeds < 1 || seeds > 300)).toEqual([]);
   });
 
   it.each(mutants.map((mutant) => [mutant.name, mutant] as const))(
-    '%s: finds its place once and changes it',
+    '%s: matches exactly once and changes the code',
     (_name, mutant) => {
       const source = readFileSync(mutant.file, 'utf8');
       expect(mutated(mutant)).not.toBe(source);
@@ -33,7 +33,7 @@ describe('the list', () => {
     expect(stale).toEqual([]);
   });
 
-  it('does not take a place that is not there, or is there twice', () => {
+  it('rejects a pattern that is missing or matches twice', () => {
     const change = { file: 'somewhere.ts', find: 'a', replace: 'b' };
     expect(mutated(change, 'xay')).toBe('xby');
     expect(() => mutated(change, 'xy')).toThrow('found 0 times');

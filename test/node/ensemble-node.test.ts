@@ -111,7 +111,7 @@ test('a fatal error reaches every pending call, `closed` and the event', async (
   await node.stop();
 });
 
-test('nothing that the replica says after the end is heard', async () => {
+test('replica events after the node has stopped are ignored', async () => {
   const { node, replica } = await startRig();
   await node.stop();
   const events: string[] = [];
@@ -122,7 +122,7 @@ test('nothing that the replica says after the end is heard', async () => {
   expect(node.serving).toBe(false);
 });
 
-test('events tell of role, leader, serving and sessions', async () => {
+test('events report role, leader, serving and sessions', async () => {
   const { node, replica } = makeRig();
   const events: unknown[] = [];
   node.on('role', (role) => events.push(['role', role]));
@@ -155,7 +155,7 @@ test('events tell of role, leader, serving and sessions', async () => {
   ]);
 });
 
-test('a listener that throws is logged and harms nobody', async () => {
+test('a listener that throws is logged and affects nothing else', async () => {
   const { node, replica, logged } = await startRig();
   node.on('serving', () => {
     throw new Error('mine');
@@ -165,7 +165,7 @@ test('a listener that throws is logged and harms nobody', async () => {
   expect(logged).toContainEqual({ level: 'error', message: 'a listener of the application failed' });
 });
 
-test('the node is told of what the listeners of its sessions throw, unless the session is', async () => {
+test('errors from session listeners go to the node, unless the session handles listenerError', async () => {
   const { node } = await startRig();
   const [quiet, loud] = [await node.openSession(), await node.openSession()];
   const [byNode, bySession] = [vi.fn(), vi.fn()];
@@ -209,7 +209,7 @@ test('sync resolves to the zxid that has been applied when the leader answers', 
   expect(node.metrics().callsUnderWay).toBe(0);
 });
 
-test('the tree reads the replica’s own, also after it was replaced', async () => {
+test("node.tree reads the replica's tree, even after it was replaced", async () => {
   const { node, replica, session } = await openRig();
   await session.create('/a', 'x');
   await session.create('/a/b', 'y');
@@ -230,7 +230,7 @@ test('the tree reads the replica’s own, also after it was replaced', async () 
   expect(node.tree.exists('/a')).toBeUndefined();
 });
 
-test('a path that no znode can have is refused by the tree and by a watch', async () => {
+test('an invalid path is rejected by the tree and by a watch', async () => {
   const { node } = await startRig();
   const { tree } = node;
   const reads: ((path: string) => unknown)[] = [
@@ -283,7 +283,7 @@ test('a wait for a zxid does not end before the events that a replica holds back
   expect(await reached).toEqual(['/a']);
 });
 
-test('metrics join the replica’s with those of the sessions', async () => {
+test('metrics combine the replica’s with those of the sessions', async () => {
   const { node, session } = await openRig();
   session.watch('/a', () => {});
   await session.create('/a');

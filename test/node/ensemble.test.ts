@@ -98,7 +98,7 @@ test('a session outlives the loss of its ensemble, and its watches miss and repe
   expect(await mine.getEphemerals()).toEqual(['/dir/mine']);
 });
 
-test('a session of a server that stays away expires, and its server hears of it when it is back', async () => {
+test('a session on a disconnected server expires, and the server learns of it on reconnect', async () => {
   const { network, leader, follower } = await ensemble();
   const mine = await follower.openSession({ timeout: 300 });
   await mine.create('/mine', null, { mode: 'ephemeral' });
@@ -112,7 +112,7 @@ test('a session of a server that stays away expires, and its server hears of it 
   expect(await failure(mine.exists('/'))).toMatchObject({ code: 'SESSION_EXPIRED', outcome: 'not-done' });
 });
 
-test('a write under way when the leader goes is unknown, the session goes on with the next leader', async () => {
+test('a write in flight when the leader fails has an unknown outcome, and the session continues with the next leader', async () => {
   const { network, leader, follower, other } = await ensemble();
   const mine = await follower.openSession();
   await mine.create('/a', 'x');
@@ -125,7 +125,7 @@ test('a write under way when the leader goes is unknown, the session goes on wit
   await serves(leader, false);
 });
 
-test('a session goes on at another server, and the handle left behind learns it', async () => {
+test('a session resumes on another server, and the old handle detects the move', async () => {
   const { follower, other } = await ensemble();
   const left = await follower.openSession();
   await left.create('/mine', null, { mode: 'ephemeral' });

@@ -158,7 +158,7 @@ test('a snapshot leaves only the writes in flight unknown', async () => {
   expect([await after, (await later).path, replica.tree.has('/c')]).toEqual([expect.anything(), '/d', false]);
 });
 
-test('a call that is aborted before it is sent is never sent, and frees its place', async () => {
+test('a call that is aborted before it is sent is never sent, and frees its slot', async () => {
   const { node, session, replica } = await open();
   const abort = new AbortController();
   const { signal } = abort;

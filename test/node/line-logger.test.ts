@@ -23,7 +23,7 @@ test.each<[LogLevel, number]>([
   expect(written({ level })).toHaveLength(count);
 });
 
-test('json has an object a line, with the stack of an error', () => {
+test('json has one object per line, with the stack of an error', () => {
   const [info, warn] = written({ format: 'json' }).map((line) => JSON.parse(line.slice(6)));
   expect(info).toEqual({ time: 'TIME', level: 'info', message: 'b', peer: 2, missing: 'undefined' });
   expect(warn).toEqual({

@@ -6,7 +6,7 @@ import { sessionPassword } from '../../src/session/session-id.ts';
 import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { failure, isSettled, openRig as open } from './fake-replica.ts';
 
-test('states: losing the ensemble fails what is under way, and it goes on when the leader says so', async () => {
+test('states: losing the ensemble fails calls in flight, and the session resumes once the leader revalidates it', async () => {
   const { node, session, replica } = await open();
   await session.create('/a', 'x');
   const states: SessionState[] = [];
@@ -63,7 +63,7 @@ test('ready: fails when the node stops', async () => {
   }
 });
 
-test('states: the late answer of a write that was given up is nobody’s', async () => {
+test('states: the late response to an abandoned write is ignored', async () => {
   const { session, replica } = await open();
   replica.manual();
   const lost = session.create('/a');
@@ -93,7 +93,7 @@ test('states: a session that the leader does not know any more has expired', asy
   await session.close();
 });
 
-test('states: an expiry by the leader ends it: what is under way was surely not done', async () => {
+test('states: an expiry by the leader ends the session, and calls in flight are not-done', async () => {
   const { session, replica } = await open();
   await session.create('/e', '', { mode: 'ephemeral' });
   replica.manual();
@@ -108,7 +108,7 @@ test('states: an expiry by the leader ends it: what is under way was surely not 
   expect(replica.tree.has('/e')).toBe(false);
 });
 
-test('states: close ends it with its ephemerals, after what was asked before', async () => {
+test('states: close ends the session and deletes its ephemerals, after earlier calls', async () => {
   const { session, replica, node } = await open();
   replica.manual();
   const write = session.create('/e', '', { mode: 'ephemeral' });
@@ -128,7 +128,7 @@ test('states: close ends it with its ephemerals, after what was asked before', a
   expect(node.metrics().callsUnderWay).toBe(0);
 });
 
-test('states: close has what it wants when the leader was faster', async () => {
+test('states: close resolves if the leader has expired the session first', async () => {
   const { session, replica } = await open();
   replica.manual();
   const write = session.create('/a');
@@ -140,7 +140,7 @@ test('states: close has what it wants when the leader was faster', async () => {
   replica.stepAll();
 });
 
-test('states: a close that was lost can be asked for again', async () => {
+test('states: a close that was lost can be retried', async () => {
   const { session, replica } = await open();
   replica.manual();
   const lost = session.close();
@@ -153,7 +153,7 @@ test('states: a close that was lost can be asked for again', async () => {
   expect(session.state).toBe('closed');
 });
 
-test('states: a session that is closed without an ensemble ends when that is back', async () => {
+test('states: a session that is closed without an ensemble ends when the ensemble returns', async () => {
   const { session, replica } = await open();
   await session.create('/mine', '', { mode: 'ephemeral' });
   replica.manual();
@@ -178,7 +178,7 @@ test('states: a close is not refused when too many calls are in flight', async (
   expect(session.state).toBe('closed');
 });
 
-test('states: a session that has moved away is left alone', async () => {
+test('states: a moved session fails its calls, and close sends nothing', async () => {
   const { session, replica } = await open();
   replica.manual();
   const first = session.create('/a');
@@ -204,7 +204,7 @@ test('states: live sessions are the connected and the suspended ones', async () 
   expect(live()).toEqual([`${session.id} 20000`, `${other.id} 4000`]);
 });
 
-test('states: a listener that throws harms nobody', async () => {
+test('states: a listener that throws affects nothing else', async () => {
   const { session, replica, logged } = await open();
   session.on('state', () => {
     throw new Error('mine');
@@ -214,7 +214,7 @@ test('states: a listener that throws harms nobody', async () => {
   expect(logged.some(({ level, message }) => level === 'error' && message.includes('listener'))).toBe(true);
 });
 
-test('going on with a session: takes it over from the handle that had it', async () => {
+test('resuming a session: takes it over from the previous handle', async () => {
   const { node, session, replica } = await open();
   await session.create('/e', 'x', { mode: 'ephemeral' });
   const next = await node.openSession({ resume: session });
@@ -228,7 +228,7 @@ test('going on with a session: takes it over from the handle that had it', async
   expect(replica.tree.has('/e')).toBe(false);
 });
 
-test('going on with a session: nothing is said of it before the leader is confirmed', async () => {
+test('resuming a session: does not settle before the leader is confirmed', async () => {
   const { node, session, replica } = await open();
   replica.manual();
   const going = node.openSession({ resume: session });
@@ -240,7 +240,7 @@ test('going on with a session: nothing is said of it before the leader is confir
   expect(session.state).toBe('suspended');
 });
 
-test('going on with a session: one that ends meanwhile has expired', async () => {
+test('resuming a session: one that ends meanwhile has expired', async () => {
   const { node, session, replica } = await open();
   const { id, password } = session;
   replica.manual();
@@ -251,7 +251,7 @@ test('going on with a session: one that ends meanwhile has expired', async () =>
   for (const one of going) expect(await failure(one)).toEqual({ code: 'SESSION_EXPIRED', outcome: 'not-done' });
 });
 
-test('going on with a session: needs the password and a session that lives', async () => {
+test('resuming a session: requires the password and a live session', async () => {
   const { node, session, replica } = await open();
   const expired = { code: 'SESSION_EXPIRED', outcome: 'not-done' };
   expect(await failure(node.openSession({ resume: { id: session.id, password: new Uint8Array(16) } }))).toEqual(

@@ -24,7 +24,7 @@ test('opening: creates the session in the tree, within the bounds of the timeout
   expect(new Set([normal, short, long].map((s) => s.id.toString())).size).toBe(3);
 });
 
-test('opening: is refused without an ensemble, and lost when the ensemble is', async () => {
+test('opening: is rejected without an ensemble, and fails when the ensemble is lost', async () => {
   const { node, replica } = await startRig();
   replica.manual();
   const pending = node.openSession();
@@ -37,7 +37,7 @@ test('opening: is refused without an ensemble, and lost when the ensemble is', a
   });
 });
 
-test('a signal of null is none', async () => {
+test('a null signal is ignored', async () => {
   const { node, session } = await open();
   const none = { signal: null as never };
   await node.openSession(none);
@@ -46,7 +46,7 @@ test('a signal of null is none', async () => {
   await session.watch('/', none).return?.();
 });
 
-test('opening: given up by its signal, closes what comes of it', async () => {
+test('opening: after an abort, closes the session that was created', async () => {
   const { node, replica } = await startRig();
   replica.manual();
   const stop = new AbortController();
@@ -61,7 +61,7 @@ test('opening: given up by its signal, closes what comes of it', async () => {
   expect(await failure(node.openSession({ signal: stop.signal }))).toEqual({ code: 'ABORTED', outcome: 'not-done' });
 });
 
-test('writes: give what the transaction gave', async () => {
+test('writes: resolve to the result of the transaction', async () => {
   const { session, replica } = await open();
   const created = await session.create('/a', 'one');
   expect(created.path).toBe('/a');
@@ -89,7 +89,7 @@ test('writes: carry data and ACL as they were at the call', async () => {
   expect((await session.getAcl('/a')).acl).toEqual(OPEN_ACL);
 });
 
-test('writes: are pipelined with growing numbers and answered in order', async () => {
+test('writes: are pipelined with increasing cxids and answered in order', async () => {
   const { session, replica } = await open();
   replica.manual();
   const order: string[] = [];
@@ -128,15 +128,15 @@ test('writes: fail with ZooKeeper’s errors', async () => {
 });
 
 test.each([
-  ['a path that is no string', (s: Session) => s.create(5 as never)],
+  ['a path that is not a string', (s: Session) => s.create(5 as never)],
   ['data of another type', (s: Session) => s.setData('/a', 5 as never)],
   ['a version out of range', (s: Session) => s.delete('/a', { version: 2 ** 31 })],
-  ['a version that is no number', (s: Session) => s.setData('/a', '', { version: '1' as never })],
+  ['a version that is not a number', (s: Session) => s.setData('/a', '', { version: '1' as never })],
   ['an unknown mode', (s: Session) => s.create('/a', '', { mode: 'temporary' as never })],
   ['a TTL mode without ttl', (s: Session) => s.create('/a', '', { mode: 'persistentTtl' })],
   ['a ttl too long', (s: Session) => s.create('/a', '', { mode: 'persistentTtl', ttl: 2 ** 40 })],
   ['a ttl without TTL mode', (s: Session) => s.create('/a', '', { ttl: 1 })],
-  ['an ACL that is no list', (s: Session) => s.setAcl('/a', 'all' as never)],
+  ['an ACL that is not a list', (s: Session) => s.setAcl('/a', 'all' as never)],
   ['an ACL entry without scheme', (s: Session) => s.setAcl('/a', [{ perms: 1 } as never])],
   ['an unknown operation in a multi', (s: Session) => s.multi([{ type: 'rename', path: '/a' } as never])],
   ['a request over the limit', (s: Session) => s.setData('/a', new Uint8Array(1025))],
@@ -144,7 +144,7 @@ test.each([
     'a multi over the limit',
     (s: Session) => s.multi([1, 2].map(() => ({ type: 'setData', path: '/a', data: new Uint8Array(600) }))),
   ],
-])('writes: are refused here for %s', async (_what, call) => {
+])('writes: are rejected locally for %s', async (_what, call) => {
   const { session, replica } = await open({ maxRequestBytes: 1024 });
   const before = replica.requests.length;
   expect(await failure(call(session))).toMatchObject({ code: 'BAD_ARGUMENTS', outcome: 'not-done' });
@@ -162,7 +162,7 @@ test('writes: up to exactly the limit are sent', async () => {
   expect(replica.requests.length).toBe(before);
 });
 
-test('writes: past maxOutstanding are refused until there is room', async () => {
+test('writes: past maxOutstanding are rejected until there is capacity', async () => {
   const { session, replica, node } = await open({ maxOutstanding: 2 });
   replica.manual();
   const first = session.create('/a');
@@ -177,7 +177,7 @@ test('writes: past maxOutstanding are refused until there is room', async () => 
   await session.create('/b');
 });
 
-test('writes: of a resumed session have numbers from elsewhere, and after the highest comes 1', async () => {
+test('writes: of a resumed session start at a different cxid, which wraps around to 1', async () => {
   // An answer to a request of the session's earlier life must not be taken for one of now, so it does not begin at 1.
   const { node, replica } = await startRig({ random: { below: () => 0x7ffffffe } });
   const id = Long.fromNumber(77, true);
@@ -189,7 +189,7 @@ test('writes: of a resumed session have numbers from elsewhere, and after the hi
   expect(writes.map(({ cxid }) => cxid)).toEqual([0x7fffffff, 1]);
 });
 
-test('multi: gives a result for each part', async () => {
+test('multi: returns a result for each operation', async () => {
   const { session } = await open();
   await session.create('/old', 'x');
   const results = await session.multi([
@@ -209,7 +209,7 @@ test('multi: gives a result for each part', async () => {
   expect(await session.exists('/old')).toBeNull();
 });
 
-test('multi: fails as a whole and names the part', async () => {
+test('multi: fails atomically and names the failed operation', async () => {
   const { session } = await open();
   const error = await session
     .multi([
@@ -228,7 +228,7 @@ test('multi: fails as a whole and names the part', async () => {
   expect(await session.exists('/a')).toBeNull();
 });
 
-test('multi: of nothing sends nothing, but waits its turn', async () => {
+test('multi: without operations sends nothing, but settles in order', async () => {
   const { session, replica } = await open();
   replica.manual();
   const write = session.create('/a');
@@ -240,7 +240,7 @@ test('multi: of nothing sends nothing, but waits its turn', async () => {
   await write;
 });
 
-test('reads: with nothing before them see the tree at the call', async () => {
+test('reads: with no earlier call pending see the tree at the call', async () => {
   const { session, replica } = await open();
   await session.create('/a', 'old');
   const read = session.getData('/a');
@@ -294,7 +294,7 @@ test('reads: a sync that is answered before an earlier write waits for it', asyn
   await Promise.all([write, sync]);
 });
 
-test('reads: a sync holds back the reads behind it, and what they give is of after it', async () => {
+test('reads: wait for an earlier sync, and return the state after it', async () => {
   const { session, replica } = await open();
   replica.manual();
   const write = session.create('/a');
@@ -309,7 +309,7 @@ test('reads: a sync holds back the reads behind it, and what they give is of aft
   expect(await read).not.toBeNull();
 });
 
-test('reads: give what ZooKeeper gives', async () => {
+test('reads: return what ZooKeeper returns', async () => {
   const { session } = await open();
   await session.create('/a', 'x');
   await session.create('/a/b', null, { mode: 'ephemeral' });
@@ -368,7 +368,7 @@ test('identities: decide what a session may see and do', async () => {
   expect((await other.getData('/mine')).text()).toBe('x');
 });
 
-test('identities: add up, once each, and show no hashes', async () => {
+test('identities: accumulate without duplicates, and show no hashes', async () => {
   const { session } = await open();
   await session.addAuth('digest', 'a:1');
   await session.addAuth('digest', 'b:2');
@@ -388,7 +388,7 @@ test('identities: of unknown schemes are refused', async () => {
   expect(await failure(session.addAuth('digest', 5 as never))).toMatchObject({ code: 'AUTH_FAILED' });
 });
 
-test('identities: the super identity and skipAcl pass everything', async () => {
+test('identities: the super identity and skipAcl bypass all ACLs', async () => {
   const acl = [{ perms: 0, scheme: 'world', id: 'anyone' }];
   const strict = await open({ superDigest: digestId('root:pw') });
   await strict.session.create('/locked', 'x', { acl });
@@ -401,7 +401,7 @@ test('identities: the super identity and skipAcl pass everything', async () => {
   expect((await lax.session.getData('/locked')).text()).toBe('x');
 });
 
-test('one AbortSignal for everything: it has one listener, and all end with it', async () => {
+test('a shared AbortSignal: has one listener, and aborts all calls', async () => {
   const { node, session, replica } = await open();
   replica.manual();
   const stop = new AbortController();
@@ -420,7 +420,7 @@ test('one AbortSignal for everything: it has one listener, and all end with it',
   expect(seen).not.toHaveBeenCalled();
 });
 
-test('an AbortSignal: stops the waiting, not the write, and leaves no listener behind', async () => {
+test('an AbortSignal: aborts the wait, not the write, and leaks no listener', async () => {
   const { session, replica } = await open();
   replica.manual();
   const stop = new AbortController();

@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
 import { createEnsembleNode, digestId, memoryStorage } from '../../src/index.ts';
 
-test('a log of a node shows where it stands, and none of its secrets', async () => {
+test('logging a node shows its state, and none of its secrets', async () => {
   const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 2888, electionPort: 3888 }];
   await using node = createEnsembleNode({
     id: 1,

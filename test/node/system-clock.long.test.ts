@@ -20,7 +20,7 @@ describe('system clock', () => {
     expect(Math.abs(systemClock().wall() - Date.now())).toBeLessThan(1000);
   });
 
-  it('wakes up once for all that is deferred in a turn', async () => {
+  it('wakes up once for all callbacks deferred in a turn', async () => {
     const { clock, turn, waiting } = await fakeLoop();
     const seen: string[] = [];
     clock.defer(() => seen.push('a'));
@@ -35,7 +35,7 @@ describe('system clock', () => {
     expect([seen, waiting()]).toEqual([['a', 'b', 'next turn'], 0]);
   });
 
-  it('lets the others run when a deferred function throws, in order, and gives the error to the host', async () => {
+  it('runs the remaining callbacks in order when a deferred one throws, and passes the error to the host', async () => {
     const { clock, turn, waiting } = await fakeLoop();
     const seen: string[] = [];
     clock.defer(() => {

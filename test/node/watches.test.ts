@@ -60,7 +60,7 @@ test('a one-shot watch is called once, with the next change', async () => {
   expect(replica.tree.onEvent).toBeNull();
 });
 
-test('one callback hears of one deletion once; two are both called', async () => {
+test('a callback fires once per deletion, and two callbacks both fire', async () => {
   const { session, replica } = await openRig();
   await session.create('/a');
   const [one, two] = [recorder(), recorder()];
@@ -97,7 +97,7 @@ test('the event comes before any read that shows the change', async () => {
   expect(order).toEqual(['event', 'write', 'new']);
 });
 
-test('a callback sees no half of a multi', async () => {
+test('a callback never sees a partially applied multi', async () => {
   const { session, node } = await openRig();
   const seen: boolean[] = [];
   node.watch('/a', () => seen.push(node.tree.exists('/b') !== undefined));
@@ -108,7 +108,7 @@ test('a callback sees no half of a multi', async () => {
   expect(seen).toEqual([true]);
 });
 
-test('a watch set by a callback hears of the next change only', async () => {
+test('a watch set by a callback fires for the next change only', async () => {
   const { session, replica } = await openRig();
   await session.create('/a');
   const [first, second] = [recorder(), recorder()];
@@ -123,7 +123,7 @@ test('a watch set by a callback hears of the next change only', async () => {
   await Promise.all(reads);
 });
 
-test('a callback that throws is logged and harms nobody', async () => {
+test('a callback that throws is logged and affects nothing else', async () => {
   const { session, replica, logged } = await openRig();
   await session.create('/a');
   const { seen, note } = recorder();
@@ -138,7 +138,7 @@ test('a callback that throws is logged and harms nobody', async () => {
   expect(replica.serving).toBe(true);
 });
 
-test('persistent watches stay, and recursive ones hear of the whole subtree', async () => {
+test('persistent watches stay registered, and recursive ones cover the whole subtree', async () => {
   const { session, node } = await openRig();
   const [flat, deep] = [recorder(), recorder()];
   const endFlat = session.watch('/a', flat.note);
@@ -158,7 +158,7 @@ test('persistent watches stay, and recursive ones hear of the whole subtree', as
   expect(node.metrics().watches).toBe(0);
 });
 
-test('a watch on the root hears of it by either spelling', async () => {
+test('a watch on the root fires with either spelling of its path', async () => {
   const { session } = await openRig();
   const { seen, note } = recorder();
   await session.getChildren('', { watch: note });
@@ -176,7 +176,7 @@ test('events carry the zxid of their transaction', async () => {
   expect(zxids).toEqual([stat.czxid.toString()]);
 });
 
-test('removeWatches ends watches of a kind on a path, in turn', async () => {
+test('removeWatches removes watches of one kind on a path, in call order', async () => {
   const { session, replica } = await openRig();
   await session.create('/a');
   const { seen, note } = recorder();
@@ -199,7 +199,7 @@ test('removeWatches ends watches of a kind on a path, in turn', async () => {
   expect(seen).toEqual(['dataChanged /a', 'created /b']);
 });
 
-test('what happens while the session is suspended comes when it is connected again, before reads', async () => {
+test('events during a suspension are delivered on reconnect, before reads', async () => {
   const { session, replica, node } = await openRig();
   await session.create('/a', 'x');
   const [shot, stays, own] = [recorder(), recorder(), recorder()];
@@ -220,7 +220,7 @@ test('what happens while the session is suspended comes when it is connected aga
   expect(stays.seen).toEqual(['dataChanged /a', 'dataChanged /a']);
 });
 
-test('an expired session’s one-shot watches are told that they miss their change, and nothing more', async () => {
+test("an expired session's one-shot watches get overflow, and no further events", async () => {
   const { session, replica } = await openRig();
   const { seen, note } = recorder();
   await session.exists('/a', { watch: note });
@@ -239,7 +239,7 @@ test('an expired session’s one-shot watches are told that they miss their chan
   expect(() => session.watch('/a', note)).toThrow(/expired/);
 });
 
-test('a tree that is replaced fires what differs, once', async () => {
+test('replacing the tree fires one event for each difference', async () => {
   const { session, replica, node } = await openRig();
   for (const path of ['/same', '/changed', '/gone', '/again', '/parent']) await session.create(path);
   const [shots, deep, flat] = [recorder(), recorder(), recorder()];
@@ -307,7 +307,7 @@ const shotFor: Record<string, string> = {
   parent: 'childrenChanged /parent',
 };
 
-test('watches that a new tree fired cost it nothing any more', async () => {
+test('watches that a new tree has fired leave no listener on it', async () => {
   const { session, replica } = await openRig();
   await session.create('/a');
   const { seen, note } = recorder();
@@ -320,7 +320,7 @@ test('watches that a new tree fired cost it nothing any more', async () => {
   expect(replica.tree.onEvent).toBeNull();
 });
 
-test('recovery before the first serving is no change', async () => {
+test('recovery at startup fires no events', async () => {
   const { node, replica } = makeRig();
   const { seen, note } = recorder();
   node.watch('/', note, { recursive: true });
@@ -332,7 +332,7 @@ test('recovery before the first serving is no change', async () => {
   expect(seen).toEqual(['created /new']);
 });
 
-test('an iterator gives events in order, those before next too, and ends by leaving the loop', async () => {
+test('an iterator yields events in order, including buffered ones, and ends when the loop exits', async () => {
   const { session, node } = await openRig();
   const events = node.watch('/a');
   await session.create('/a');
@@ -347,7 +347,7 @@ test('an iterator gives events in order, those before next too, and ends by leav
   expect(await events.next()).toEqual({ done: true, value: undefined });
 });
 
-test('an iterator waits, also with several calls of next at once', async () => {
+test('an iterator waits for events, even with concurrent calls of next', async () => {
   const { session, node } = await openRig();
   const events = session.watch('/', { recursive: true });
   const waiting = [events.next(), events.next()];
@@ -361,7 +361,7 @@ test('an iterator waits, also with several calls of next at once', async () => {
   expect(node.metrics().watches).toBe(0);
 });
 
-test('a slow iterator gets one overflow in place of what it lost, and is complete again after it', async () => {
+test('a slow iterator gets one overflow in place of its dropped events, and every event after it', async () => {
   const { node, replica } = await startRig();
   replica.elsewhere(create('/a'));
   const events = node.watch('/a', { capacity: 3 });
@@ -399,7 +399,7 @@ test('an iterator overflows below its capacity when the waiting paths are very l
   expect(await take()).toBe('dataChanged');
 });
 
-test('an iterator ends by its signal at once, and by the node’s stop after what it has', async () => {
+test('an iterator ends immediately on abort, and drains its buffer when the node stops', async () => {
   const { node, replica } = await startRig();
   const stop = new AbortController();
   const bySignal = node.watch('/a', { signal: stop.signal });

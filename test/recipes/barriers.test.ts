@@ -40,7 +40,7 @@ async function waits(promise: Promise<unknown>): Promise<boolean> {
 }
 
 describe('a barrier', () => {
-  it('holds all who wait until it is removed', async () => {
+  it('blocks all waiters until it is removed', async () => {
     const [a, b] = [new Barrier(await open(), '/gates/a', options), new Barrier(await open(), '/gates/a', options)];
     await sim.run(b.wait());
     await sim.run(a.set());
@@ -52,7 +52,7 @@ describe('a barrier', () => {
     await sim.run(a.remove());
   });
 
-  it('falls with the session that has set it, if it is ephemeral', async () => {
+  it('is removed with the session that has set it, if it is ephemeral', async () => {
     const [owner, other] = [await open(), await open()];
     await sim.run(new Barrier(owner, '/gates/b', options).set({ ephemeral: true }));
     const waiting = new Barrier(other, '/gates/b', options).wait();
@@ -61,7 +61,7 @@ describe('a barrier', () => {
     await sim.run(waiting);
   });
 
-  it('ends a wait that is given up, and one whose session has ended', async () => {
+  it('ends a wait that is aborted, and one whose session has ended', async () => {
     const session = await open();
     const barrier = new Barrier(session, '/gates/c', options);
     await sim.run(barrier.set());
@@ -83,7 +83,7 @@ const enterAll = (members: readonly DoubleBarrier[]): Promise<Participation[]> =
   sim.run(Promise.all(members.map((member) => member.enter())));
 
 describe('a double barrier', () => {
-  it('is entered together and left together, again and again', async () => {
+  it('is entered together and left together, repeatedly', async () => {
     const { members } = await three('/double/a');
     for (let round = 0; round < 3; round++) {
       const early = members.slice(1).map((member) => member.enter());
@@ -98,7 +98,7 @@ describe('a double barrier', () => {
     }
   });
 
-  it('lets a member that comes during a round wait for the next one', async () => {
+  it('lets a member that arrives during a round wait for the next one', async () => {
     const { members } = await three('/double/b');
     const [first, second, third] = await enterAll(members);
     const next = members.map((member) => member.enter());
@@ -126,7 +126,7 @@ describe('a double barrier', () => {
 });
 
 describe('a member of a double barrier', () => {
-  it('leaves nothing behind when its wait is given up', async () => {
+  it('leaves nothing behind when its wait is aborted', async () => {
     const { members } = await three('/double/c');
     await expect(sim.run(members[0].enter({ timeout: 100 }))).rejects.toMatchObject({ code: 'OPERATION_TIMEOUT' });
     await sim.until(() => tree().getChildren('/double/c')?.length === 0);
@@ -180,7 +180,7 @@ describe('a member of a double barrier', () => {
     await sim.run(leaving);
   });
 
-  it('takes no place in the folder of another recipe', async () => {
+  it('creates no entry in the directory of another recipe', async () => {
     const session = await open();
     await session.createPath('/double/g/_c_1-lock-', '', { mode: 'ephemeralSequential' });
     const entering = new DoubleBarrier(session, '/double/g', 1, options).enter();
@@ -223,14 +223,14 @@ describe('a latch', () => {
     expect(await sim.run(latch.left())).toBe(1);
   });
 
-  it('counts many at the same time', async () => {
+  it('handles many concurrent countdowns', async () => {
     const latch = new CountdownLatch(await open(), '/latches/b', 10, options);
     const left = await sim.run(Promise.all(Array.from({ length: 10 }, () => latch.countDown())));
     expect(left.sort((a, b) => a - b)).toEqual(Array.from({ length: 10 }, (_, n) => n));
     await sim.run(latch.wait());
   });
 
-  it('refuses a znode that is another latch, or none', async () => {
+  it('rejects a znode that is a different latch, or not a latch', async () => {
     const session = await open();
     await sim.run(new CountdownLatch(session, '/latches/c', 2, options).countDown());
     const other = new CountdownLatch(session, '/latches/c', 3, options);
@@ -242,7 +242,7 @@ describe('a latch', () => {
   });
 });
 
-it('refuses arguments that make no barrier', async () => {
+it('rejects invalid barrier arguments', async () => {
   const session = await open();
   for (const size of [0, 1.5, Number.NaN, '2' as never]) {
     expect(() => new DoubleBarrier(session, '/x', size)).toThrow('the size must be');

@@ -45,7 +45,7 @@ function record(election: Election, signal?: AbortSignal): { readonly seen: stri
 }
 
 it.each(['curator', 'curator-selector', 'kazoo'] as const)(
-  'tells each leader and when there is none, in the layout %s',
+  'reports each leader and each vacancy, in the layout %s',
   async (layout) => {
     const [session, observer] = [await sim.openSession(1), await sim.connect()];
     const ending = new AbortController();
@@ -68,7 +68,7 @@ it.each(['curator', 'curator-selector', 'kazoo'] as const)(
   },
 );
 
-it('tells when it is not current, and goes on in the next session of a kept one', async () => {
+it('reports when it is stale, and continues in the next session of a kept session', async () => {
   const first = await stand(await sim.openSession(1), 'a');
   await stand(await sim.openSession(1), 'b');
   const [single, kept] = [

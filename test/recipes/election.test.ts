@@ -35,7 +35,7 @@ it('lets one candidate lead until its work has ended, then the next', async () =
   expect(sim.node(1).tree.getChildren('/leader')).toEqual([]);
 });
 
-it('comes back after its session has ended, and leaves by its signal', async () => {
+it('rejoins after its session has ended, and leaves on abort', async () => {
   const { clock } = sim.machine(1);
   const kept = keepSession((signal) => sim.node(1).openSession({ signal }), { clock });
   const leaving = new AbortController();
@@ -65,7 +65,7 @@ it('comes back after its session has ended, and leaves by its signal', async () 
   await sim.run(kept.close());
 });
 
-it('begins no work with a signal that is aborted, whenever the caller leaves', async () => {
+it('never starts work with an aborted signal, whenever the caller leaves', async () => {
   const session = await open();
   const election = new Election(session, '/left', options);
   const begun: boolean[] = [];
@@ -88,7 +88,7 @@ it('begins no work with a signal that is aborted, whenever the caller leaves', a
   expect(new Set(begun)).toEqual(new Set([false]));
 });
 
-it('refuses an unknown layout and work that is no function', async () => {
+it('refuses an unknown layout and work that is not a function', async () => {
   const session = await open();
   expect(() => new Election(session, '/x', { ...options, layout: 'latch' as 'kazoo' })).toThrow('BAD_ARGUMENTS');
   await expect(new Election(session, '/x', options).lead('work' as unknown as () => void)).rejects.toMatchObject({

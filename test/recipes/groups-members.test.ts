@@ -28,7 +28,7 @@ describe.each(['in process', 'over the wire'])('%s', (place) => {
   const path = `/groups/${place.replaceAll(' ', '-')}`;
   const connect = (): Promise<Session> => (place === 'in process' ? open() : sim.connect());
 
-  it('a group shows who is there, by id, with their data', async () => {
+  it('a group lists its members by id, with their data', async () => {
     const group = new Group(await connect(), path, options);
     const told: string[] = [];
     group.on('change', (members, before) => told.push(`${show(before)} -> ${show(members)}`));
@@ -53,7 +53,7 @@ describe.each(['in process', 'over the wire'])('%s', (place) => {
     await expect(sim.run(group.when(() => true))).rejects.toMatchObject({ code: 'ABORTED' });
   });
 
-  it('a wait for a condition can be given up, and ends with what the condition throws', async () => {
+  it('a wait for a condition can be aborted, and rejects if the condition throws', async () => {
     await using group = new Group(await connect(), `${path}/none`, options);
     const many = (members: readonly Member[]) => members.length >= 3;
     await expect(sim.run(group.when(many, { timeout: 100 }))).rejects.toMatchObject({ code: 'OPERATION_TIMEOUT' });
@@ -69,7 +69,7 @@ describe.each(['in process', 'over the wire'])('%s', (place) => {
   });
 });
 
-it('goes on in the next session, and ends with one that no other follows', async () => {
+it('continues in the next session, and ends with a session that is not replaced', async () => {
   const kept = keep();
   const session = await open();
   const [group, single] = [new Group(kept, '/next', options), new Group(session, '/next', options)];
@@ -87,7 +87,7 @@ it('goes on in the next session, and ends with one that no other follows', async
   await sim.run(Promise.all([member.close(), others.close(), group.close(), kept.close()]));
 });
 
-it('learns what it has missed while it had no connection', async () => {
+it('catches up after a reconnect', async () => {
   const client = sim.client();
   const group = new Group(await client.connect({ timeout: 30_000 }), '/missed', {
     clock: sim.machine(client.id).clock,
@@ -121,7 +121,7 @@ it('a listener that throws changes nothing', async () => {
   await sim.run(group.close());
 });
 
-it('says why a group or a member cannot be read', async () => {
+it('reports why a group or a member cannot be read', async () => {
   const [session, owner] = [await open(), await open()];
   await owner.addAuth('digest', 'owner:secret');
   const acl = [{ perms: 31, scheme: 'auth', id: '' }];
@@ -224,7 +224,7 @@ describe('layouts of kazoo', () => {
   });
 });
 
-it('refuses bad arguments at once', async () => {
+it('rejects invalid arguments at once', async () => {
   const session = await open();
   const refused = (make: () => unknown, reason: string) =>
     expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));
@@ -253,7 +253,7 @@ it('reads more members than the session may have calls in flight', async () => {
   expect(await sim.run(group.when(() => true))).toHaveLength(1000);
 });
 
-it('gives one clear error for a list over the reply limit, and does not fetch it again and again', async () => {
+it('gives one clear error for a list over the reply limit, and does not fetch it repeatedly', async () => {
   await fill('/groups/too-large', 200);
   await using group = new Group(await sim.connect({ maxReplyBytes: 1024 }), '/groups/too-large', options);
   const failures: unknown[] = [];

@@ -32,7 +32,7 @@ function storyOf(registration: Registration): string[] {
   return story;
 }
 
-it('is there until it is closed, with the data that it was given last', async () => {
+it('exists until it is closed, with its latest data', async () => {
   const entry = new Registration(await open(), '/workers/a', 'one', options);
   const story = storyOf(entry);
   expect(entry.state).toBe('absent');
@@ -49,7 +49,7 @@ it('is there until it is closed, with the data that it was given last', async ()
   await expect(sim.run(entry.ready())).rejects.toMatchObject({ code: 'ABORTED' });
 });
 
-it('comes back in the next session with its newest data, and says what happened', async () => {
+it('is recreated in the next session with its latest data, and reports what happened', async () => {
   const kept = keep();
   const entry = new Registration(kept, '/returning', 'one', options);
   const story = storyOf(entry);
@@ -67,7 +67,7 @@ it('comes back in the next session with its newest data, and says what happened'
   await sim.run(entry.close());
 });
 
-it('ends with a session that no other follows', async () => {
+it('ends with a session that is not replaced', async () => {
   const session = await open();
   const entry = new Registration(session, '/single', 'one', options);
   await sim.run(entry.ready());
@@ -78,7 +78,7 @@ it('ends with a session that no other follows', async () => {
   await sim.run(entry.close());
 });
 
-it('comes back when a client deletes it', async () => {
+it('is recreated when a client deletes it', async () => {
   const entry = new Registration(await open(), '/deleted', 'one', options);
   const story = storyOf(entry);
   await sim.run(entry.ready());
@@ -89,7 +89,7 @@ it('comes back when a client deletes it', async () => {
   await sim.run(entry.close());
 });
 
-it('replaces that of a process that was there before, which comes back after it', async () => {
+it('replaces the registration of an earlier process, which registers again once it is closed', async () => {
   const old = new Registration(await open(), '/host-7', 'old', options);
   const story = storyOf(old);
   await sim.run(old.ready());
@@ -138,7 +138,7 @@ it('keeps its data when the ensemble refuses other data', async () => {
   await sim.run(entry.close());
 });
 
-it('says why it is refused, and goes on as soon as it can be there', async () => {
+it('reports why it is rejected, and registers as soon as it can', async () => {
   const session = await open();
   await session.create('/taken', 'a folder');
   const entry = new Registration(session, '/taken', 'one', options);
@@ -152,7 +152,7 @@ it('says why it is refused, and goes on as soon as it can be there', async () =>
   await sim.run(entry.close());
 });
 
-it('removes an entry whose create is carried out after its answer was lost', async () => {
+it('removes an entry whose create is applied after its response was lost', async () => {
   const session = await open();
   let late: (() => Promise<unknown>) | undefined;
   const carryOut = async (): Promise<void> => {
@@ -197,7 +197,7 @@ it('ends when the node of its session is stopped', async () => {
   await sim.settled();
 });
 
-it('refuses bad arguments at once', async () => {
+it('rejects invalid arguments at once', async () => {
   const session = await open();
   const refused = (make: () => unknown, reason: string) =>
     expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));

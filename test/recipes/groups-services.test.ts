@@ -25,7 +25,7 @@ const BY_CURATOR =
   '"registrationTimeUTC":5,"serviceType":"DYNAMIC","uriSpec":{"parts":[{"value":"scheme","variable":true},{"value":"://",' +
   '"variable":false},{"value":"address","variable":true},{"value":"/","variable":false},{"value":"[","variable":true}]}}';
 
-it('instances are found by the name of their service, with what they tell', async () => {
+it('instances are found by service name, with their details', async () => {
   const services = await discovery('/services');
   const mail = services.instancesOf('mail');
   expect(await sim.run(services.names())).toEqual([]);
@@ -76,7 +76,7 @@ it('stores and reads instances as Curator does', async () => {
   await sim.run(Promise.all([ours.close(), mail.close(), session.close()]));
 });
 
-it('leaves out what is no instance, and says so', async () => {
+it('skips and reports entries that are not instances', async () => {
   const services = await discovery('/odd');
   const session = await open();
   const mail = services.instancesOf('mail');
@@ -100,7 +100,7 @@ it('leaves out what is no instance, and says so', async () => {
 const choose = (from: ServiceInstances<Payload>, times: number): string =>
   Array.from({ length: times }, () => from.choose()?.id ?? '-').join('');
 
-it('chooses among the instances that are there and enabled', async () => {
+it('chooses among the instances that are registered and enabled', async () => {
   const services = await discovery('/choices');
   const lists = {
     inTurn: services.instancesOf('s'),
@@ -157,7 +157,7 @@ it('avoids an instance for a time, unless there is no other', async () => {
   await sim.run(Promise.all([...instances, list].map((one) => one.close())));
 });
 
-it('refuses bad arguments, and keeps what others find when an update is refused', async () => {
+it('rejects invalid arguments, and keeps the published record when an update is rejected', async () => {
   const services = await discovery('/refused');
   const refused = (make: () => unknown, reason: string) =>
     expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));

@@ -17,7 +17,7 @@ async function expire({ id, password }: Session): Promise<void> {
   await other.close();
 }
 
-it('opens the next session when one has ended, and tells of both', async () => {
+it('opens the next session when one has ended, and reports both', async () => {
   const clock = sim.machine(1).clock;
   const told: string[] = [];
   const kept = keepSession((signal) => node.openSession({ signal }), { clock });
@@ -34,7 +34,7 @@ it('opens the next session when one has ended, and tells of both', async () => {
   await expect(sim.run(kept.ready())).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
 });
 
-it('tries again when no session can be opened, and a wait for one can be given up', async () => {
+it('retries when no session can be opened, and a wait for one can be aborted', async () => {
   const clock = sim.machine(1).clock;
   const failures: unknown[] = [];
   const kept = keepSession(() => Promise.reject(new ZabError('CONNECTION_LOSS', 'nobody is there')), { clock });
@@ -67,7 +67,7 @@ it('opens no other session because a listener throws', async () => {
   await sim.run(kept.close());
 });
 
-it('takes many waits at a time without a warning of a leak', async () => {
+it('supports many concurrent waits without a listener leak warning', async () => {
   const warnings: Error[] = [];
   const warned = (warning: Error) => warnings.push(warning);
   process.on('warning', warned);
@@ -98,7 +98,7 @@ it('names the path and why no session opens when a wait times out', async () => 
   );
 });
 
-it('closes although the function that opens ignores its signal, and closes what that opens later', async () => {
+it('closes although the session factory ignores its signal, and closes the session that it returns later', async () => {
   let opened = (_session: Session): void => {};
   const kept = keepSession(() => new Promise((resolve) => (opened = resolve)), { clock: sim.clock });
   await kept.close();
@@ -113,7 +113,7 @@ it.each([
   [{ signal: new AbortController() }, /must be an AbortSignal/],
   [{ timeout: '500' }, /must be a non-negative number/],
   [{ timeoutMs: 500 }, /is called timeout, not timeoutMs/],
-])('refuses limits of a wait that it would ignore: %o', async (options, message) => {
+])('rejects wait options that it would ignore: %o', async (options, message) => {
   await using kept = keepSession(() => new Promise(() => {}), { clock: sim.clock });
   await expect(kept.ready(options as never)).rejects.toMatchObject({
     code: 'BAD_ARGUMENTS',
@@ -129,7 +129,7 @@ it('lets a call wait for the next session while the current one is being closed'
   expect([first.state, hold.signal.aborted]).toEqual(['closed', false]);
 });
 
-it.each(['nothing', 'an ended session'])('backs off when the function that opens returns %s', async (what) => {
+it.each(['nothing', 'an ended session'])('backs off when the session factory returns %s', async (what) => {
   const ended = await node.openSession();
   await ended.close();
   let calls = 0;

@@ -52,7 +52,7 @@ it('keeps one holder and the order when the sequence counter reaches its ceiling
   expect(events).toEqual(turns.flatMap((_, n) => [`begin ${n}`, `end ${n}`]));
 });
 
-it("takes the negative numbers of ZooKeeper's servers for the ceiling", () => {
+it("treats negative sequence numbers from ZooKeeper's servers as the ceiling", () => {
   expect(entryOf('_c_1-lock--2147483648')).toMatchObject({ stem: '_c_1-lock-', sequence: CEILING });
   expect(entryOf('1__lock__-2147483647')).toMatchObject({ stem: '1__lock__', sequence: CEILING });
   expect(entryOf('_c_1-lock-2147483646')).toMatchObject({ stem: '_c_1-lock-', sequence: CEILING - 1 });

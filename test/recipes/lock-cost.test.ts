@@ -61,7 +61,7 @@ it('reads no nested directory but those that are named like entries', async () =
   expect(cost()).toBeLessThan(500 + 5);
 });
 
-it('fails once for each call when the list is over the reply limit, and leaves the line', async () => {
+it('fails once for each call when the list is over the reply limit, and leaves the queue', async () => {
   const session = await sim.connect({ maxReplyBytes: 2048 });
   const other = await sim.openSession(1);
   await sim.run(other.create('/orders'));

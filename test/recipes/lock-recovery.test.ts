@@ -56,7 +56,7 @@ const EXCLUSIVE: Readonly<Record<string, (session: Session, path: string, option
 describe.each(Object.entries(EXCLUSIVE))('%s', (_name, make) => {
   const of = (session: Session, label: string) => make(session, '/app/x', labelled(label));
 
-  it('puts a waiter whose znode was deleted at the end of the line', async () => {
+  it('puts a waiter whose znode was deleted at the end of the queue', async () => {
     const first = await sim.run(of(a, 'a').acquire());
     const second = of(b, 'b').acquire();
     expect(await waits(second)).toBe(true);
@@ -88,7 +88,7 @@ describe.each(Object.entries(EXCLUSIVE))('%s', (_name, make) => {
     }
   });
 
-  it('gives no hold to a waiter that was deleted together with the holder', async () => {
+  it('grants no lock to a waiter that was deleted together with the holder', async () => {
     await sim.run(of(a, 'a').acquire());
     const second = of(await sim.connect(), 'b').acquire();
     expect(await waits(second)).toBe(true);
@@ -112,7 +112,7 @@ describe.each(Object.entries(EXCLUSIVE))('%s: cleanup', (_name, make) => {
     expect(tree().getData('/kept')?.text()).toBe('data');
   });
 
-  it('leaves no directory behind when the wait is given up, at whatever moment', async () => {
+  it('leaves no directory behind when the wait is aborted at any point', async () => {
     for (let timeout = 0; timeout < 20; timeout++) {
       await sim.run(make(a, `/gone/${timeout}/x`, options).run(() => {}, { timeout })).catch(() => {});
     }
@@ -169,13 +169,13 @@ describe.each(Object.entries(EXCLUSIVE))('the waits of %s', (_name, make) => {
     expect([await waits(running), await running]).toEqual([false, 'stopped']);
   });
 
-  it('end `tryAcquire` within its timeout when the line cannot be left', async () => {
+  it('end `tryAcquire` within its timeout when the queue cannot be left', async () => {
     await sim.run(of(a, 'a').acquire());
     vi.spyOn(b, 'delete').mockReturnValue(new Promise(() => {}));
     expect(await waits(of(b, 'b').tryAcquire({ timeout: 100 }))).toBe(false);
   });
 
-  it('refuse options that are no object', async () => {
+  it('refuse options that are not an object', async () => {
     for (const wrong of [500, AbortSignal.abort()] as never[]) {
       expect(() => make(a, '/x', wrong)).toThrow('the options must be an object');
       const lock = of(a, 'a');
@@ -192,7 +192,7 @@ describe.each(Object.entries(EXCLUSIVE))('the waits of %s', (_name, make) => {
 });
 
 describe('a lock', () => {
-  it('begins no work with a signal that is aborted, whenever the session is closed', async () => {
+  it('never starts work with an aborted signal, whenever the session is closed', async () => {
     const begun = new Set<boolean>();
     for (let steps = 0; steps < 60; steps++) {
       const session = await sim.openSession(1);
@@ -264,7 +264,7 @@ describe('several locks', () => {
     expect((await sim.run(both)).signal.aborted).toBe(false);
   });
 
-  it('keep their places across a lost connection, and have a clear signal', async () => {
+  it('keep their queue positions across a lost connection, and have a signal that is not aborted', async () => {
     const last = await sim.run(new Lock(a, '/m/2', options).acquire());
     const remote = await sim.connect({ servers: [2] });
     const both = new MultiLock(remote, ['/m/1', '/m/2'], options).acquire();
@@ -315,7 +315,7 @@ describe('a double barrier', () => {
     await sim.run(Promise.all([first, of(b).run(() => {})]));
   });
 
-  it('leaves no directory behind, also when the work of all has failed', async () => {
+  it('leaves no directory behind, even when the work of all has failed', async () => {
     await sim.run(
       Promise.allSettled([a, b].map((session) => of(session).run(() => Promise.reject(new Error('failed'))))),
     );
@@ -364,7 +364,7 @@ it('checks the options of elections and barriers, and explains their timeouts', 
   );
 });
 
-it('does not take a znode with a longer name for the result of a lost create', async () => {
+it('does not mistake a znode with a longer name for the result of a lost create', async () => {
   await sim.run(a.createPath('/names/member-10', '', { mode: 'ephemeral' }));
   vi.spyOn(a, 'create').mockRejectedValueOnce(new ZabError('CONNECTION_LOSS', 'lost', 'unknown'));
   expect(await sim.run(createOnce(a, '/names/member-1', '', { mode: 'ephemeral' }))).toMatchObject({
@@ -383,7 +383,7 @@ describe('containers', () => {
     expect(tree().exists('/shop/stock/lock') !== undefined).toBe(path === '/shop/stock/lock');
   });
 
-  it('of a group go with its last member', async () => {
+  it('of a group are deleted with its last member', async () => {
     const member = new Membership(a, '/rooms/7', 'a', { clock: options.clock });
     await sim.run(member.ready());
     await sim.run(member.close());

@@ -20,7 +20,7 @@ async function expire({ id, password }: Session): Promise<void> {
   await other.close();
 }
 
-it('goes from one client to the next in the order of their requests', async () => {
+it('is granted to clients in request order', async () => {
   const held: { name: string; token: Hold['token'] }[] = [];
   let holders = 0;
   const work = async (id: number, name: string) => {
@@ -45,7 +45,7 @@ it('goes from one client to the next in the order of their requests', async () =
   await sim.until(() => namesIn('/locks/printer').join() === 'persistent');
 });
 
-it('leaves nothing behind when the wait is given up, and lets the next one pass', async () => {
+it('leaves nothing behind when the wait is aborted, and lets the next waiter acquire it', async () => {
   const [a, b, c] = [await open(), await open(), await open()];
   const lock = (session: Session) => new Lock(session, '/given-up', options);
   const first = await sim.run(lock(a).acquire());
@@ -61,7 +61,7 @@ it('leaves nothing behind when the wait is given up, and lets the next one pass'
   expect(hold.signal.reason).toMatchObject({ code: 'SESSION_EXPIRED' });
 });
 
-it('goes to the next task of a session without waiting for the ensemble', async () => {
+it('passes to the next task of a session without waiting for the ensemble', async () => {
   const session = await open();
   const lock = new Lock(session, '/tasks', options);
   const first = await sim.run(lock.acquire());
@@ -75,7 +75,7 @@ it('goes to the next task of a session without waiting for the ensemble', async 
   expect(namesIn('/tasks')).toEqual([]);
 });
 
-it('is tried without waiting, and tells who holds it and who waits', async () => {
+it('can be tried without waiting, and lists holders and waiters', async () => {
   const [a, b] = [await open(), await open()];
   const lockOf = (session: Session, label: string) => new Lock(session, '/tried', { ...options, label });
   expect(await sim.run(lockOf(a, 'a').contenders())).toEqual([]);
@@ -92,7 +92,7 @@ it('is tried without waiting, and tells who holds it and who waits', async () =>
   await sim.run((await sim.run(next)).release());
 });
 
-it('waits on in the next session when one has ended, and rejects without a next one', async () => {
+it('keeps waiting in the next session when one has ended, and rejects without a next one', async () => {
   const { clock } = sim.machine(1);
   const kept = keepSession((signal) => sim.node(1).openSession({ signal }), { clock });
   const single = await open();
@@ -136,7 +136,7 @@ it('is held by all readers together or by one writer, in the order of their requ
   expect(events).toEqual(['r1', 'r2', 'w1', 'r3']);
 });
 
-it('holds several locks or none, and two clients that need the same never wait for each other', async () => {
+it('acquires several locks or none, and two clients that need the same locks never deadlock', async () => {
   const [a, b] = [await open(), await open()];
   const paths = ['/many/x', '/many/y', '/many/z'];
   const [forth, back] = [new MultiLock(a, paths, options), new MultiLock(b, [...paths].reverse(), options)];
@@ -156,7 +156,7 @@ it('holds several locks or none, and two clients that need the same never wait f
   expect(paths.flatMap(namesIn)).toEqual([]);
 });
 
-it('refuses bad input with the reason, and takes no place in the line', async () => {
+it('rejects invalid input with the reason, and does not join the queue', async () => {
   const session = await open();
   const refused = (make: () => unknown, reason: string) =>
     expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));
@@ -205,7 +205,7 @@ it('wakes only the next client, which reads nothing, and leaves no watch behind'
   expect(sim.node(1).metrics().watches).toBe(before);
 });
 
-it('lets nobody pass when one in the middle gives up', async () => {
+it('is not granted early when a waiter in the middle aborts', async () => {
   const path = '/middle';
   const [first, second, third, fourth] = await Promise.all(Array.from({ length: 4 }, open));
   const lock = (session: Session) => new Lock(session, path, options);

@@ -42,7 +42,7 @@ const rejection = (call: Promise<unknown>) => expect(sim.run(call)).rejects;
 
 const SOURCES: Record<string, () => Promise<EnsembleNode | Session>> = {
   'a node': async () => sim.node(1),
-  'a session in process': () => sim.openSession(1),
+  'an in-process session': () => sim.openSession(1),
   'a network session': () => sim.client().connect(),
   'a server without recursive watches': async () => atOldServer(await sim.client().connect()),
 };

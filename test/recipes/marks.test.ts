@@ -22,31 +22,34 @@ describe('the marks of a session', () => {
   it.each([
     ['short', 1200, ''],
     ['long', 100, 'x'.repeat(4000)],
-  ])('are bounded while it writes many %s paths at once, and go when they are idle', async (name, count, padding) => {
-    const session = await sim.openSession(1);
-    const [marks, most] = [new Set<string>(), { count: 0, bytes: 0 }];
-    let bytes = 0;
-    const stop = session.watch(
-      `/${name}`,
-      ({ type, path }) => {
-        if (!path.includes('/mark-')) return;
-        if (type === 'created' && marks.add(path)) bytes += path.length;
-        if (type === 'deleted' && marks.delete(path)) bytes -= path.length;
-        Object.assign(most, { count: Math.max(most.count, marks.size), bytes: Math.max(most.bytes, bytes) });
-      },
-      { recursive: true },
-    );
-    const sums = await sim.run(
-      Promise.all(times(count, (n) => new Counter(session, `/${name}/${padding}${n}`, { clock }).add())),
-    );
-    expect(sums).toEqual(times(count, () => 1));
-    expect(most.count).toBeGreaterThan(10);
-    expect(most.count).toBeLessThanOrEqual(1024);
-    expect(most.bytes).toBeLessThan(135 * 1024);
-    await sim.until(() => marks.size === 0, 10_000);
-    await sim.run(session.delete(`/${name}/${padding}0`));
-    stop();
-  });
+  ])(
+    'are bounded while it writes many %s paths at once, and are deleted when they are idle',
+    async (name, count, padding) => {
+      const session = await sim.openSession(1);
+      const [marks, most] = [new Set<string>(), { count: 0, bytes: 0 }];
+      let bytes = 0;
+      const stop = session.watch(
+        `/${name}`,
+        ({ type, path }) => {
+          if (!path.includes('/mark-')) return;
+          if (type === 'created' && marks.add(path)) bytes += path.length;
+          if (type === 'deleted' && marks.delete(path)) bytes -= path.length;
+          Object.assign(most, { count: Math.max(most.count, marks.size), bytes: Math.max(most.bytes, bytes) });
+        },
+        { recursive: true },
+      );
+      const sums = await sim.run(
+        Promise.all(times(count, (n) => new Counter(session, `/${name}/${padding}${n}`, { clock }).add())),
+      );
+      expect(sums).toEqual(times(count, () => 1));
+      expect(most.count).toBeGreaterThan(10);
+      expect(most.count).toBeLessThanOrEqual(1024);
+      expect(most.bytes).toBeLessThan(135 * 1024);
+      await sim.until(() => marks.size === 0, 10_000);
+      await sim.run(session.delete(`/${name}/${padding}0`));
+      stop();
+    },
+  );
 
   it('cost a hot counter nothing', async () => {
     const counter = new Counter(await sim.openSession(1), '/hot', { clock });
@@ -58,7 +61,7 @@ describe('the marks of a session', () => {
 });
 
 describe('marks', () => {
-  it('are there for other paths while the writes to one are stuck', async () => {
+  it('are available for other paths while the writes to one are stuck', async () => {
     const session = await sim.openSession(1);
     const multi = (operations: MultiOperation[]) =>
       operations[0].path.startsWith('/stuck') ? new Promise(() => {}) : session.multi(operations);
@@ -68,7 +71,7 @@ describe('marks', () => {
     expect(await sim.run(new Counter(stalling, '/beside', { clock }).add(1, { timeout: 1000 }))).toBe(1);
   });
 
-  it('go to the paths in turn when busy ones have them all', async () => {
+  it('rotate among the paths when busy ones hold them all', async () => {
     const session = await sim.openSession(1);
     let done = 0;
     const write = (path: string) =>
@@ -108,7 +111,7 @@ describe('marks', () => {
     expect(await sim.run(counter.get())).toBe(1);
   });
 
-  it('are used again if they may not be deleted', async () => {
+  it('are reused if they may not be deleted', async () => {
     const session = await sim.openSession(1);
     await sim.run(session.create('/no-delete', '0', { acl: [{ perms: 7, scheme: 'world', id: 'anyone' }] }));
     const counter = new Counter(session, '/no-delete', { clock });

@@ -40,7 +40,7 @@ function shownBy(reader: SubtreeReader, path: string): unknown[] {
 
 const SOURCES: Record<string, () => Promise<EnsembleNode | Session>> = {
   'a node of this process': async () => node,
-  'a session in process': () => sim.openSession(1),
+  'an in-process session': () => sim.openSession(1),
   'a session over the wire': () => client.connect(),
 };
 
@@ -77,7 +77,7 @@ describe.each(Object.keys(SOURCES))('a mirror from %s', (name) => {
     ]);
   });
 
-  it('finds out about a zxid that another part of the tree has brought', async () => {
+  it('reaches the zxid of a write outside its subtree', async () => {
     const { stat } = await session.create(`/beside ${name}`);
     await sim.run(mirror.reached(stat.czxid));
     expect(mirror.lastZxid.gte(stat.czxid)).toBe(true);
@@ -90,7 +90,7 @@ describe.each(Object.keys(SOURCES))('a mirror from %s', (name) => {
     });
   });
 
-  it('refuses what is outside of the subtree, and paths that no znode can have', () => {
+  it('rejects paths outside the subtree, and invalid paths', () => {
     const refusal = { code: 'BAD_ARGUMENTS' };
     for (const path of ['/', '/other', `${base}x`, 'x', `${base}/`, 7 as unknown as string]) {
       expect(() => mirror.getData(path), String(path)).toThrow(expect.objectContaining(refusal));
@@ -98,7 +98,7 @@ describe.each(Object.keys(SOURCES))('a mirror from %s', (name) => {
     expect(mirror.getData(`${base}/none`)).toBeUndefined();
   });
 
-  it('stays as it is when it is closed', async () => {
+  it('keeps its last state after close', async () => {
     await session.setData(`${base}/empty`, 'last');
     await sim.until(() => mirror.getData(`${base}/empty`)?.text() === 'last');
     told();
@@ -123,7 +123,7 @@ describe.each(['with recursive watches', 'without them'])('at a server %s', (nam
     return name === 'without them' ? atOldServer(connected) : connected;
   };
 
-  it('follows a root that comes and goes, and shows a transaction at once', async () => {
+  it('follows a root that is created and deleted, and shows a transaction atomically', async () => {
     const root = `/root ${name}`;
     const mirror = mirrorTree(await connect(), root, { ...options, maxDelay: Number.POSITIVE_INFINITY });
     await sim.run(mirror.ready());
@@ -141,7 +141,7 @@ describe.each(['with recursive watches', 'without them'])('at a server %s', (nam
   });
 });
 
-it('leaves out what the session may not read, and tells of it', async () => {
+it('omits and reports znodes that the session may not read', async () => {
   await session.createPath('/guarded/open');
   await session.create('/guarded/secret', 'x', { acl: [{ perms: 31, scheme: 'digest', id: digestId('me:word') }] });
   const unreadable: unknown[] = [];
@@ -203,7 +203,7 @@ it('ends with a plain session, and so do its waits', async () => {
   expect([mirror.isCurrent, mirror.getChildren('/kept')]).toEqual([false, ['new']]);
 });
 
-it('shows each znode as it was last read when the subtree never comes to rest', async () => {
+it('shows each znode as it was last read when the subtree never stops changing', async () => {
   await session.createPath('/busy/a', '0');
   const far = sim.client('far');
   const mirror = mirrorTree(await far.connect(), '/busy', { ...options, maxDelay: 50 });
@@ -222,7 +222,7 @@ it('shows each znode as it was last read when the subtree never comes to rest', 
   await sim.run(mirror.reached(before.add(1)));
 });
 
-it('refuses bad arguments with the reason', () => {
+it('rejects invalid arguments with the reason', () => {
   const refused = (make: () => unknown, reason: string) =>
     expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));
   refused(() => mirrorTree(undefined as unknown as Session, '/x', options), 'must be a node or a session');

@@ -89,7 +89,7 @@ describe('a long queue', () => {
   });
 });
 
-it('a take that was given up sends nothing more', async () => {
+it('an aborted take sends no further requests', async () => {
   const session = await open();
   const queue = queueOf(session);
   await run(queue.putAll(numbered(3)));
@@ -118,7 +118,7 @@ describe('concurrent puts', () => {
     },
   );
 
-  it('keep their order in a full queue, and one that is given up makes way', async () => {
+  it('keep their order in a full queue, and an aborted one does not block the rest', async () => {
     const session = await open();
     const queue = queueOf(session, { limit: 3 });
     await run(queue.putAll(['a', 'b']));
@@ -137,7 +137,7 @@ describe('concurrent puts', () => {
     expect(transactions()).toBeLessThan(25);
   });
 
-  it('fail only where they are at fault', async () => {
+  it('fail independently of each other', async () => {
     const session = await open();
     await run(session.createPath(`${PATH}/delayed`, '', { acl: [{ perms: 1, scheme: 'world', id: 'anyone' }] }));
     const queue = queueOf(session);

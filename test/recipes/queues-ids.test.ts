@@ -215,7 +215,7 @@ it.each<[string, (queue: Queue<string>) => Promise<unknown>]>([
   ['keepId must be', (queue) => queue.put('x', { id: 'a', keepId: -1 })],
   ['cannot be stored', (queue) => queue.put(5 as never, { id: 'a' })],
   ['cannot be stored', (queue) => queue.putAll(['x', 5 as never])],
-])('"%s" is said before anything is written', async (message, call) => {
+])('"%s" is reported before anything is written', async (message, call) => {
   await expect(run(call(queueOf(await open())))).rejects.toMatchObject({
     code: 'BAD_ARGUMENTS',
     message: expect.stringContaining(message),

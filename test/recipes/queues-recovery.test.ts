@@ -60,7 +60,7 @@ describe('when an operator deletes', () => {
     expect(namesIn('entries')).toEqual([]);
   });
 
-  it('the whole queue, consumers that wait in line go on', async () => {
+  it('the whole queue, waiting consumers continue', async () => {
     const operator = await open();
     const waits = [queueOf(await open()).take(), queueOf(await open()).take(), queueOf(await open()).take()];
     await bed.sim.until(() => namesIn('consumers').length === 3);
@@ -70,7 +70,7 @@ describe('when an operator deletes', () => {
   });
 });
 
-it('a sequence counter that gives a name in use is named in the error, and consumers go on', async () => {
+it('a sequence counter that gives a name in use is named in the error, and consumers continue', async () => {
   const session = await open();
   const queue = queueOf(session);
   // The next number is 1, and stays 1 while creates fail: as at the ceiling.
@@ -82,7 +82,7 @@ it('a sequence counter that gives a name in use is named in the error, and consu
   expect(await run(queue.run(({ value }) => value))).toBe('due');
 });
 
-it('a delivery is lost with its closed session, and says so', async () => {
+it('a delivery is lost with its closed session, and reports it', async () => {
   const session = await open();
   await run(queueOf(session).put('a'));
   const delivery = await run(queueOf(session).take());
@@ -97,7 +97,7 @@ it('a queue works with a lock below its path', async () => {
   expect(namesIn('entries')).toHaveLength(1);
 });
 
-it('the signal of a delivery is aborted before its element is handed on', async () => {
+it('the signal of a delivery is aborted before its element is redelivered', async () => {
   const queue = queueOf(await open());
   await run(queue.putAll(['a', 'b', 'c']));
   const all = await run(queue.takeAll(3));

@@ -57,7 +57,7 @@ describe('a worker whose handler fails', () => {
     expect(namesIn('set-aside')).toHaveLength(1);
   });
 
-  it('sets an element aside that ends the session of each consumer', async () => {
+  it('dead-letters an element that ends the session of each consumer', async () => {
     const queue = queueOf(await open());
     await run(queue.put('killer'));
     for (let i = 0; i < 2; i++) {
@@ -95,7 +95,7 @@ describe('a worker', () => {
     expect(await run(queue.counts())).toMatchObject({ entries: 2, taken: 0 });
   });
 
-  it('keeps a failing element that is too large to move, and goes on with the others', async () => {
+  it('keeps a failing element that is too large to move, and continues with the others', async () => {
     const queue = queueOf(await run(bed.sim.connect({ maxRequestBytes: 2000 })));
     for (let size = 2000; namesIn('entries').length === 0; size -= 8)
       await run(queue.put('x'.repeat(size)).catch(() => {}));
@@ -107,7 +107,7 @@ describe('a worker', () => {
     expect(await run(queue.counts())).toMatchObject({ entries: 1, taken: 0 });
   });
 
-  it('stops with the reason if its backoff is wrong, and gives the element back', async () => {
+  it('stops with the reason if its backoff is invalid, and releases the element', async () => {
     const queue = queueOf(await open());
     await run(queue.put('a'));
     await expect(run(queue.work(broken, { backoff: () => Number.NaN }))).rejects.toMatchObject({
@@ -116,7 +116,7 @@ describe('a worker', () => {
     expect((await run(queue.take())).value).toBe('a');
   });
 
-  it('refuses wrong arguments', async () => {
+  it('rejects invalid arguments', async () => {
     const queue = queueOf(await open());
     const wrong = [5, AbortSignal.abort(), { concurrency: 0 }, { attempts: 101 }, { backoff: 1000 }, { timeout: 5 }];
     const calls = [...wrong.map((options) => queue.work(broken, options as never)), queue.work(undefined as never)];
@@ -147,7 +147,7 @@ describe('dead letters', () => {
     await bed.sim.until(() => namesIn('marks/failures').length === 0);
   });
 
-  it('include what was set aside by hand or cannot be read', async () => {
+  it('include elements that were dead-lettered explicitly or cannot be decoded', async () => {
     const session = await open();
     const queue = new Queue(session, PATH, { codec: json<number>(), clock: bed.sim.machine(1).clock });
     await run(queueOf(session).putAll(['{', '1']));
@@ -209,7 +209,7 @@ describe('a worker in ordinary use', () => {
     expect(await run(lettersOf(queue))).toMatchObject([{ attempts: 2, error: expect.stringContaining('/missing') }]);
   });
 
-  it('buries only the element that ends its session', async () => {
+  it('dead-letters only the element that ends its session', async () => {
     const { clock } = bed.sim.machine(1);
     const kept = keepSession(open, { clock });
     const queue = new Queue(kept, PATH, { codec: text, clock });

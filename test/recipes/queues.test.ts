@@ -33,7 +33,7 @@ async function drain<T>(queue: Queue<T>): Promise<T[]> {
 }
 
 describe('a queue', () => {
-  it('gives elements out by priority and then in the order in which they were put', async () => {
+  it('delivers elements by priority, then in FIFO order', async () => {
     const queue = queueOf(await open(), '/queues/order');
     await sim.run(queue.putAll(['c', 'd']));
     await sim.run(queue.put('e'));
@@ -44,7 +44,7 @@ describe('a queue', () => {
     expect(await sim.run(queue.tryTake())).toBeUndefined();
   });
 
-  it('gives an element to one consumer at a time, and to the next when the first one dies', async () => {
+  it('delivers an element to one consumer at a time, and to the next when the first one dies', async () => {
     const [a, b] = [await open(), await open()];
     const [first, second] = [queueOf(a, '/queues/dying', { label: 'first' }), queueOf(b, '/queues/dying')];
     await sim.run(first.putAll(['one', 'two']));
@@ -63,7 +63,7 @@ describe('a queue', () => {
     expect(await sim.run(second.counts())).toEqual({ entries: 0, taken: 0, delayed: 0, setAside: 0 });
   });
 
-  it('removes an element together with its effect, or neither', async () => {
+  it('removes an element atomically with its effect', async () => {
     const session = await open();
     const queue = queueOf(session, '/queues/effect');
     await sim.run(queue.put('pay'));
@@ -81,7 +81,7 @@ describe('a queue', () => {
     await sim.run(delivery.release());
   });
 
-  it('is worked off by run, which gives an element back when the work fails', async () => {
+  it('is consumed by run, which releases an element when the handler fails', async () => {
     const queue = queueOf(await open(), '/queues/run');
     await sim.run(queue.putAll(['a', 'b']));
     await expect(sim.run(queue.run(() => Promise.reject(new Error('broken'))))).rejects.toThrow('broken');
@@ -92,7 +92,7 @@ describe('a queue', () => {
 });
 
 describe('consumers', () => {
-  it('take several at once, and give up a wait without a trace', async () => {
+  it('take several elements at once, and leave nothing behind when a wait is aborted', async () => {
     const [a, b] = [await open(), await open()];
     const [queue, other] = [queueOf(a, '/queues/many'), queueOf(b, '/queues/many')];
     await expect(sim.run(queue.take({ timeout: 100 }))).rejects.toMatchObject({
@@ -112,7 +112,7 @@ describe('consumers', () => {
     expect(all.map(({ value }) => value).sort()).toEqual(['a', 'b', 'c', 'd', 'e']);
   });
 
-  it('are told that there is nothing only when there is nothing', async () => {
+  it('get an empty result only when no element is available', async () => {
     // The leader's client is faster, and takes the first two of the five that the other one wants.
     const follower = sim.servers.find((id) => id !== sim.leader)!;
     const [fast, slow] = await Promise.all(
@@ -126,7 +126,7 @@ describe('consumers', () => {
     expect(await sim.run(fast.tryTake())).toBeUndefined();
   });
 
-  it('wait on in the next session when one has ended', async () => {
+  it('keep waiting in the next session when one has ended', async () => {
     const kept = keepSession((signal) => sim.node(1).openSession({ signal }), { clock });
     const queue = new Queue(kept, '/queues/kept', { codec: text, clock });
     const waiting = queue.take();
@@ -185,7 +185,7 @@ describe('many', () => {
     expect(reads.filter((count) => count() > 0)).toHaveLength(2);
   });
 
-  it('consumers get on when the first one in the line stands still', async () => {
+  it('consumers make progress when the first waiter stalls', async () => {
     const idle = sim.client('idle');
     const stuck = new Queue(await idle.connect({ timeout: 40_000 }), '/queues/stuck', {
       codec: text,
@@ -205,7 +205,7 @@ describe('many', () => {
 });
 
 describe('a delayed element', () => {
-  it('comes when its time has come, and then by its priority', async () => {
+  it('is delivered when it is due, and then by priority', async () => {
     const [a, b] = [await open(), await open()];
     const [producer, consumer] = [queueOf(a, '/queues/delayed'), queueOf(b, '/queues/delayed')];
     const waiting = consumer.take();
@@ -223,7 +223,7 @@ describe('a delayed element', () => {
     expect((await sim.run(consumer.take())).value).toBe('urgent');
   });
 
-  it('can be one that a consumer gives back for later', async () => {
+  it('can be one that a consumer releases with a delay', async () => {
     const queue = queueOf(await open(), '/queues/retry');
     await sim.run(queue.putAll(['fails', 'works']));
     const failed = await sim.run(queue.take());
@@ -260,7 +260,7 @@ describe('a queue with a limit', () => {
     await expect(queue.putAll(['1', '2', '3', '4'])).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
   });
 
-  it('is never over it, however many producers there are', async () => {
+  it('never exceeds it, however many producers there are', async () => {
     const queues = (await Promise.all(Array.from({ length: 5 }, open))).map((session) =>
       queueOf(session, '/queues/race', { limit: 4 }),
     );
@@ -287,7 +287,7 @@ describe('a queue with a limit', () => {
 });
 
 describe('an element that cannot be used', () => {
-  it('is set aside and told of, and blocks no other', async () => {
+  it('is dead-lettered and reported, and blocks no other', async () => {
     const session = await open();
     const queue = new Queue(session, '/queues/odd', { codec: json<number>(), clock });
     const told: unknown[] = [];

@@ -116,7 +116,7 @@ describe('an election in the ensemble', () => {
   });
 });
 
-it('a run whose start was recorded as its process left is made by the next one', async () => {
+it('a run whose start was recorded as its process left is executed by the next one', async () => {
   const first = await start(() => {});
   const { multi } = first.session;
   let leaving: Promise<void> | undefined;
@@ -181,7 +181,7 @@ describe('attempts', () => {
     expect(events).toEqual([...[1, 2, 3].map((n) => ['failed', 'no paper', n]), ['missed', due + EVERY, due + EVERY]]);
   });
 
-  it('end `run` only after the last one if nobody listens', async () => {
+  it('end `run` only after the last one if there is no listener', async () => {
     const { schedule, done } = await start(fail, { attempts: 2 });
     schedule.removeAllListeners('failed');
     await expect(sim.run(done)).rejects.toThrow('no paper');
@@ -195,7 +195,7 @@ describe('attempts', () => {
   });
 });
 
-it('a timeout aborts and fails the attempt, and the schedule goes on without it', async () => {
+it('a timeout aborts and fails the attempt, and the schedule continues without it', async () => {
   const signals: AbortSignal[] = [];
   const { leave } = await start(({ signal }) => signals.push(signal) === 1 && forever(), { timeout: 5000 });
   await called(2);

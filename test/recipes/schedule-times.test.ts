@@ -23,7 +23,7 @@ describe('a cron expression', () => {
     expect(timesAfter('2027-01-01T10:00', 1, '0 9 * * MON-FRI', 'Asia/Kolkata')).toEqual(['01-04T03:30']);
   });
 
-  it('has a time of day that daylight saving skips right after the gap, and one that it repeats once', () => {
+  it('runs a time that daylight saving skips right after the gap, and a repeated time only once', () => {
     expect(timesAfter('2027-03-27T00:00', 3, '30 2 * * *', 'Europe/Berlin')).toEqual([
       '03-27T01:30',
       '03-28T01:00',
@@ -36,7 +36,7 @@ describe('a cron expression', () => {
     ]);
   });
 
-  it('with a wildcard or a step goes on in real time', () => {
+  it('with a wildcard or a step continues in real time', () => {
     expect(timesAfter('2027-03-28T00:00', 2, '30 * * * *', 'Europe/Berlin')).toEqual(['03-28T00:30', '03-28T01:30']);
     expect(timesAfter('2027-10-31T00:00', 3, '30 * * * *', 'Europe/Berlin')).toEqual([
       '10-31T00:30',
@@ -101,11 +101,11 @@ describe('a schedule', () => {
   });
   afterEach(() => sim.close());
 
-  it.each([DAY, -DAY])("takes the ensemble's time when its own clock is %i ms off", async (off) => {
+  it.each([DAY, -DAY])("uses the ensemble's time when its own clock is %i ms off", async (off) => {
     expectPunctual(await sim.run(takePart(10_000, off)), 4);
   });
 
-  it("takes the time of the majority when the ensemble's clock is wrong, and that of the process which leads", async () => {
+  it("uses the time of the majority when the ensemble's clock is wrong, and that of the process which leads", async () => {
     jump(DAY);
     const [first] = await sim.run(Promise.all([takePart(10_000, DAY), takePart(11_000), takePart(11_000)]));
     expectPunctual(first, 4);
@@ -120,7 +120,7 @@ describe('a schedule', () => {
   });
 
   it.each([DAY, -DAY])(
-    'goes on in short-lived processes after a start in which all clocks were %i ms off',
+    'continues in short-lived processes after a start in which all clocks were %i ms off',
     async (off) => {
       await sim.run(takePart(3000));
       jump(off);

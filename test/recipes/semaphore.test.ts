@@ -18,7 +18,7 @@ describe.each(['curator', 'kazoo'] as const)('a semaphore in the layout of %s', 
   const of = (session: Session, limit = 2, label = '') =>
     new Semaphore(session, path, limit, { ...options, layout, label });
 
-  it('is held by as many as the limit says, in the order of their requests', async () => {
+  it('admits holders up to its limit, in request order', async () => {
     const session = await open();
     // The first ones of all may overtake each other while the folders are made.
     await sim.run(of(session).run(() => {}));
@@ -35,7 +35,7 @@ describe.each(['curator', 'kazoo'] as const)('a semaphore in the layout of %s', 
     expect(order).toEqual(Array.from({ length: 10 }, (_, n) => n));
   });
 
-  it('is tried without waiting, and tells who holds it and who waits', async () => {
+  it('can be tried without waiting, and lists holders and waiters', async () => {
     const [a, b] = [await open(), await open()];
     const holds = await sim.run(Promise.all([of(a, 2, 'first').tryAcquire(), of(b, 2, 'second').tryAcquire()]));
     expect(holds.every((hold) => hold !== undefined)).toBe(true);
@@ -51,7 +51,7 @@ describe.each(['curator', 'kazoo'] as const)('a semaphore in the layout of %s', 
     await sim.run(holds[0]!.release());
   });
 
-  it('gives nothing to a wait that is given up', async () => {
+  it('grants no lease to an aborted wait', async () => {
     const session = await open();
     const holds = await sim.run(Promise.all([of(session).acquire(), of(session).acquire()]));
     await expect(sim.run(of(session).acquire({ timeout: 100 }))).rejects.toMatchObject({ code: 'OPERATION_TIMEOUT' });
@@ -59,13 +59,13 @@ describe.each(['curator', 'kazoo'] as const)('a semaphore in the layout of %s', 
     expect(await sim.run(of(session).contenders())).toEqual([]);
   });
 
-  it('refuses a limit that is none', () => {
+  it('rejects an invalid limit', () => {
     for (const limit of [0, -1, 1.5, Number.NaN])
       expect(() => of({ on: () => {} } as unknown as Session, limit)).toThrow('the limit must be');
   });
 });
 
-it('refuses another limit than the one that kazoo keeps', async () => {
+it('rejects a limit that differs from the one kazoo has stored', async () => {
   const session = await open();
   await sim.run(new Semaphore(session, '/limited', 3, { ...options, layout: 'kazoo' }).run(() => {}));
   const other = new Semaphore(session, '/limited', 4, { ...options, layout: 'kazoo' });

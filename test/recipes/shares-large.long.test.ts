@@ -100,7 +100,7 @@ describe('a partitioner with a long list', () => {
 });
 
 describe.each(['in process', 'over the wire'])('without a quorum, %s', (where) => {
-  it('partitioners, a schedule and a followed value end when they are told to', { timeout: 120_000 }, async () => {
+  it('partitioners, a schedule and a followed value end on request', { timeout: 120_000 }, async () => {
     await begin(3);
     const session = await (where === 'in process' ? sim.openSession(1) : sim.client().connect());
     const leaving = new AbortController();

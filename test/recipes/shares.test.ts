@@ -6,12 +6,12 @@ import { divide, type Plan } from '../../src/recipes/shares/divide.ts';
 
 const ITEMS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 
-describe('the division of items', () => {
+describe('the assignment of items', () => {
   const sizes = (plan: Plan, members: string[]) =>
     members.map((m) => Object.values(plan).filter((owner) => owner === m).length);
   const moved = (from: Plan, to: Plan) => ITEMS.filter((item) => item in from && from[item] !== to[item]).length;
 
-  it('gives each member as many items as the others, and moves as few as possible', () => {
+  it('balances items evenly across members, and moves as few as possible', () => {
     const one = divide(ITEMS, ['x'], {});
     expect(sizes(one, ['x'])).toEqual([7]);
     const two = divide(ITEMS, ['x', 'y'], one);
@@ -25,7 +25,7 @@ describe('the division of items', () => {
     expect(moved(three, without)).toBe(3);
   });
 
-  it('leaves a right plan alone, drops old items, and keeps the plan while nobody is there', () => {
+  it('keeps a balanced plan, drops removed items, and keeps the plan while there are no members', () => {
     const plan = divide(ITEMS, ['x', 'y'], {});
     expect(divide(ITEMS, ['y', 'x'], plan)).toBe(plan);
     expect(divide(ITEMS, [], plan)).toBe(plan);
@@ -70,7 +70,7 @@ function worker(id: string, items = ITEMS, path = '/shards') {
 }
 
 describe('a partitioner', () => {
-  it('shares the items out, and again when a process comes, goes or loses its session', async () => {
+  it('assigns the items, and rebalances when a process joins, leaves or loses its session', async () => {
     const sizes = () => workers.map(({ mine }) => mine.size).sort();
     const workers = [worker('one')];
     await sim.until(() => String(sizes()) === '7');
@@ -121,7 +121,7 @@ describe('a partitioner', () => {
 });
 
 describe('a schedule', () => {
-  it('does its job once for each time, wherever it is done, and none of the missed times but the last', async () => {
+  it('runs its job once per due time across processes, and catches up only on the last missed time', async () => {
     const runs: [name: string, due: number][] = [];
     const begin = (name: string) => {
       const source = keepSession((signal) => node.openSession({ signal }), { clock: clock() });
@@ -150,7 +150,7 @@ describe('a schedule', () => {
     expect(dues.slice(1).map((due, i) => (due - dues[i]) / 10_000)).toEqual([1, 1, 1, 3, 1]);
   });
 
-  it('tells of a job that fails, and ends with its error when nobody listens', async () => {
+  it('reports a failed job, and rejects with its error if there is no listener', async () => {
     const source = keepSession((signal) => node.openSession({ signal }), { clock: clock() });
     const wrong = new Error('no paper');
     const schedule = new Schedule(source, '/jobs/failing', { every: 1000, clock: clock() });

@@ -8,7 +8,7 @@ describe('a codec', () => {
     return typeof data === 'string' ? utf8.encode(data) : data;
   };
 
-  it('reads what it has written, in the form that others read', () => {
+  it('round-trips values, in the format that other clients read', () => {
     expect(json<object>().decode(stored(json<object>(), { a: [1] }))).toEqual({ a: [1] });
     expect(text.decode(stored(text, '\ufeffzażółć'))).toBe('\ufeffzażółć');
     expect([...stored(int, -2)]).toEqual([255, 255, 255, 254]);
@@ -19,7 +19,7 @@ describe('a codec', () => {
     expect([...bytes.decode(stored(bytes, Uint8Array.of(0, 255)))]).toEqual([0, 255]);
   });
 
-  it('refuses what it cannot store or read', () => {
+  it('rejects what it cannot encode or decode', () => {
     const refused: (() => unknown)[] = [
       () => json().encode(undefined),
       () => text.encode(7 as never),

@@ -30,7 +30,7 @@ describe('an async update', () => {
     expect(await sim.run(value.get())).toMatchObject({ value: ['a', 'b', 'c'], version: 1 });
   });
 
-  it('that never ends is given up by its own limits, and does not stop the others', async () => {
+  it('that never settles is cancelled by its own limits, and does not block the others', async () => {
     const value = await shared('/endless');
     const never = (list: string[]) => new Promise<string[]>(() => list.push('altered'));
     const leaving = new AbortController();
@@ -52,7 +52,7 @@ describe('an async update', () => {
     ]);
   });
 
-  it('that is slow is called once if nothing has changed, and gets its turn among fast ones', async () => {
+  it('that is slow is called once if nothing has changed, and is not starved by fast ones', async () => {
     const value = await shared('/slow');
     let calls = 0;
     const slow = (list: string[]) => append(`slow ${++calls}`, 2000)(list);
@@ -65,7 +65,7 @@ describe('an async update', () => {
     expect(list.filter((name) => name !== 'fast')).toEqual(['slow 1', 'slow 3']);
   });
 
-  it('leaves out a change that rejects, and one whose caller gave up while the batch waited', async () => {
+  it('skips a change that rejects, and one whose caller aborted while the batch waited', async () => {
     const value = await shared('/gaps');
     const wrong = new Error('no');
     const calls = [
@@ -82,7 +82,7 @@ describe('an async update', () => {
   });
 });
 
-it('calls each function in the async context of its caller, also when it is repeated', async () => {
+it('calls each function in the async context of its caller, even when it is repeated', async () => {
   const values = [await shared('/context'), await shared('/context')];
   const request = new AsyncLocalStorage<number>();
   const seen: [number, number | undefined][] = [];
@@ -96,7 +96,7 @@ it('calls each function in the async context of its caller, also when it is repe
   expect(seen.filter(([own, found]) => own !== found)).toEqual([]);
 });
 
-it('refuses what would be stored as something else', async () => {
+it('rejects a value that would not round-trip', async () => {
   const value = await shared<unknown>('/wrong');
   const promise = Promise.resolve(1);
   for (const wrong of [promise, undefined, Number.NaN, new Map([[1, 2]]), { a: [new Set([1])] }, { rate: promise }]) {
@@ -119,7 +119,7 @@ it('refuses what would be stored as something else', async () => {
 });
 
 describe('after an operator has deleted the znode', () => {
-  it('a counter begins again', async () => {
+  it('a counter restarts', async () => {
     const session = await sim.openSession(1);
     const counter = new Counter(session, '/deleted/counter', { initial: 10, clock });
     await sim.run(counter.add(5));

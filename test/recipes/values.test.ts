@@ -23,7 +23,7 @@ async function expire({ id, password }: Session): Promise<void> {
 }
 
 describe('a shared value', () => {
-  it('is set by version, and changed by several clients without a loss', async () => {
+  it('is set by version, and updated by several clients without lost updates', async () => {
     const [a, b] = [await open(), await open()];
     const [first, second] = [shared(a, '/values/list'), shared(b, '/values/list')];
     expect(await sim.run(first.get())).toMatchObject({ value: [], version: -1 });
@@ -42,7 +42,7 @@ describe('a shared value', () => {
     expect(version).toBeLessThan(3 + 20);
   });
 
-  it('is not taken for missing when another client has made it with a value', async () => {
+  it('is not treated as missing when another client has created it with a value', async () => {
     const session = await open();
     const value = shared(session, '/values/made');
     await session.createPath('/values/made', '["theirs"]');
@@ -50,7 +50,7 @@ describe('a shared value', () => {
     expect((await sim.run(value.get())).value).toEqual(['theirs']);
   });
 
-  it('leaves out a change that fails, and makes the others', async () => {
+  it('skips an update that fails, and applies the others', async () => {
     const value = shared(await open(), '/values/failing');
     const changes = [
       value.update((list) => [...list, 'a']),
@@ -69,7 +69,7 @@ describe('a shared value', () => {
     expect((await sim.run(value.get())).value).toEqual(['a', 'b']);
   });
 
-  it('tells of data that it cannot read, and can be set again', async () => {
+  it('reports data that it cannot decode, and can be set again', async () => {
     const session = await open();
     const value = shared(session, '/values/broken');
     await sim.run(value.set(['fine']));
@@ -84,7 +84,7 @@ describe('a shared value', () => {
 });
 
 describe('a value that is followed', () => {
-  it('is kept over sessions, data that cannot be read and a deletion', async () => {
+  it('keeps updating across sessions, undecodable data and a deletion', async () => {
     const session = await open();
     const kept = keepSession((signal) => sim.node(2).openSession({ signal }), options);
     const value = shared(session, '/values/live');
@@ -128,7 +128,7 @@ describe('a value that is followed', () => {
     expect(live.isCurrent).toBe(true);
   });
 
-  it('says that it follows no longer when its session has ended', async () => {
+  it('reports that it has stopped following when its session has ended', async () => {
     const session = await open();
     const live = await sim.run(shared(session, '/values/ended').follow());
     const ends: unknown[] = [];
@@ -138,7 +138,7 @@ describe('a value that is followed', () => {
     expect([ends[0], live.isStale]).toEqual([expect.objectContaining({ code: 'SESSION_EXPIRED' }), true]);
   });
 
-  it('refuses bad arguments with the reason, and makes no znode', async () => {
+  it('rejects invalid arguments with the reason, and creates no znode', async () => {
     const session = await open();
     const refused = (make: () => unknown, reason: string) =>
       expect(make).toThrow(
@@ -174,7 +174,7 @@ describe('a counter', () => {
     expect(two).toMatchObject({ reason: { code: 'BAD_ARGUMENTS' } });
   });
 
-  it('counts nothing for a call that was given up in time, and says so when it is too late', async () => {
+  it('does not apply a call that was aborted in time, and reports an abort that came too late', async () => {
     const counter = new Counter(await open(), '/counters/given-up', options);
     await expect(sim.run(counter.add(1, { signal: AbortSignal.abort() }))).rejects.toMatchObject({
       code: 'ABORTED',
@@ -191,7 +191,7 @@ describe('a counter', () => {
 });
 
 describe('ids', () => {
-  it('grow without repetition in several processes, and most cost no request', async () => {
+  it('increase and are unique across several processes, and most cost no request', async () => {
     const allocators = [await open(), await open()].map(
       (session) => new IdAllocator(session, '/ids', { ...options, block: 100 }),
     );
@@ -207,7 +207,7 @@ describe('ids', () => {
     expect(sim.node(1).tree.lastZxid.subtract(before).toNumber()).toBeLessThan(60);
   });
 
-  it('are given out while there is a spare one, also after the session has ended', async () => {
+  it('are allocated until the reserved ones run out, even after the session has ended', async () => {
     const session = await open();
     const ids = new IdAllocator(session, '/ids-of-one', { ...options, block: 3 });
     expect(await sim.run(ids.next())).toBe(1);

@@ -43,9 +43,9 @@ async function openWhole(file: string): Promise<void> {
   }
 }
 
-it.runIf(has('tar')).each(releases)('%s opens whole, and goes on', (name) => openWhole(join(HERE, name)));
+it.runIf(has('tar')).each(releases)('%s opens intact, and accepts new writes', (name) => openWhole(join(HERE, name)));
 
-it.runIf(has('tar'))('there is the first release, and this version can be packed like it', async () => {
+it.runIf(has('tar'))('the first release is stored, and the current version can be packed in the same way', async () => {
   expect(releases).toContain(`12646c3${PACKED}`);
   const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
   try {

@@ -117,16 +117,16 @@ describe.each(versions)('release %s', (version) => {
   const files = programs.map((name) => join(folder, `${name}.ts`));
   const declared = readDeclarations(join(folder, 'types'));
 
-  test.each(programs)('its program %s prints what it printed then', (name) => {
+  test.each(programs)('its program %s prints its recorded output', (name) => {
     expect(runProgram(version, name)).toBe(readFileSync(join(folder, `${name}.txt`), 'utf8'));
   });
 
-  test('its programs compile with its declarations and with those of today', () => {
+  test('its programs compile with its declarations and with the current ones', () => {
     for (const types of [join(folder, 'types'), join(root, 'dist')])
       expect(complaints(compile(files, types), files)).toEqual([]);
   });
 
-  test('the declarations of today allow all that its own allowed', () => {
+  test('the current declarations are backward compatible with its own', () => {
     expect(refused(declared, today)).toEqual([]);
   });
 
@@ -144,7 +144,7 @@ describe.each(versions)('release %s', (version) => {
   });
 });
 
-test('every value in the declarations of today is there when a program runs', async () => {
+test('every value in the current declarations exists at runtime', async () => {
   for (const [entry, exported] of exportsOf(entriesOf(today), join(root, 'dist'))) {
     const module = (await import(join(root, 'dist', entry.replace('.d.ts', '.js')))) as object;
     const values = exported.filter(({ isValue }) => isValue).map(({ name }) => name);
@@ -152,7 +152,7 @@ test('every value in the declarations of today is there when a program runs', as
   }
 });
 
-test('the comparison finds what would break a program', () => {
+test('the comparison detects breaking changes', () => {
   const before = new Map([
     [
       'index.d.ts',

@@ -81,7 +81,7 @@ it('measures the time from each proposal to its ACK, for each follower', () => {
   });
 });
 
-it('counts the packets that the network has not accepted, also if the link never drains', () => {
+it('counts the packets that the network has not accepted, even if the link never drains', () => {
   const leader = new TestLeader();
   const link = leader.connect(1);
   const waiting = (): number => leader.measures.reports()[0].waitingPackets;

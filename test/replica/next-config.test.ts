@@ -62,8 +62,8 @@ describe('servers that join and leave', () => {
       { joining: `${line(4, 'observer;1')},${line(4)}` },
       [line(1), line(2), line(3), line(4)],
     ],
-    ['a stranger leaves', { leaving: '9' }, [line(1), line(2), line(3)]],
-    ['nothing is asked', {}, [line(1), line(2), line(3)]],
+    ['a non-member leaves', { leaving: '9' }, [line(1), line(2), line(3)]],
+    ['an empty request', {}, [line(1), line(2), line(3)]],
     ['empty lists', { joining: '', leaving: '' }, [line(1), line(2), line(3)]],
     ['the same line again', { joining: line(3) }, [line(1), line(2), line(3)]],
     ['the key may be short', { joining: '4=h4:2888:3888:participant;2181' }, [line(1), line(2), line(3), line(4)]],
@@ -73,7 +73,7 @@ describe('servers that join and leave', () => {
       [line(1), line(2), line(3), line(4)],
     ],
     [
-      'spaces, and a comma too many',
+      'spaces, and an extra comma',
       { joining: ` server.4 = h4:2888:3888:participant;2181 ,` },
       [line(1), line(2), line(3), line(4)],
     ],
@@ -95,7 +95,7 @@ describe('servers that join and leave', () => {
 
 describe('limits on joining and leaving', () => {
   test.each<[string, Partial<ReconfigRequest>]>([
-    ['a line that is none', { joining: 'garbage' }],
+    ['a malformed line', { joining: 'garbage' }],
     ['two ports', { joining: 'server.4=h4:2888:3888' }],
     ['one port', { joining: 'server.4=h4:2888;2181' }],
     ['an unknown role', { joining: line(4, 'leader;2181') }],
@@ -105,14 +105,14 @@ describe('limits on joining and leaving', () => {
     ['an IPv6 address without brackets', { joining: 'server.4=::1:2888:3888;2181' }],
     ['several addresses', { joining: 'server.4=h4:2888:3888|h5:2888:3888;2181' }],
     ['no id', { joining: 'server.=h4:2888:3888;2181' }],
-    ['an id that is no number', { joining: 'server.x=h4:2888:3888;2181' }],
+    ['an id that is not a number', { joining: 'server.x=h4:2888:3888;2181' }],
     ['an id that is too long', { joining: 'server.99999999999999999999=h4:2888:3888;2181' }],
     ['a negative id', { joining: 'server.-4=h4:2888:3888;2181' }],
-    ['a leaving id that is no number', { leaving: 'x' }],
+    ['a leaving id that is not a number', { leaving: 'x' }],
     ['the address of another server', { joining: 'server.4=h3:2888:3889;2181' }],
     ['the client address of another server', { joining: 'server.4=h4:1:2;h5:2181,server.5=h5:1:2;h5:2181' }],
     ['the client address is a quorum address', { joining: 'server.4=h4:1:2;h3:2888' }],
-    ['nobody is left', { leaving: '1,2,3' }],
+    ['no server is left', { leaving: '1,2,3' }],
     ['only observers are left', { leaving: '1,2', joining: line(3, 'observer;1') }],
   ])('are refused: %s', (_name, asked) => {
     expect(ask(asked)).toBe(Err.badArguments);
@@ -151,10 +151,10 @@ describe('a full membership list', () => {
   test.each([
     ['empty', ''],
     ['without a participant', line(1, 'observer;1')],
-    ['with a key that is none', 'x.1=h1:1:2'],
+    ['with an invalid key', 'x.1=h1:1:2'],
     ['with a short key', '1=h1:1:2'],
-    ['with a version that is none', `${line(1)}\nversion=zz`],
-    ['with a stranger in a group', `${line(1)}\ngroup.1=1:7`],
+    ['with an invalid version', `${line(1)}\nversion=zz`],
+    ['with a non-member in a group', `${line(1)}\ngroup.1=1:7`],
     ['with a server in no group', `${line(1)}\n${line(2)}\ngroup.1=1`],
     ['with weights alone', `${line(1)}\nweight.1=2`],
     ['with one address twice', `${line(1)}\nserver.2=h1:2888:3889`],
@@ -172,7 +172,7 @@ describe('a full membership list', () => {
 });
 
 describe('a reconfiguration', () => {
-  test('is refused for the first of all reasons, in ZooKeeper’s order', () => {
+  test('is refused for the first applicable reason, in ZooKeeper’s order', () => {
     const bad = { version: makeZxid(1, 1), joining: 'garbage' };
     const all = { reconfigEnabled: false, standalone: true, isInProgress: true };
     expect(ask(bad, all)).toBe(Err.reconfigDisabled);
@@ -202,7 +202,7 @@ describe('a reconfiguration', () => {
       true,
     ],
     ['a fourth that does not run', THREE, { joining: line(4) }, [1, 2, 3], true],
-    ['a fourth that does not run, and another is away', THREE, { joining: line(4) }, [1, 2], false],
+    ['a fourth that does not run, and another is down', THREE, { joining: line(4) }, [1, 2], false],
     ['a leader that leaves does not count', THREE, { leaving: '1' }, [1, 2], false],
   ])('needs a quorum of the new participants: %s', (_name, before, asked, present, isDone) => {
     const outcome = ask(asked, { text: before, present });

@@ -86,7 +86,7 @@ test('defaults are filled in', () => {
   });
 });
 
-test('times follow the tick', () => {
+test('timeouts are derived from tickTime', () => {
   const resolved = resolveOptions(nodeOptions({ tickTime: 100, initLimit: 3, syncLimit: 2 }));
   expect(resolved).toMatchObject({ initTime: 300, syncTime: 200, minSessionTimeout: 200, maxSessionTimeout: 2000 });
 });

@@ -56,8 +56,12 @@ const returner =
 
 test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
   ['throws', thrower(new Error('not enough')), 'not enough'],
-  ['throws a text', thrower('no'), 'no'],
-  ['throws what has no text', thrower(Object.create(null)), 'it threw a value that cannot be converted to a string'],
+  ['throws a string', thrower('no'), 'no'],
+  [
+    'throws a value that cannot be converted to a string',
+    thrower(Object.create(null)),
+    'it threw a value that cannot be converted to a string',
+  ],
   [
     'is asynchronous',
     (async () => Promise.reject(new Error('later'))) as never,
@@ -69,23 +73,23 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
     'it returned null instead of { result }, a list of operations or { operations, result }',
   ],
   [
-    'returns a text',
+    'returns a string',
     returner('done'),
     'it returned "done" instead of { result }, a list of operations or { operations, result }',
   ],
-  ['returns other things than operations', returner([5]), /an operation must be an object, not 5$/],
+  ['returns values that are not operations', returner([5]), /an operation must be an object, not 5$/],
   [
     'returns an unknown operation',
     returner([{ type: 'setAcl', path: '/a' }]),
     /unknown operation "setAcl" in a multi$/,
   ],
-  ['returns an impossible path', returner([{ type: 'delete', path: 'a' }]), /invalid path: it does not begin with \/$/],
+  ['returns an invalid path', returner([{ type: 'delete', path: 'a' }]), /invalid path: it does not begin with \/$/],
   [
-    'returns a result that JSON has no form for',
+    'returns a result that JSON cannot represent',
     returner({ operations: [], result: () => 1 }),
     /cannot be serialised as JSON: it is a function$/,
   ],
-  ['returns a result that JSON refuses', returner({ operations: [], result: 1n }), /BigInt/],
+  ['returns a result that JSON.stringify rejects', returner({ operations: [], result: 1n }), /BigInt/],
   [
     'returns too much',
     returner([{ type: 'setData', path: '/a', data: 'x'.repeat(1_048_576) }]),
@@ -97,21 +101,21 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
     /exceeds the limit of 1048575/,
   ],
   [
-    'recurses for ever',
+    'recurses forever',
     function again(tree, args, caller): never {
       return again(tree, args, caller);
     },
     /call stack/,
   ],
   [
-    'reads for ever',
+    'reads forever',
     (tree) => {
       for (;;) tree.exists('/a');
     },
     'it read more than 100000 znodes',
   ],
   [
-    'reads for ever, and hears of no error',
+    'reads forever, and swallows errors',
     (tree) => {
       for (let i = 0; i <= 100_000; i++) {
         try {

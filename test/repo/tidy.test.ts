@@ -90,7 +90,7 @@ const cases: Record<string, Case> = {
     bad: { 'src/zab/c.ts': 'export const t = () => Date.now();' },
     says: /uses Date/,
   },
-  'no chance in the core': {
+  'no randomness in the core': {
     rule: rules.deterministicCore,
     bad: { 'src/tree/c.ts': 'export const r = () => Math.random();' },
     says: /Math\.random/,

@@ -3,7 +3,7 @@ import { finale } from '../../src/testing/explore/finale.ts';
 import { level, stage } from './kit.ts';
 
 test.each([1, 50, 5000])(
-  'every %i ms the leader looks for what has run out, and deletes it once',
+  'every %i ms the leader looks for expired znodes, and deletes each once',
   async (containerCheckInterval) => {
     const { sim } = stage({ seed: 30, ensemble: { tickTime: 2000, containerCheckInterval } });
     await sim.start();

@@ -98,7 +98,7 @@ test.each([
   },
 );
 
-test('ZOOKEEPER-3109: a leader whose only supporter changes its mind at the last moment does not wait for it', async () => {
+test('ZOOKEEPER-3109: a leader whose only supporter changes its vote at the last moment does not wait for it', async () => {
   const { sim, seen } = stage({ seed: 3109 });
   await bringLedBy3(sim);
   await create(await sim.openSession(3), '/a');
@@ -228,12 +228,12 @@ const BODY = frame().length - 4;
 
 /** What is wrong, and whether the connection may go on. */
 const NONSENSE: readonly (readonly [what: string, bytes: Uint8Array, goesOn: boolean])[] = [
-  ['a frame of no bytes', withLength(0), false],
+  ['an empty frame', withLength(0), false],
   ['a frame of negative length', withLength(-1), false],
   ['a frame of 2 GB', withLength(0x7fffffff), false],
   ['a frame that never ends', frame().slice(0, BODY), true],
   ['an unknown state', withInt(0, 77), true],
-  ['a leader that nobody is', withInt(8, 4711), true],
+  ['a nonexistent leader', withInt(8, 4711), true],
   ['a configuration of negative length', withInt(40, -5), true],
   ['a configuration that is longer than the frame', withInt(40, 1 << 20), true],
   ['a version from the far future', withInt(36, 0x7fffffff, true), true],
@@ -251,7 +251,7 @@ async function stillVotes(sim: Simulation, meanwhile: () => Promise<unknown> = a
 }
 
 test.each(NONSENSE)(
-  'ZOOKEEPER-3769: a server that gets %s in the name of another goes on voting',
+  'ZOOKEEPER-3769: a server that gets %s in the name of another keeps voting',
   async (_what, bytes, goesOn) => {
     const { sim, seen } = stage({ seed: 3769 });
     await bring(sim, 1, 2);
@@ -264,7 +264,7 @@ test.each(NONSENSE)(
   },
 );
 
-test('ZOOKEEPER-3769: notifications cut at every length, while the server looks and while it leads, do not stop it from voting', async () => {
+test('ZOOKEEPER-3769: notifications truncated at every length, while the server looks and while it leads, do not stop it from voting', async () => {
   const { sim, seen } = stage({ seed: 37690 });
   const stranger = new Stranger(sim);
   // Alone it looks, for as long as it takes.

@@ -90,7 +90,7 @@ test.each([1, 2, 3])(
 );
 
 test.each(['fast', 'basic'])(
-  'without autocreate only servers with the file initialize found an ensemble (%s)',
+  'without autocreate only servers with the file initialize bootstrap an ensemble (%s)',
   async (election) => {
     const sim = createSimulation({ seed: 4, ensemble: { tickTime, election, autocreate: false } });
     initialize(sim, 1);
@@ -148,7 +148,7 @@ test('initialize does not bootstrap an empty ensemble while an observer has the 
 });
 
 test.each([1, 2, 3])(
-  'empty voters that start together ask an observer before they found an ensemble (seed %i)',
+  'empty voters that start together ask an observer before they bootstrap an ensemble (seed %i)',
   async (seed) => {
     const sim = createSimulation({ seed, observers: 1, ensemble: { tickTime }, story: 100_000 });
     await sim.start();

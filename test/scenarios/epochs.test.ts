@@ -76,7 +76,7 @@ const stepOf = (step: string, file: string): RegExp =>
   step === 'syncDir' ? /^syncDir .*version-2$/ : new RegExp(`^${step} .*${file}\\.tmp`);
 
 test.each(FAULTS)(
-  'ZOOKEEPER-2307, 4269: %s at the %s of an epoch file: nobody hears of the epoch, and the server starts again',
+  'ZOOKEEPER-2307, 4269: %s at the %s of an epoch file: the epoch is not announced, and the server restarts',
   async (code, step) => {
     for (const [file, ack] of [
       ['acceptedEpoch', '1>3 ACKEPOCH'],

@@ -219,7 +219,7 @@ test('a member that has run alone does not replace what the others have committe
   ).toHaveLength(1);
 });
 
-test('a single server keeps its identity, also when it gets peers, until it runs without them', async () => {
+test('a single server keeps its identity, even when it gets peers, until it runs without them', async () => {
   const sim = createSimulation({ seed: 21 });
   const [first, second] = outsiders(sim, 10, [1, 2], TIMES);
   await write([first.start(aloneIn(first))], '/a');

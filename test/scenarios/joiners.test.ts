@@ -33,7 +33,7 @@ test('a server joins, follows without a vote, and gets one without losing its co
   expect(names(sim, 4)).toEqual(['after', 'before']);
 });
 
-test('a server that has left starts again from what its disk knows, and so does one that dies right after it was added', async () => {
+test('a removed server restarts from its stored membership, and so does one that dies right after it was added', async () => {
   const { sim } = stage({ seed: 3, ensemble });
   await bring(sim, 1, 2, 3);
   const leader = sim.leader!;
@@ -58,7 +58,7 @@ test('a server that has left starts again from what its disk knows, and so does 
   await finale(sim);
 });
 
-test('an ensemble that has shrunk to one server starts again without the others', async () => {
+test('an ensemble that has shrunk to one server restarts without the others', async () => {
   const { sim } = stage({ seed: 4, ensemble });
   await bring(sim, 1, 2, 3);
   const last = sim.leader!;
@@ -75,7 +75,7 @@ test('an ensemble that has shrunk to one server starts again without the others'
   expect(names(sim, others[0])).toEqual(['a', 'b']);
 });
 
-test('the servers that are left elect a leader though an old voter has never heard of the new ones', async () => {
+test('the remaining servers elect a leader although an old voter does not know the new ones', async () => {
   const { sim } = stage({ seed: 5, ensemble });
   await bring(sim, 2, 3);
   await bring(sim, 1);
@@ -103,7 +103,7 @@ test('the servers that are left elect a leader though an old voter has never hea
   await finale(sim);
 });
 
-test('a server that gets other ports keeps its connections, and is found at the new ones afterwards', async () => {
+test('a server whose ports change keeps its connections, and is found at the new ones afterwards', async () => {
   const { sim, seen } = stage({ seed: 6, ensemble });
   await bring(sim, 2, 3);
   await bring(sim, 1);
@@ -126,7 +126,7 @@ test('a server that gets other ports keeps its connections, and is found at the 
   await finale(sim);
 });
 
-test.each([1, 4, 6, 7, 8, 9])('the only participant gets other ports and goes on leading, seed %i', async (seed) => {
+test.each([1, 4, 6, 7, 8, 9])('the only participant changes its ports and keeps leading, seed %i', async (seed) => {
   const { sim } = stage({ seed, servers: 2, ensemble });
   await sim.start();
   const session = await sim.openSession(1);
@@ -182,7 +182,7 @@ test('a server that has missed a change finds the ensemble through one that had 
   expect([1, 2, 3].map((id) => membersAt(sim, id))).toEqual(['1', '1', '1']);
 });
 
-test('with the basic election, too, the servers that are left find each other after a change', async () => {
+test('with the basic election, too, the remaining servers find each other after a change', async () => {
   const { sim } = stage({ seed: 9, ensemble: { ...ensemble, election: 'basic' } });
   await bring(sim, 1, 2, 3);
   const old = sim.leader!;

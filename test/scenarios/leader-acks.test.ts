@@ -45,7 +45,7 @@ test('a follower keeps what it has committed before the leader, though its ACK i
 });
 
 test.each([3, 1])(
-  'a follower that has committed the end of a session at server %i does not resume it on the older word of the leader',
+  'a follower that has committed the end of a session at server %i does not resume it on a stale revalidation from the leader',
   async (holder) => {
     const { sim } = stage({ seed: 3, ensemble: { earlyCommit: true } });
     await bringLedBy3(sim);

@@ -21,7 +21,7 @@ async function write(sim: Simulation, count: number, mode: 'overwrite' | 'create
 
 const snapshots = (sim: Simulation): string[] => files(sim, 1).filter((name) => /^snapshot\.[^0]/.test(name));
 
-test('large values make snapshots due, and old logs are purged', async () => {
+test('large values trigger snapshots, and old logs are purged', async () => {
   const sim = await single({ snapSizeLimitInKb: 100 });
   await write(sim, 100, 'overwrite');
   expect(snapshots(sim)).toHaveLength(3);

@@ -85,7 +85,7 @@ async function missesEpoch2(sim: Simulation, plan: Plan): Promise<void> {
 }
 
 test.each(CASES)(
-  'ZOOKEEPER-1653, 2354: who crashes between the history of a %s and its epoch starts again (%s a step, %s kept)',
+  'ZOOKEEPER-1653, 2354: a server that crashes between the history of a %s and its epoch restarts (%s a step, %s kept)',
   async (...how) => {
     const [plan] = how;
     const crashes = await atEachStep(

@@ -25,7 +25,7 @@ const MOMENTS = {
 };
 
 test.each(Object.entries(MOMENTS))(
-  'ZOOKEEPER-3023, 3911: what a reader saw is there after a power loss at the moment when %s',
+  'ZOOKEEPER-3023, 3911: data that was read survives a power loss at the moment when %s',
   async (_name, moment) => {
     const sim = createSimulation({ seed: 3911 });
     const seen = new Seen(sim);

@@ -35,7 +35,7 @@ test('a leaving leader is replaced immediately, and the last participant stays',
 
 test.each([
   ['has reached the others is not repeated', 'COMMITANDACTIVATE', 1],
-  ['has reached no other server is made again', 'PROPOSAL', 2],
+  ['has reached no other server is retried', 'PROPOSAL', 2],
 ] as const)('the leader dies before the answer: a change that %s', async (_name, held, epoch) => {
   const { sim, leader, follower } = await begin(2, 5);
   const removed = [1, 2, 3, 4, 5].find((id) => id !== leader && id !== follower) as number;

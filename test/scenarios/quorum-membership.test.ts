@@ -15,7 +15,7 @@ const STEPS = [
 ];
 
 test.each(STEPS)(
-  'ZOOKEEPER-2959: observers are no quorum for a leader that waits for $kept',
+  'ZOOKEEPER-2959: observers are not a quorum for a leader that waits for $kept',
   async ({ kept, reached, never }) => {
     const { sim, seen } = stage({ seed: 2959, servers: VOTERS, observers: 3 });
     sim.filterSends((from, to, message) => !(from === 2 && to === 3 && isPacket(message, kept)));

@@ -119,7 +119,7 @@ test('ZOOKEEPER-2202: an unreachable observer is added, and blocks no server', a
   expect(sim.node(4).role).toBe('observing');
 });
 
-test('ZOOKEEPER-4708: a leader whose name leads to another address than at its start stays the leader', async () => {
+test('ZOOKEEPER-4708: a leader whose name resolves to another address than at its start stays the leader', async () => {
   const { sim } = await begin(4708);
   sim.crash(3, { power: true });
   sim.network.readdress(3, '10.1.0.3');

@@ -112,7 +112,7 @@ test.each([
   [2, 'SESSION_EXPIRED'],
   [1, 'SESSION_MOVED'],
 ])(
-  'ZOOKEEPER-3471: an ephemeral asked for at server 1 that comes behind the closing of its session, through server %i, is not made',
+  'ZOOKEEPER-3471: an ephemeral requested at server 1 that is ordered after the close of its session, through server %i, is not created',
   async (closer, code) => {
     const { sim, seen } = stage({ seed: 3471 });
     await bringLedBy3(sim);

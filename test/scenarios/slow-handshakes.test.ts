@@ -5,13 +5,16 @@ import { addressedAuth } from '../../src/transport/quorum-handshake.ts';
 import { tcpTransport } from '../../src/transport/tcp.ts';
 import { outsiders, write } from '../sim/outsiders.ts';
 
-test.each([1, 2, 3, 4, 5, 6])('a slow knock ends no link that has opened meanwhile, seed %d', async (seed) => {
-  const sim = createSimulation({ seed, latency: [20, 250] });
-  const servers = outsiders(sim, 10, [1, 2, 3, 4, 5], {});
-  for (const server of servers) {
-    const logins = addressedAuth(server.options.id, { name: 'app', secrets: ['secret'] }, new Chance(seed, 'sasl'));
-    server.start({ transport: tcpTransport({ sockets: server.host.sockets, logins }) });
-  }
-  await write(servers, '/a');
-  expect(servers.flatMap(({ lines }) => lines.filter((line) => line.startsWith('Connection broken')))).toEqual([]);
-});
+test.each([1, 2, 3, 4, 5, 6])(
+  'a slow connect-back request closes no link that has opened meanwhile, seed %d',
+  async (seed) => {
+    const sim = createSimulation({ seed, latency: [20, 250] });
+    const servers = outsiders(sim, 10, [1, 2, 3, 4, 5], {});
+    for (const server of servers) {
+      const logins = addressedAuth(server.options.id, { name: 'app', secrets: ['secret'] }, new Chance(seed, 'sasl'));
+      server.start({ transport: tcpTransport({ sockets: server.host.sockets, logins }) });
+    }
+    await write(servers, '/a');
+    expect(servers.flatMap(({ lines }) => lines.filter((line) => line.startsWith('Connection broken')))).toEqual([]);
+  },
+);

@@ -140,7 +140,7 @@ test.each([
   ['process', false],
   ['node in its process', true],
 ])(
-  'ZOOKEEPER-4882: who applied what its own disk then failed to write ends, and its next %s gets it again',
+  'ZOOKEEPER-4882: a server that applied a transaction but failed to log it stops, and its next %s receives it again',
   async (_what, node) => {
     const { sim, seen } = stage({ seed: 4882 });
     await bring(sim, 2, 3);

@@ -46,7 +46,7 @@ test.each([
   ['the deposed leader', 5],
   ['a follower of the deposed leader', 4],
 ])(
-  'ZOOKEEPER-1675, 2136: a sync at %s fails when that leader learns that it is none, and never before',
+  'ZOOKEEPER-1675, 2136: a sync at %s fails when that leader learns that it is deposed, and never before',
   async (_what, at) => {
     const { sim, seen, session } = await deposed(at);
     const read = syncedRead(session);
@@ -71,7 +71,7 @@ test.each([
   ['the deposed leader', 5],
   ['a follower of the deposed leader', 4],
 ])(
-  'ZOOKEEPER-1675, 2136: a sync at %s that is still waiting when the network heals is not answered with the past',
+  'ZOOKEEPER-1675, 2136: a sync at %s that is still waiting when the network heals is not answered with stale state',
   async (_what, at) => {
     const { sim, session } = await deposed(at);
     const read = syncedRead(session);

@@ -14,7 +14,7 @@ function emitter(logger: Logger = vi.fn()): GuardedEmitter<SessionEvents> {
   return new GuardedEmitter<SessionEvents>(logListenerErrors(logger));
 }
 
-test('a listener that throws or rejects harms no other, and is told to listenerError', async () => {
+test('a listener that throws or rejects does not affect the others, and is reported to listenerError', async () => {
   const events = emitter();
   const [after, told] = [vi.fn(), vi.fn()];
   events.on('state', throws);
@@ -27,7 +27,7 @@ test('a listener that throws or rejects harms no other, and is told to listenerE
   await vi.waitFor(() => expect(told).toHaveBeenCalledTimes(2));
 });
 
-test('without a listener of listenerError the logger gets it, and without a logger the console', () => {
+test('without a listenerError listener the error goes to the logger, or else to the console', () => {
   const logger = vi.fn();
   const logged = emitter(logger);
   logged.on('state', throws);
@@ -47,7 +47,7 @@ test('without a listener of listenerError the logger gets it, and without a logg
   );
 });
 
-test('a listener of listenerError that fails itself is logged', () => {
+test('an error in a listenerError listener is logged', () => {
   const logger = vi.fn();
   const events = emitter(logger);
   events.on('state', throws);
@@ -58,7 +58,7 @@ test('a listener of listenerError that fails itself is logged', () => {
   ]);
 });
 
-test('otherwise it is the emitter that it extends', () => {
+test('otherwise it behaves like the emitter that it extends', () => {
   const events = emitter();
   const seen: unknown[] = [];
   function note(this: unknown, state: string): void {

@@ -22,7 +22,7 @@ const never = () => false;
 const clockAt = (wall: number): Clock => ({ ...systemClock(), wall: () => wall });
 
 describe('session passwords', () => {
-  test('are those that ZooKeeper gave', () => {
+  test('match those that ZooKeeper issued', () => {
     const granted = handshakes();
     expect(granted).toHaveLength(37);
     for (const { id, password } of granted)
@@ -56,7 +56,7 @@ describe('session passwords', () => {
 });
 
 describe('session ids', () => {
-  test('carry the server’s id and the time, and grow', () => {
+  test('carry the server’s id and the time, and increase', () => {
     const ids = new SessionIds(3, clockAt(0x123456789ab), { below: () => 0xfffe });
     const made = [ids.next(never), ids.next(never), ids.next(never)].map((id) => id.toString(16));
     // 0x123456789ab has 41 bits, of which 40 stay; the counter runs over into the milliseconds.
@@ -92,7 +92,7 @@ describe('session ids', () => {
       for (const b of days.slice(i + 1)) expect(Math.abs(a - b)).toBeGreaterThan(100);
   });
 
-  test.each([255, 511, 1023, 0xffffffff])('of server %i are never taken for a TTL', (server) => {
+  test.each([255, 511, 1023, 0xffffffff])('of server %i are never mistaken for a TTL', (server) => {
     // Whenever the server starts: each of the 2^16 values that the upper bits of the milliseconds can have.
     let wall = 0;
     const clock = { ...systemClock(), wall: () => wall };

@@ -27,7 +27,7 @@ describe('a log write that is chained with the watermark', () => {
     return store;
   }
 
-  test('is known to be missing after a kill right at its acknowledgement', async () => {
+  test('is detected as missing after a kill right at its acknowledgement', async () => {
     const { disk, calls } = await chained();
     // A watermark write is in flight when the batch starts.
     calls.storage.markCommitted!(makeZxid(3, 4));

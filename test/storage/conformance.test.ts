@@ -28,7 +28,7 @@ const files = (options: Partial<FileStorageOptions>, separate = false) => {
 const kinds: Record<string, () => Promise<StorageHarness>> = {
   'memory storage': memory,
   'file storage': files({}),
-  'file storage with small files in a folder of their own': files({ preAllocSize: 4096, logSizeLimit: 1000 }, true),
+  'file storage with small files in a directory of their own': files({ preAllocSize: 4096, logSizeLimit: 1000 }, true),
   'file storage on I/O threads': files({ fs: threadedFileSystem() }),
   'file storage without padding or fsync': files({ preAllocSize: 0, fsync: false }),
 };

@@ -336,7 +336,7 @@ describe.each(Object.keys(SCRIPTS))('%s', (name) => {
   });
 
   it.each<DiskFault>(['EIO', 'ENOSPC'])(
-    'survives an %s at every step, writes nothing after it, and goes on after a restart',
+    'survives an %s at every step, writes nothing after it, and continues after a restart',
     async (fault) => {
       for (let step = 1; ; step++) {
         const disk = new LabDisk(step);

@@ -255,7 +255,7 @@ describe('the epoch files', () => {
     expect(bytesOf(disk, '/d/myid').toString()).toBe('1');
   });
 
-  it('are refused when they cannot be right', async () => {
+  it('are rejected when they are inconsistent', async () => {
     const log = logFile(sampleEntries(3, 1, 2));
     const base = { 'log.1': log };
     await expect(recovered(diskWith({ ...base, acceptedEpoch: Buffer.from('two') }))).rejects.toThrow(

@@ -21,14 +21,14 @@ async function served(files: readonly PastFile[], upTo = makeZxid(2, 2)): Promis
   return (await storage.readLog(makeZxid(1, 1), upTo)).length;
 }
 
-it('a log is served that runs through the snapshots', async () => {
+it('a log that is continuous across the snapshots is served', async () => {
   expect(await served([past.log(0, 3), past.log(3, 5), inside, behind])).toBe(4);
 });
 
 it.each([
-  ['in front of a snapshot, with another epoch behind it', [past.log(0, 1), past.log(3, 5), behind], makeZxid(2, 2)],
-  ['that reaches up to where the reading is to end', [past.log(0, 1), past.log(3, 5), behind], makeZxid(1, 3)],
+  ['before a snapshot, with another epoch after it', [past.log(0, 1), past.log(3, 5), behind], makeZxid(2, 2)],
+  ['that extends to the end of the requested range', [past.log(0, 1), past.log(3, 5), behind], makeZxid(1, 3)],
   ['with two snapshots in it', [past.log(0, 1), past.log(3, 5), inside, behind], makeZxid(2, 2)],
-] as const)('no log is served with a hole %s (ZOOKEEPER-2846)', async (_what, files, upTo) => {
+] as const)('a log is not served with a gap %s (ZOOKEEPER-2846)', async (_what, files, upTo) => {
   await expect(served(files, upTo)).rejects.toThrow(/after 0x100000001/);
 });

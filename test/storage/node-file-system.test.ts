@@ -33,7 +33,7 @@ afterEach(async () => {
 
 const mkdir = (path: string): Promise<unknown> => new Promise((resolve) => nodeFileSystem().mkdir(path, resolve));
 
-it('takes undefined for a success, which is what Deno calls back with', async () => {
+it('treats an undefined error as success, which is what Deno passes to callbacks', async () => {
   // Node's functions, with callbacks as Deno calls them.
   const names = ['mkdir', 'readdir', 'rename', 'unlink', 'open', 'ftruncate', 'fdatasync', 'close'] as const;
   for (const name of names) {
@@ -62,7 +62,7 @@ it('takes undefined for a success, which is what Deno calls back with', async ()
   expect(await mkdir(join(folder, 'c/d'))).toBeNull();
 });
 
-it.runIf(has('/proc'))('makes folders durable, each in the one above it', async () => {
+it.runIf(has('/proc'))('makes new directories durable by syncing each parent', async () => {
   expect(await mkdir(join(folder, 'a'))).toBeNull();
   expect(synced).toEqual(['']);
   expect(await mkdir(relative(process.cwd(), join(folder, 'a/b/c/d')))).toBeNull();
@@ -85,7 +85,7 @@ it.runIf(has('/proc'))('syncs new directories at the second attempt if the first
   expect(synced).toEqual(['a', '']);
 });
 
-it('turns the event loop between the replies of an I/O thread', async () => {
+it('yields to the event loop between the replies of an I/O thread', async () => {
   const path = join(folder, 'file');
   fs.writeFileSync(path, Buffer.alloc(200_000));
   const events: string[] = [];

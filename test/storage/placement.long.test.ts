@@ -93,7 +93,7 @@ const CHANGES: [string, Homes, Homes][] = [
   ['dataLogDir is dropped', TWO, ONE],
   ['dataLogDir is changed', TWO, OTHER],
   ['dataLogDir is swapped with dataDir', TWO, SWAPPED],
-  ['dataDir is new and its old folder keeps the log', ONE, NEW_DATA],
+  ['dataDir is new and its old directory keeps the log', ONE, NEW_DATA],
 ];
 
 describe.each(CHANGES)('%s', (_how, before, after) => {
@@ -142,7 +142,7 @@ describe.each(CHANGES)('%s', (_how, before, after) => {
   );
 
   it.each<DiskFault>(['EIO', 'ENOSPC'])(
-    'an %s at any step is told, and the next start finds everything',
+    'an %s at any step is reported, and the next start finds everything',
     async (fault) => {
       for (let step = 1; ; step++) {
         const disk = new LabDisk(step);
@@ -207,7 +207,7 @@ describe('after a start that had overlooked a part of the history', () => {
     ['added', ONE, TWO],
     ['swapped', TWO, SWAPPED],
   ])(
-    'that wrote on an older state with dataLogDir %s, nothing is served; the commands named lead to either history',
+    'that wrote on an older state with dataLogDir %s, nothing is served; the suggested commands recover either history',
     async (_how, before, after) => {
       for (const choice of [0, 1]) {
         const disk = new LabDisk();
@@ -230,14 +230,14 @@ describe('after a start that had overlooked a part of the history', () => {
     },
   );
 
-  it('and wrote nothing, everything is there', async () => {
+  it('and wrote nothing, nothing is lost', async () => {
     const disk = new LabDisk();
     await lived(disk, ONE);
     await startedWrong(disk, TWO, async () => {});
     expectWhole(disk, TWO, await visit(disk, TWO));
   });
 
-  it('and got from the others what it had overlooked, everything is there', async () => {
+  it('and got from the others what it had overlooked, nothing is lost', async () => {
     const more = sampleEntries(2, 10, 14);
     for (const sent of [BEHIND, [...BEHIND, ...more]]) {
       const disk = new LabDisk();
@@ -250,7 +250,7 @@ describe('after a start that had overlooked a part of the history', () => {
     }
   });
 
-  it('and got a part of it before it was killed, everything is there', async () => {
+  it('and got a part of it before it was killed, nothing is lost', async () => {
     const disk = new LabDisk();
     await lived(disk, ONE);
     await startedWrong(disk, TWO, (calls) => calls.append(...BEHIND.slice(0, 7)));

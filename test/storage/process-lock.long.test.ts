@@ -62,7 +62,7 @@ async function hold(inContainer: boolean): Promise<{ child: ChildProcess; says: 
 }
 
 describe.runIf(has('permission to create PID namespaces'))('between containers that share a volume', () => {
-  it('the lock goes to one, and after kill -9 to the next at once', async () => {
+  it('one acquires the lock, and the next does immediately after kill -9', async () => {
     const first = await hold(true);
     expect(first.says).toBe('holds');
     expect((await hold(true)).says).toMatch(/in use by process \d+ of another container/);
@@ -98,7 +98,7 @@ describe.runIf(has('/proc'))('a holder with another boot id', () => {
 });
 
 describe('a worker thread that has ended', () => {
-  it.each(['exit', 'error', 'terminate'])('by %s leaves no lock in the way', async (end) => {
+  it.each(['exit', 'error', 'terminate'])('by %s leaves no stale lock', async (end) => {
     const program = `import('tsx/esm/api').then(({ register }) => register()).then(() => import(${JSON.stringify(HOLDER)}))`;
     const worker = new Worker(program, { eval: true, workerData: { path, end } });
     worker.on('error', () => {});
@@ -114,7 +114,7 @@ describe('a worker thread that has ended', () => {
   });
 });
 
-describe('a holder that only its heartbeat can tell of', () => {
+describe('a holder that can be detected only by its heartbeat', () => {
   /** The file of a process on another machine that shares the volume. */
   const foreign = (): string => `${path}.7.100.00000000-1111.${'0'.repeat(16)}0${'a'.repeat(12)}`;
 
@@ -137,7 +137,7 @@ describe('a holder that only its heartbeat can tell of', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('is told when it has lost it', async () => {
+  it('is notified when it has lost the lock', async () => {
     const lost = vi.fn();
     const release = await take({ lost }, { beat: 20, timeout: 200 });
     rmSync(folder, { recursive: true });
@@ -148,14 +148,14 @@ describe('a holder that only its heartbeat can tell of', () => {
     await release();
   });
 
-  it('is waited for only as long as the lock is wanted', async () => {
+  it('is waited for only until the attempt is cancelled', async () => {
     writeFileSync(foreign(), '');
     const waiting = (_: string, giveUp: () => void): void => giveUp();
     await expect(take({ waiting }, { beat: 20, timeout: 600_000 })).rejects.toThrow(/aborted while waiting/);
   });
 });
 
-it('a folder with a name too long for a socket’s address is locked like any other', async () => {
+it('a directory with a name too long for a socket’s address is locked like any other', async () => {
   path = join(folder, 'x'.repeat(120), 'lock');
   mkdirSync(join(folder, 'x'.repeat(120)));
   const release = await take();

@@ -67,7 +67,7 @@ it('kill -9 at any moment loses nothing that was reported durable, and leaves no
 });
 
 describe('the lock of a data directory', () => {
-  it('keeps out a second store of the same process, until the first is closed', async () => {
+  it('excludes a second store of the same process, until the first is closed', async () => {
     const [one, two] = [storage(), storage()];
     await one.open();
     await expect(two.open()).rejects.toThrow(new RegExp(`in use by process ${process.pid}`));
@@ -77,7 +77,7 @@ describe('the lock of a data directory', () => {
     expect(readdirSync(dataDir).sort()).toEqual(['myid', 'version-2']);
   });
 
-  it('keeps out another process, until that is killed', async () => {
+  it('excludes another process, until that is killed', async () => {
     const child = spawn(process.execPath, [APPENDER, dataDir], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });

@@ -53,7 +53,7 @@ function rulesOf(tell: (s: Story) => void, observers = 0): string[] {
 }
 
 describe('AnswersInOrder', () => {
-  it('is kept by answers in the order of the requests, and by what others have asked for', () => {
+  it('holds for responses in request order, and ignores the requests of other servers', () => {
     const rules = rulesOf((s) => {
       asks(s, Op.setData, 5);
       asks(s, Op.sync, 6);
@@ -64,7 +64,7 @@ describe('AnswersInOrder', () => {
     expect(rules).toEqual([]);
   });
 
-  it('is broken by a commit before the answer to an earlier sync', () => {
+  it('is violated by a commit before the answer to an earlier sync', () => {
     const rules = rulesOf((s) => {
       asks(s, Op.sync, 5);
       asks(s, Op.setData, 6);
@@ -74,7 +74,7 @@ describe('AnswersInOrder', () => {
     expect(rules).toEqual(['AnswersInOrder']);
   });
 
-  it('is broken by a sync that is answered before an earlier write', () => {
+  it('is violated by a sync that is answered before an earlier write', () => {
     const rules = rulesOf((s) => {
       asks(s, Op.setData, 5);
       asks(s, Op.sync, 6);
@@ -83,7 +83,7 @@ describe('AnswersInOrder', () => {
     expect(rules).toEqual(['AnswersInOrder']);
   });
 
-  it('counts for observers too', () => {
+  it('applies to observers too', () => {
     const rules = rulesOf((s) => {
       asks(s, Op.sync, 5, 4);
       asks(s, Op.setData, 6, 4);
@@ -92,7 +92,7 @@ describe('AnswersInOrder', () => {
     expect(rules).toEqual(['AnswersInOrder']);
   });
 
-  it('speaks of one link, and of one life of the leader', () => {
+  it('applies per link and per incarnation of the leader', () => {
     const rules = rulesOf((s) => {
       asks(s, Op.sync, 5, 3);
       asks(s, Op.setData, 6);
@@ -107,7 +107,7 @@ describe('AnswersInOrder', () => {
 });
 
 describe('SyncConfirmed', () => {
-  it('is kept when a quorum has answered a PING that left behind the request', () => {
+  it('holds when a quorum has answered a PING sent after the request', () => {
     const rules = rulesOf((s) => {
       ping(s);
       asks(s, Op.sync, 5);
@@ -119,7 +119,7 @@ describe('SyncConfirmed', () => {
     expect(rules).toEqual([]);
   });
 
-  it('is broken by an answer that rests on an earlier PING', () => {
+  it('is violated by a response that relies on an earlier PING', () => {
     const rules = rulesOf((s) => {
       ping(s);
       asks(s, Op.sync, 5);
@@ -130,7 +130,7 @@ describe('SyncConfirmed', () => {
     expect(rules).toEqual(['SyncConfirmed']);
   });
 
-  it('is broken by one that rests on an observer', () => {
+  it('is violated by a response that relies on an observer', () => {
     const rules = rulesOf((s) => {
       asks(s, Op.sync, 5);
       ping(s, 4);
@@ -140,7 +140,7 @@ describe('SyncConfirmed', () => {
     expect(rules).toEqual(['SyncConfirmed']);
   });
 
-  it('takes the word of another learner than the one that asks, over a link that is newer than the request', () => {
+  it('accepts confirmation from a learner other than the requester, over a link that is newer than the request', () => {
     const rules = rulesOf((s) => {
       asks(s, Op.sync, 5);
       ping(s, 3);

@@ -7,7 +7,7 @@ import { broken, Story, text, write } from './story.ts';
 
 const [a, b, c] = [1, 2, 3].map((counter) => write(1, counter));
 
-describe('legal stories', () => {
+describe('valid histories', () => {
   it('three servers deliver one history, one of them later', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
@@ -44,8 +44,8 @@ describe('legal stories', () => {
   });
 });
 
-describe('legal stories of what is not committed', () => {
-  it('a tail that no quorum had is cut off, and its place is taken', () => {
+describe('valid histories with uncommitted entries', () => {
+  it('a tail that no quorum had is truncated and replaced', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
@@ -65,7 +65,7 @@ describe('legal stories of what is not committed', () => {
     expect(rules).toEqual([]);
   });
 
-  it('a learner that was behind gets a snapshot, over a tail that nobody wants', () => {
+  it('a lagging learner gets a snapshot that replaces its uncommitted tail', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
@@ -84,7 +84,7 @@ describe('legal stories of what is not committed', () => {
     expect(rules).toEqual([]);
   });
 
-  it('a leader that hears late that it has been elected, when a later one serves already', () => {
+  it('a leader learns of its election after a later leader already serves', () => {
     const rules = broken((s) => {
       s.enter(1, 1, 2);
       s.reign(2, 3, 2);
@@ -96,7 +96,7 @@ describe('legal stories of what is not committed', () => {
 });
 
 describe('PrefixConsistency and Agreement', () => {
-  it('two servers deliver different transactions in one place', () => {
+  it('two servers deliver different transactions at the same position', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
@@ -112,7 +112,7 @@ describe('PrefixConsistency and Agreement', () => {
     expect(rules).toContain('Agreement');
   });
 
-  it('a tree that is shown holds another history', () => {
+  it('a served tree has a different history', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
@@ -127,7 +127,7 @@ describe('PrefixConsistency and Agreement', () => {
 });
 
 describe('Integrity', () => {
-  it('a transaction that nobody has broadcast is applied', () => {
+  it('a transaction that was never broadcast is applied', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
@@ -136,7 +136,7 @@ describe('Integrity', () => {
     expect(rules).toEqual(['Integrity']);
   });
 
-  it('a transaction is another one when it is applied', () => {
+  it('a transaction has changed when it is applied', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1, 2);
@@ -153,7 +153,7 @@ describe('Integrity', () => {
     expect(rules).toContain('Integrity');
   });
 
-  it('a leader broadcasts in the name of another epoch', () => {
+  it('a leader broadcasts with another epoch', () => {
     const rules = broken((s) => {
       s.reign(2, 1, 2, 3);
       s.log(a, 1);
@@ -177,7 +177,7 @@ describe('Integrity', () => {
     expect(sent).toEqual(['Integrity']);
   });
 
-  it('a copy of the bytes is as good as the bytes', () => {
+  it('a copy of the bytes is accepted as equal', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1);
@@ -192,7 +192,7 @@ describe('Integrity', () => {
     expect(broken((s) => s.boot(1, makeZxid(1, 9), 1))).toContain('Integrity');
   });
 
-  it('history that was there before the run is told, and then it is known', () => {
+  it('preloaded history counts as broadcast', () => {
     const s = new Story(3, 0, false);
     s.checks.preload(makeZxid(0, 0), [new LogEntry(a.zxid, new Uint8Array(0)), b]);
     for (const id of [1, 2, 3]) s.boot(id, b.zxid, 1);
@@ -204,7 +204,7 @@ describe('Integrity', () => {
 });
 
 describe('order', () => {
-  it('LocalPrimaryOrder: a leader leaves out a number', () => {
+  it('LocalPrimaryOrder: a leader skips a zxid', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1);
@@ -213,7 +213,7 @@ describe('order', () => {
     expect(rules).toEqual(['LocalPrimaryOrder']);
   });
 
-  it('NoGap, LocalPrimaryOrder, TotalOrder: a server leaves out what others have delivered', () => {
+  it('NoGap, LocalPrimaryOrder, TotalOrder: a server skips what others have delivered', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
@@ -224,7 +224,7 @@ describe('order', () => {
     expect(rules).toEqual(expect.arrayContaining(['NoGap', 'LocalPrimaryOrder', 'TotalOrder']));
   });
 
-  it('a server delivers the same again', () => {
+  it('a server delivers a transaction twice', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2);
@@ -247,7 +247,7 @@ describe('order', () => {
     expect(rules).toContain('TotalOrder');
   });
 
-  it('GlobalPrimaryOrder: a leader broadcasts behind a later epoch', () => {
+  it('GlobalPrimaryOrder: a leader broadcasts after a later epoch', () => {
     const rules = broken((s) => {
       s.reign(2, 1, 2, 3);
       s.log(write(2, 1), 1, 2);
@@ -259,7 +259,7 @@ describe('order', () => {
 });
 
 describe('PrimaryIntegrity', () => {
-  it('a leader begins without something that was delivered', () => {
+  it('a leader starts without a delivered transaction', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2);
@@ -269,7 +269,7 @@ describe('PrimaryIntegrity', () => {
     expect(rules).toEqual(['PrimaryIntegrity']);
   });
 
-  it('a deposed leader commits what the new one has not got', () => {
+  it('a deposed leader commits what the new one lacks', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1, 2);
@@ -282,7 +282,7 @@ describe('PrimaryIntegrity', () => {
 });
 
 describe('TimeNeverBack', () => {
-  it('a server shows an earlier tree, in the same process or a later one', () => {
+  it('a server serves an earlier tree, in the same process or a later one', () => {
     const shown = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
@@ -300,7 +300,7 @@ describe('TimeNeverBack', () => {
     expect(restarted).toEqual(['TimeNeverBack']);
   });
 
-  it('a server whose disk was damaged may begin anew', () => {
+  it('a server whose disk was corrupted may start from scratch', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
@@ -316,7 +316,7 @@ describe('TimeNeverBack', () => {
   });
 });
 
-it('a transaction that nothing is known of does no harm to the next check', () => {
+it('an unknown transaction does not affect the next check', () => {
   const rules = broken((s) => {
     s.reign(1, 1, 2, 3);
     s.checks.applied(1, b.txn as Txn, s.tree(1));

@@ -25,7 +25,7 @@ const ackEpoch = (last: LogEntry, currentEpoch: number): QuorumMessage => ({
 });
 
 describe('CommittedOnQuorum', () => {
-  it('something is delivered that only a minority has, by the word of its stores', () => {
+  it('a transaction is delivered that only a minority reports as durable', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1);
@@ -35,7 +35,7 @@ describe('CommittedOnQuorum', () => {
     expect(rules).toEqual(['CommittedOnQuorum']);
   });
 
-  it('observers make no quorum', () => {
+  it('observers do not form a quorum', () => {
     const tell = (voter: number) => (s: Story) => {
       s.reign(1, 1, 2);
       s.commit(a, 1, voter);
@@ -44,7 +44,7 @@ describe('CommittedOnQuorum', () => {
     expect(broken(tell(2), 3, 2)).toEqual([]);
   });
 
-  it('a shown tree holds something that only a minority has', () => {
+  it('a served tree contains a transaction that only a minority has', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1);
@@ -59,7 +59,7 @@ describe('CommittedOnQuorum', () => {
     s.commit(b, 1, 2);
   };
 
-  it('a truncation takes a committed entry from the last quorum that has it', () => {
+  it('a truncation removes a committed entry from the last quorum that has it', () => {
     const rules = broken((s) => {
       committed(s);
       s.cut(2, a);
@@ -67,7 +67,7 @@ describe('CommittedOnQuorum', () => {
     expect(rules).toEqual(['CommittedOnQuorum']);
   });
 
-  it('a snapshot takes one away', () => {
+  it('a snapshot removes a committed entry', () => {
     const rules = broken((s) => {
       committed(s);
       s.install(1, a);
@@ -75,7 +75,7 @@ describe('CommittedOnQuorum', () => {
     expect(rules).toEqual(['CommittedOnQuorum']);
   });
 
-  it('a copy beyond the quorum may go', () => {
+  it('a copy beyond the quorum may be removed', () => {
     const rules = broken((s) => {
       committed(s);
       s.log(b, 3);
@@ -84,7 +84,7 @@ describe('CommittedOnQuorum', () => {
     expect(rules).toEqual([]);
   });
 
-  it('a restart takes one away, and that is forgiven only to a damaged disk', () => {
+  it('a restart loses a committed entry, which is allowed only on a corrupt disk', () => {
     const restart = (s: Story): void => {
       committed(s);
       s.checks.died(2);
@@ -125,7 +125,7 @@ describe('CommittedOnQuorum, when a disk has lost what its server had acknowledg
     expect(rules).toEqual([]);
   });
 
-  it('it counts no more when that server serves again', () => {
+  it('it no longer counts when that server serves again', () => {
     const rules = broken((s) => {
       lost(s);
       s.follow(2, 1, 1);
@@ -144,13 +144,13 @@ describe('LogBeforeSnapshot', () => {
       s.checks.saved(3, saved.zxid);
     });
 
-  it('a snapshot may end where its log does, and not behind that', () => {
+  it('a snapshot may end where its log does, but not beyond it', () => {
     expect(rulesOf(a)).toEqual([]);
     expect(rulesOf(b)).toEqual(['LogBeforeSnapshot']);
   });
 });
 
-describe('a damaged log', () => {
+describe('a corrupt log', () => {
   /** Server 3, which had three entries and one bit of damage, finds a log that ends so. */
   const rulesOf = (last: LogEntry, tell: (s: Story) => void = () => {}): string[] =>
     broken((s) => {
@@ -165,19 +165,19 @@ describe('a damaged log', () => {
       s.checks.recovered(3, { lastZxid: last.zxid, snapshotZxid: ZXID_NONE, acceptedEpoch: 1, currentEpoch: 1 });
     });
 
-  it('may miss its last entry, which looks like a torn write, and nothing more', () => {
+  it('may lack its last entry, which looks like a torn write, and nothing more', () => {
     expect(rulesOf(c)).toEqual([]);
     expect(rulesOf(b)).toEqual([]);
     expect(rulesOf(a)).toEqual(['DurableIsKept']);
   });
 
-  it('may miss what was about to be cut off', () => {
+  it('may lack entries that were about to be truncated', () => {
     expect(rulesOf(a, (s) => s.checks.truncating(3, a.zxid))).toEqual([]);
   });
 });
 
 describe('NoGap in a log', () => {
-  it('an entry follows another one than it was broadcast behind', () => {
+  it('an entry has a different predecessor than in the broadcast', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1, 2, 3);
@@ -187,7 +187,7 @@ describe('NoGap in a log', () => {
     expect(rules).toEqual(['NoGap']);
   });
 
-  it('a tail that should have been cut off stays', () => {
+  it('a tail that should have been truncated remains', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(a, 1, 2, 3);
@@ -199,7 +199,7 @@ describe('NoGap in a log', () => {
     expect(rules).toEqual(['NoGap']);
   });
 
-  it('a log is cut where it has no entry', () => {
+  it('a log is truncated at a zxid that it does not contain', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1, 2);
@@ -217,7 +217,7 @@ describe('DurableIsKept', () => {
     s.log(b, 1);
   };
 
-  it('a crash leaves any first part of what was under way', () => {
+  it('a crash may leave any prefix of the writes in flight', () => {
     for (const last of [a, b, c]) {
       const rules = broken((s) => {
         begun(s);
@@ -230,7 +230,7 @@ describe('DurableIsKept', () => {
     }
   });
 
-  it('a crash in a truncation or an installation leaves what it leaves', () => {
+  it('a crash during a truncation or a snapshot installation may leave any intermediate state', () => {
     const parts: ((s: Story) => void)[] = [
       (s) => s.boot(1, c.zxid, 1),
       (s) => s.boot(1, b.zxid, 1),
@@ -253,7 +253,7 @@ describe('DurableIsKept', () => {
     }
   });
 
-  it('a restart has lost what the store had called durable', () => {
+  it('a restart has lost what the store had reported as durable', () => {
     const rules = broken((s) => {
       begun(s);
       s.boot(2, ZXID_NONE, 1);
@@ -261,7 +261,7 @@ describe('DurableIsKept', () => {
     expect(rules).toEqual(['DurableIsKept']);
   });
 
-  it('a restart has what the store was not given', () => {
+  it('a restart finds an entry that was never appended', () => {
     const rules = broken((s) => {
       begun(s);
       s.boot(2, b.zxid, 1);
@@ -269,7 +269,7 @@ describe('DurableIsKept', () => {
     expect(rules).toEqual(['DurableIsKept']);
   });
 
-  it('a store that is read again in the same process is as it was', () => {
+  it('a store that is reloaded in the same process is unchanged', () => {
     const found = (last: LogEntry): string[] =>
       broken((s) => {
         begun(s);
@@ -279,7 +279,7 @@ describe('DurableIsKept', () => {
     expect(found(a)).toEqual(['DurableIsKept']);
   });
 
-  it('a store has cut what is not its turn yet', () => {
+  it('a store completes a truncation before an earlier append', () => {
     const rules = broken((s) => {
       begun(s);
       s.checks.appending(1, [c]);
@@ -289,7 +289,7 @@ describe('DurableIsKept', () => {
     expect(rules).toEqual(['DurableIsKept']);
   });
 
-  it('a store calls durable what it was not given', () => {
+  it('a store reports an entry as durable that was never appended', () => {
     const rules = broken((s) => {
       begun(s);
       s.checks.durable(2, b.zxid);
@@ -309,7 +309,7 @@ describe('DurableBeforeAck of a proposal', () => {
     s.checks.appending(2, [b]);
   };
 
-  it('leaves with the entry on disk', () => {
+  it('is sent with the entry on disk', () => {
     const rules = broken((s) => {
       synced(s);
       s.checks.durable(2, b.zxid);
@@ -318,7 +318,7 @@ describe('DurableBeforeAck of a proposal', () => {
     expect(rules).toEqual([]);
   });
 
-  it('does not leave while it is under way', () => {
+  it('is not sent while the write is in flight', () => {
     const rules = broken((s) => {
       synced(s);
       s.ack(2, 1, b.zxid);
@@ -326,7 +326,7 @@ describe('DurableBeforeAck of a proposal', () => {
     expect(rules).toEqual(['DurableBeforeAck']);
   });
 
-  it('does not leave before NEWLEADER was acknowledged over the same link', () => {
+  it('is not sent before NEWLEADER was acknowledged over the same link', () => {
     const rules = broken((s) => {
       synced(s);
       s.checks.durable(2, b.zxid);
@@ -336,7 +336,7 @@ describe('DurableBeforeAck of a proposal', () => {
     expect(rules).toEqual(['DurableBeforeAck']);
   });
 
-  it('is not that of an observer (NoObserverVotes)', () => {
+  it('is not sent by an observer (NoObserverVotes)', () => {
     const rules = broken(
       (s) => {
         synced(s);
@@ -370,7 +370,7 @@ describe('DurableBeforeAck of NEWLEADER', () => {
     s.ack(3, 1, makeZxid(2, 0));
   };
 
-  it('leaves with all that came before it on disk', () => {
+  it('is sent with all earlier entries on disk', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1, 2, 3);
@@ -386,7 +386,7 @@ describe('DurableBeforeAck of NEWLEADER', () => {
     expect(rules).toEqual([]);
   });
 
-  it('does not leave before what came with DIFF is durable', () => {
+  it('is not sent before the entries of the DIFF are durable', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.log(a, 1, 2, 3);
@@ -401,7 +401,7 @@ describe('DurableBeforeAck of NEWLEADER', () => {
     expect(rules).toEqual(['DurableBeforeAck']);
   });
 
-  it('does not leave before the current epoch is durable', () => {
+  it('is not sent before the current epoch is durable', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2);
       s.checks.epoch(3, 'accepted', 1);
@@ -412,7 +412,7 @@ describe('DurableBeforeAck of NEWLEADER', () => {
     expect(rules).toEqual(['DurableBeforeAck']);
   });
 
-  it('does not leave with an old tail behind the end of the leader', () => {
+  it("is not sent with a stale tail beyond the leader's last entry", () => {
     const rules = broken(
       tell((s) => {
         s.receive(1, 3, { type: Packet.TRUNC, zxid: a.zxid });
@@ -422,13 +422,13 @@ describe('DurableBeforeAck of NEWLEADER', () => {
     expect(rules).toContain('DurableBeforeAck');
   });
 
-  it('does not leave when nothing was synchronised', () => {
+  it('is not sent when nothing was synchronised', () => {
     expect(broken(tell((s) => s.checks.epoch(3, 'current', 2)))).toContain('DurableBeforeAck');
   });
 });
 
 describe('DurableBeforeAck of the history that an epoch stands for', () => {
-  it('the current epoch is not written before what came with DIFF', () => {
+  it('the current epoch is not written before the entries of the DIFF', () => {
     const written = (first: (s: Story) => void, then: (s: Story) => void): string[] =>
       broken((s) => {
         s.reign(1, 1, 2, 3);
@@ -458,7 +458,7 @@ describe('DurableBeforeAck and EpochsNeverGoBack of an epoch', () => {
   };
   const last = write(3, 1);
 
-  it('ACKEPOCH leaves with the accepted epoch on disk, and says what is there', () => {
+  it('ACKEPOCH is sent with the accepted epoch on disk, and reports the stored state', () => {
     const tell = (answer: QuorumMessage, durable = true): string[] =>
       broken((s) => {
         heard(s, 4);
@@ -471,7 +471,7 @@ describe('DurableBeforeAck and EpochsNeverGoBack of an epoch', () => {
     expect(tell(ackEpoch(last, 4))).toEqual(['DurableBeforeAck']);
   });
 
-  it('an epoch that is behind the accepted one is not acknowledged', () => {
+  it('an epoch older than the accepted one is not acknowledged', () => {
     const rules = broken((s) => {
       heard(s, 2);
       s.send(2, 1, ackEpoch(last, 3), 2);
@@ -479,7 +479,7 @@ describe('DurableBeforeAck and EpochsNeverGoBack of an epoch', () => {
     expect(rules).toEqual(['EpochsNeverGoBack']);
   });
 
-  it('NEWLEADER leaves with the accepted epoch on disk', () => {
+  it('NEWLEADER is sent with the accepted epoch on disk', () => {
     const tell = (epoch: number): string[] =>
       broken((s) => {
         heard(s, 4);
@@ -492,8 +492,8 @@ describe('DurableBeforeAck and EpochsNeverGoBack of an epoch', () => {
   });
 
   it.each<[string, (s: Story) => void]>([
-    ['an accepted epoch falls', (s) => s.checks.epoch(1, 'accepted', 2)],
-    ['a current epoch falls', (s) => s.checks.epoch(1, 'current', 2)],
+    ['an accepted epoch decreases', (s) => s.checks.epoch(1, 'accepted', 2)],
+    ['a current epoch decreases', (s) => s.checks.epoch(1, 'current', 2)],
     ['one is current that was not accepted', (s) => s.checks.epoch(1, 'current', 4)],
     ['one is lost over a restart', (s) => s.boot(1, last.zxid, 3, 2)],
     ['a server serves in an earlier epoch than before', (s) => s.checks.role(2, 'following', 1, 2)],

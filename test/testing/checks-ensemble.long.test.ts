@@ -34,7 +34,7 @@ function violations(options: ClusterOptions): string[] {
   return found;
 }
 
-describe.each(['fast', 'basic'] as const)('no false alarm with the %s election', (algorithm) => {
+describe.each(['fast', 'basic'] as const)('no false positive with the %s election', (algorithm) => {
   it.each([1, 2, 3, 4, 5])('and %i voters', (voters) => {
     for (let seed = 1; seed <= SEEDS; seed++)
       expect(violations({ seed: seed + voters * 7000, voters, observers: seed % 3, algorithm })).toEqual([]);

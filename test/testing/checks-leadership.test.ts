@@ -111,7 +111,7 @@ describe('leadership', () => {
 });
 
 describe('legal leadership', () => {
-  it('a server follows one that has led and given that up in one step', () => {
+  it('a server follows a leader that was established and stepped down in one step', () => {
     const rules = broken(
       (s) => {
         promise(s, 1, 1, 2);
@@ -126,7 +126,7 @@ describe('legal leadership', () => {
     expect(rules).toEqual([]);
   });
 
-  it('one leader after the other, a role told twice, and an observer that learns', () => {
+  it('successive leaders, a role reported twice, and an observer that synchronises', () => {
     const rules = broken(
       (s) => {
         s.reign(1, 1, 2, 3);

@@ -36,7 +36,7 @@ describe('KeptUntilNewLeader', () => {
     expect(rules).toEqual([]);
   });
 
-  it('and not before', () => {
+  it('a snapshot must not take effect before NEWLEADER', () => {
     const rules = rulesOf((s) => {
       snapshotComes(s);
       s.install(3, a);
@@ -44,7 +44,7 @@ describe('KeptUntilNewLeader', () => {
     expect(rules).toEqual(['KeptUntilNewLeader']);
   });
 
-  it('NEWLEADER of an earlier attempt says nothing', () => {
+  it('NEWLEADER of an earlier attempt does not count', () => {
     const rules = rulesOf((s) => {
       newLeaderComes(s);
       snapshotComes(s);
@@ -58,7 +58,7 @@ describe('NoVainSynchronisation', () => {
   const says = (s: Story, zxid = c.zxid): void => s.send(3, 1, { type: Packet.ACKEPOCH, zxid, currentEpoch: 1 });
   const isToCut = (s: Story): void => s.receive(1, 3, { type: Packet.TRUNC, zxid: a.zxid });
 
-  it('a log is cut at once, or a snapshot is asked for', () => {
+  it('a log is truncated immediately, or a snapshot is requested', () => {
     expect(
       rulesOf((s) => {
         says(s);
@@ -75,7 +75,7 @@ describe('NoVainSynchronisation', () => {
     expect(rulesOf((s) => [asks, asks, asks, asks].forEach((ask) => void ask(s)))).toEqual([]);
   });
 
-  it('the same is not asked again and again', () => {
+  it('the same synchronisation is not requested repeatedly', () => {
     const again = (times: number) => (s: Story) => {
       says(s);
       for (let i = 0; i < times; i++) {
@@ -87,7 +87,7 @@ describe('NoVainSynchronisation', () => {
     expect(rulesOf(again(3))).toEqual(['NoVainSynchronisation']);
   });
 
-  it('a process that begins knows nothing of it', () => {
+  it('a restart resets the count of attempts', () => {
     const rules = rulesOf((s) => {
       for (let i = 0; i < 5; i++) {
         says(s);

@@ -24,7 +24,7 @@ function withSession(s: Story): void {
 }
 
 describe('EqualDigest', () => {
-  it('a tree changes by itself', () => {
+  it('a tree changes without a transaction', () => {
     const rules = broken((s) => {
       withSession(s);
       s.log(opened, 3);
@@ -34,7 +34,7 @@ describe('EqualDigest', () => {
     expect(rules).toEqual(['EqualDigest']);
   });
 
-  it('a tree is shown that differs', () => {
+  it('a served tree differs', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(write(1, 1), 1, 2);
@@ -44,7 +44,7 @@ describe('EqualDigest', () => {
     expect(rules).toEqual(['EqualDigest']);
   });
 
-  it('the digest is not the one that the leader foresaw', () => {
+  it('the digest is not the one that the leader predicted', () => {
     const right = write(1, 1).txn as Txn;
     const tree = new ZnodeTree({ digest: true });
     tree.apply(right, false);
@@ -59,7 +59,7 @@ describe('EqualDigest', () => {
     expect(told(tree.digest().add(1))).toContain('EqualDigest');
   });
 
-  it('a tree is shown that was another one on its way', () => {
+  it('a served tree has had a digest mismatch', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.tree(3).digestMismatches = 1;
@@ -68,7 +68,7 @@ describe('EqualDigest', () => {
     expect(rules).toEqual(['EqualDigest']);
   });
 
-  it('servers without digests are passed over', () => {
+  it('servers without digests are skipped', () => {
     const rules = broken((s) => {
       s.reign(1, 1, 2, 3);
       s.commit(write(1, 1), 1, 2);
@@ -107,26 +107,26 @@ describe('EphemeralsGone and TreeComplete when a transaction is applied', () => 
   const apply = (tree: ZnodeTree, body: TxnBody, counter = 3): void =>
     void tree.apply(write(1, counter, body, SESSION).txn as Txn, false);
 
-  it('an ephemeral is left after the end of its session', () => {
+  it('an ephemeral outlives its session', () => {
     expect(applied(closed, (tree) => apply(tree, create('/g')))).toContain('EphemeralsGone');
   });
 
-  it('one is left, and no list shows it', () => {
+  it('an ephemeral remains that is in no list', () => {
     const hide = (tree: ZnodeTree): void => apply(tree, create('/e', false));
     expect(applied(closed, hide)).toContain('EphemeralsGone');
   });
 
-  it('a session is left after its end', () => {
+  it('a session remains after its close', () => {
     expect(applied(closed, (tree) => apply(tree, openSession))).toContain('TreeComplete');
   });
 
-  it('a session is missing after its beginning', () => {
+  it('a session is missing after its creation', () => {
     const other = write(1, 4, openSession, 0x77);
     const end = (tree: ZnodeTree): void => void tree.sessions.delete(Long.fromNumber(0x77, true));
     expect(applied(other, end)).toContain('TreeComplete');
   });
 
-  it('an ephemeral goes while its session is open and nobody deletes it', () => {
+  it('an ephemeral disappears without a delete while its session is open', () => {
     // One ephemeral is looked at with each transaction, so the second one tells at the latest.
     const rules = broken((s) => {
       withSession(s);
@@ -152,7 +152,7 @@ describe('EphemeralsGone and TreeComplete when a transaction is applied', () => 
   });
 });
 
-describe('TreeComplete when a tree is shown', () => {
+describe('TreeComplete when a tree is served', () => {
   /** Tells that server 3 shows the tree after `created2`, but with `entries` in it. */
   function shown(...entries: LogEntry[]): string[] {
     return broken((s) => {
@@ -162,7 +162,7 @@ describe('TreeComplete when a tree is shown', () => {
     });
   }
 
-  it('a tree is shown without a session, without an ephemeral or with one too many', () => {
+  it('a tree is served without a session, without an ephemeral or with an extra one', () => {
     expect(shown(opened, created, created2)).toEqual([]);
     expect(shown(created, created2)).toContain('TreeComplete');
     expect(shown(opened, created2)).toContain('TreeComplete');
@@ -176,7 +176,7 @@ describe('TreeComplete when a tree is shown', () => {
   });
 });
 
-it('TreeComplete: an ephemeral without a session is one too many whatever the history was', () => {
+it('TreeComplete: an ephemeral without a session is a violation in any history', () => {
   const s = new Story(3, 0, false);
   s.checks.preload(makeZxid(0, 0), [new LogEntry(created.zxid, new Uint8Array(0))]);
   for (const server of [1, 2, 3]) s.boot(server, created.zxid, 1);
@@ -250,7 +250,7 @@ describe('compareTrees', () => {
     expect(compareTrees(other, treeOf())).toBe('/p/r: only in the first');
   });
 
-  it('finds a tree that disagrees with itself', () => {
+  it('finds an internally inconsistent tree', () => {
     expect(checkTree(treeOf())).toBeNull();
     expect(checkTree(spoilt(word('/p', CRC, 1)))).toBeNull();
     expect(checkTree(spoilt((tree) => tree.sum.add(1)))).toMatch(/^digest/);

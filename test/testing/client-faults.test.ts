@@ -11,7 +11,7 @@ const withClients = (count: number) => async (sim: Simulation) => {
 
 const waits: RunOptions['scenario'] = (sim, { duration }) => sim.advance(duration);
 
-test('drawn faults hit clients that there are when they begin, and come on top of those that hit servers', async () => {
+test('random faults target the clients that exist when they begin, in addition to server faults', async () => {
   const of = async (clients: number): Promise<readonly Fault[]> =>
     (await runSeed(4, { ...QUICK, faults: { density: 100 }, setup: withClients(clients), scenario: waits })).faults;
   const [without, both] = [await of(0), await of(3)];
@@ -22,13 +22,13 @@ test('drawn faults hit clients that there are when they begin, and come on top o
   expect(new Set(both.flatMap(({ servers }) => servers.filter((id) => id < 0)))).toEqual(new Set([-1, -2, -3]));
 });
 
-test('how many of them, and none', async () => {
+test('clients: 0 disables client faults', async () => {
   const faults = { density: 100, clients: 0 };
   const { faults: drawn } = await runSeed(4, { ...QUICK, faults, setup: withClients(1), scenario: waits });
   expect(drawn.filter(({ servers }) => servers[0] < 0)).toEqual([]);
 });
 
-test('a client is killed and started again, in its time or at the end of all faults', async () => {
+test('a client is killed and restarted, on schedule or at the end of all faults', async () => {
   const lives: number[] = [];
   const result = await runSeed(1, {
     ...QUICK,
@@ -52,7 +52,7 @@ test('a client is killed and started again, in its time or at the end of all fau
   expect(Object.fromEntries(result.injected)).toMatchObject({ crash: 1, powerLoss: 1 });
 });
 
-test.each(['from', 'to'] as const)('what a client says is held up, or what it is told: %s', async (how) => {
+test.each(['from', 'to'] as const)('traffic from or to a client is delayed: %s', async (how) => {
   const result = await runSeed(2, {
     ...QUICK,
     faults: [{ at: 0, kind: 'oneWay', servers: [-1], ms: 1500, how }],
@@ -79,7 +79,7 @@ test.each(['from', 'to'] as const)('what a client says is held up, or what it is
   expect(result.failure).toBeNull();
 });
 
-test('a plan for clients that are not there does nothing', async () => {
+test('a plan for nonexistent clients does nothing', async () => {
   const result = await runSeed(3, { ...QUICK, faults: [{ at: 0, kind: 'crash', servers: [-1] }], scenario: waits });
   expect([result.failure, result.injected.get('crash')]).toEqual([null, undefined]);
 });

@@ -98,17 +98,17 @@ const cases: [string, number, Call[]][] = [
   ['a creation refused without reason', 1, [create('a', 1, 2, refused('NODE_EXISTS'))]],
   ['a lost update', 1, [create('a', 1, 2), set('b', 0, 3, 9, version(1)), set('c', 0, 4, 8, version(1))]],
   [
-    'of two at once one is refused',
+    'one of two concurrent writes is rejected',
     0,
     [create('a', 1, 2), set('b', 0, 3, 9, version(1)), set('c', 0, 4, 8, refused('BAD_VERSION'))],
   ],
   [
-    'an unknown write that shows',
+    'an unknown write that is visible',
     0,
     [create('a', 1, 2), set('b', -1, 3, 4, { outcome: 'unknown' }), read(sync(5, 7), 6, 8, 'b', 1)],
   ],
   [
-    'an unknown write that shows and is gone',
+    'an unknown write that is visible and then disappears',
     1,
     [
       create('a', 1, 2),
@@ -118,13 +118,13 @@ const cases: [string, number, Call[]][] = [
     ],
   ],
   [
-    'a write that was not done shows',
+    'a not-done write is visible',
     1,
     [create('a', 1, 2), set('b', -1, 3, 4, { outcome: 'not-done' }), read(sync(5, 7), 6, 8, 'b', 1)],
   ],
   ['the same data in another znode', 1, [create('a', 1, 2), read(sync(5, 7), 6, 8, 'a', 0, 3)]],
   [
-    'a multi is one step',
+    'a multi is atomic',
     1,
     [
       create('a', 1, 2),
@@ -150,7 +150,7 @@ describe('writes and synced reads of one znode', () => {
   });
 });
 
-test('a server whose tree is not what the transactions make', async () => {
+test('a server whose tree does not match the transactions', async () => {
   const run = clientRun(2);
   await run.sim.start();
   await run.sim.advance(1000);
@@ -177,7 +177,7 @@ describe('sessions', () => {
     );
   });
 
-  test('one that nobody has must expire', async () => {
+  test('an abandoned one must expire', async () => {
     const run = clientRun(2, { bounds: { answer: 10_000, expiry: -20_000, alive: 10_000 } });
     await run.sim.start();
     await run.sim.advance(1000);

@@ -49,7 +49,7 @@ function nth(n: number): () => boolean {
 }
 
 describe('writes', () => {
-  test('one that was acknowledged and not done', async () => {
+  test('one that was acknowledged but not applied', async () => {
     const now = nth(20);
     let last: Awaited<ReturnType<Session['setData']>> | undefined;
     const { rule } = await broken(
@@ -64,7 +64,7 @@ describe('writes', () => {
     expect(rule).toBe('AcknowledgedWrites');
   });
 
-  test('one that was refused and done', async () => {
+  test('one that was rejected but applied', async () => {
     const now = nth(20);
     const { rule, what } = await broken(
       session((inner) => ({
@@ -78,7 +78,7 @@ describe('writes', () => {
     expect([rule, what]).toEqual(['AcknowledgedWrites', expect.stringContaining('refused')]);
   });
 
-  test('one that was kept back, as it is said, and done', async () => {
+  test('one that was reported as OVERLOADED but applied', async () => {
     const now = nth(20);
     const { rule, what } = await broken(
       session((inner) => ({
@@ -93,7 +93,7 @@ describe('writes', () => {
     expect(['AcknowledgedWrites', 'SessionOrder'], what).toContain(rule);
   });
 
-  test('one that was done twice', async () => {
+  test('one that was applied twice', async () => {
     const now = nth(20);
     const { rule } = await broken(
       session((inner) => ({
@@ -116,7 +116,7 @@ describe('writes', () => {
     expect(rule).toBe('AcknowledgedWrites');
   });
 
-  test('a version that was not looked at', async () => {
+  test('a version that was not checked', async () => {
     const now = from(20);
     const { rule } = await broken(
       session((inner) => ({
@@ -141,7 +141,7 @@ describe('writes', () => {
 });
 
 describe('calls', () => {
-  test('answers in another order', async () => {
+  test('responses out of order', async () => {
     const now = nth(20);
     const { rule } = await broken({
       plan: { pipelined: 1 },
@@ -157,7 +157,7 @@ describe('calls', () => {
     expect(rule).toBe('SessionOrder');
   });
 
-  test('writes that overtake each other', async () => {
+  test('reordered writes', async () => {
     const now = nth(5);
     const { rule } = await broken({
       plan: { pipelined: 1, pipeline: 20, aborted: 0 },
@@ -182,7 +182,7 @@ describe('calls', () => {
     expect(rule).toBe('NoHang');
   });
 
-  test('an error that is none of ours', async () => {
+  test('an error of an unexpected type', async () => {
     const now = nth(20);
     const { rule } = await broken(
       session((inner) => ({
@@ -208,12 +208,12 @@ describe('reads', () => {
     });
   }
 
-  test('time goes back', async () => {
+  test('time goes backwards', async () => {
     const { rule } = await broken(session(rememberingReads(nth(5))));
     expect(['MonotonicReads', 'ReadYourWrites', 'SyncedReads', 'ReadsAreCommitted']).toContain(rule);
   });
 
-  test('a value that never was', async () => {
+  test('a value that was never written', async () => {
     const now = nth(20);
     const { rule, what } = await broken(
       session((inner) => ({
@@ -265,7 +265,7 @@ describe('watches', () => {
     expect(rule).toBe('Watches');
   });
 
-  test('an event comes twice', async () => {
+  test('an event is delivered twice', async () => {
     const now = nth(5);
     const { rule } = await broken(
       watching((deliver, event) => {
@@ -276,7 +276,7 @@ describe('watches', () => {
     expect(rule).toBe('Watches');
   });
 
-  test('an event comes too late', async () => {
+  test('an event is delivered too late', async () => {
     const now = nth(5);
     const late = (node: EnsembleNode, program: Program): EnsembleNode =>
       overlay(node, {
@@ -291,7 +291,7 @@ describe('watches', () => {
     expect((await broken({ between: late })).rule).toBe('Watches');
   });
 
-  test('an event says another zxid', async () => {
+  test('an event has the wrong zxid', async () => {
     const now = nth(5);
     const { rule } = await broken(
       watching((deliver, event) => deliver(now() ? { ...event, zxid: event.zxid.add(1) } : event), true),
@@ -312,13 +312,13 @@ describe('one-shot watches', () => {
       },
     }));
 
-  test('a one-shot watch is never told', async () => {
+  test('a one-shot watch never fires', async () => {
     const now = from(5);
     const { rule, what } = await broken(oneShot((deliver, event) => now() || deliver(event)));
     expect([rule, what]).toEqual(['Watches', expect.stringMatching(/one-shot.*did not get/)]);
   });
 
-  test('a one-shot watch is told twice', async () => {
+  test('a one-shot watch fires twice', async () => {
     const now = nth(5);
     const { rule, what } = await broken(
       oneShot((deliver, event) => {
@@ -329,13 +329,13 @@ describe('one-shot watches', () => {
     expect([rule, what]).toEqual(['Watches', expect.stringMatching(/one-shot/)]);
   });
 
-  test('a one-shot watch is told something else', async () => {
+  test('a one-shot watch gets the wrong event', async () => {
     const now = nth(5);
     const { rule } = await broken(oneShot((deliver, event) => deliver(now() ? { ...event, type: 'created' } : event)));
     expect(rule).toBe('Watches');
   });
 
-  test('a one-shot watch is told that its session is lost, and it is not', async () => {
+  test('a one-shot watch gets a false notification that its session is lost', async () => {
     const now = from(5);
     const { rule, what } = await broken(
       oneShot((deliver, event) => deliver(now() ? { ...event, type: 'overflow' } : event)),
@@ -343,7 +343,7 @@ describe('one-shot watches', () => {
     expect([rule, what]).toEqual(['Watches', expect.stringMatching(/got overflow while the session is connected/)]);
   });
 
-  test('a one-shot watch is not told that its session has expired', () => {
+  test('a one-shot watch is not notified that its session has expired', () => {
     const said: string[] = [];
     const handle = { name: 'a', state: 'expired', session: { state: 'expired' } } as Handle;
     const watches = ['/told', '/untold', '/failed'].map(
@@ -357,7 +357,7 @@ describe('one-shot watches', () => {
 });
 
 describe('iterators', () => {
-  test('an iterator loses an event and does not say so', async () => {
+  test('an iterator silently drops an event', async () => {
     const now = from(5);
     const { rule, what } = await broken(
       session((inner) => ({
@@ -373,7 +373,7 @@ describe('iterators', () => {
     expect([rule, what]).toEqual(['Watches', expect.stringMatching(/iterator/)]);
   });
 
-  test('an iterator says that it lost events and did not', async () => {
+  test('an iterator reports a false overflow', async () => {
     const now = from(5);
     const { rule, what } = await broken(
       session((inner) => ({

@@ -33,7 +33,7 @@ async function trouble({ sim }: ClientRun): Promise<void> {
   await sim.advance(3000);
 }
 
-test('clients see nothing wrong over the wire, whatever happens to servers and connections', async () => {
+test('clients see no violation over the wire, whatever happens to servers and connections', async () => {
   const ensemble = { snapCount: 50, commitLogCount: 10, maxSessionTimeout: 5000 };
   const run = clientRun(7, { overWire: 2, observers: 1, plan: { resumed: 0.3 }, ensemble });
   await trouble(run);
@@ -117,7 +117,7 @@ describe('calls', () => {
     expect(['OneAttempt', 'SessionOrder']).toContain(rule);
   });
 
-  test('an answer from another time', async () => {
+  test('a stale response', async () => {
     const first = new Map<string, Awaited<ReturnType<Session['getData']>>>();
     const { rule } = await broken((inner) => ({
       getData: async (path, options) => {
@@ -129,7 +129,7 @@ describe('calls', () => {
     expect(['ReadsAreCommitted', 'MonotonicReads', 'ReadYourWrites', 'SyncedReads']).toContain(rule);
   });
 
-  test('a lost write that is said not to be done', async () => {
+  test('a lost write that is reported as not-done', async () => {
     const { rule } = await broken((inner) => ({
       setData: (...args) =>
         inner.setData(...args).catch((error: ZabError) => {
@@ -158,13 +158,13 @@ const onEvents =
   });
 
 describe('watches', () => {
-  test('an event that is not told', async () => {
+  test('an event that is not delivered', async () => {
     const now = from(40);
     const { rule, what } = await broken(onEvents((event, listener) => (now() ? undefined : listener(event))));
     expect([rule, what]).toEqual(['Watches', expect.stringMatching(/is due|did not get/)]);
   });
 
-  test('an event that is told twice', async () => {
+  test('an event that is delivered twice', async () => {
     const now = nth(40);
     const { rule } = await broken(
       onEvents((event, listener) => {
@@ -175,14 +175,14 @@ describe('watches', () => {
     expect(rule).toBe('Watches');
   });
 
-  test('nobody says that something was missed', async () => {
+  test('missed events without an overflow', async () => {
     const { rule, what } = await broken(
       onEvents((event, listener) => (event.type === 'overflow' ? undefined : listener(event))),
     );
     expect([rule, what]).toEqual(['Watches', expect.stringContaining('missed')]);
   });
 
-  test('a one-shot watch that forgets', async () => {
+  test('a one-shot watch that never fires', async () => {
     const now = from(10);
     const { rule, what } = await broken((inner) => ({
       getData: (path, options) =>
@@ -199,7 +199,7 @@ describe('sessions', () => {
       on: (event: 'state', listener: (state: string) => void) => inner.on(event, (state) => tell(state, listener)),
     }) as unknown as Partial<Session>;
 
-  test('one that is given up too early', async () => {
+  test('one that the client abandons too early', async () => {
     // Its watches would be found first.
     const plan = { mix: { ...PLAN.mix, watch: 0 }, oneShot: 0 };
     const lies = saying((state, say) => {
@@ -210,7 +210,7 @@ describe('sessions', () => {
     expect([rule, what]).toEqual(['SessionExpiry', expect.stringContaining('was expired locally after 0 ms')]);
   });
 
-  test('one that is never given up', async () => {
+  test('one that the client never abandons', async () => {
     const lies = saying((state, say) => (state === 'expired' ? undefined : say(state)));
     const { rule, what } = await broken(lies, { plan: { timeout: [2, 3] } });
     expect([rule, what]).toEqual(['NoHang', expect.stringContaining('is still suspended')]);

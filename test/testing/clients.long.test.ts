@@ -23,7 +23,7 @@ async function trouble({ sim }: ClientRun): Promise<void> {
   sim.restart(4);
 }
 
-test('clients see nothing wrong in a good ensemble, whatever happens to its servers', async () => {
+test('clients see no violation in a correct ensemble, whatever happens to its servers', async () => {
   const run = clientRun(7, { observers: 1, ensemble: { snapCount: 50, commitLogCount: 10, maxSessionTimeout: 5000 } });
   await trouble(run);
   const statistics = await conclude(run);

@@ -16,8 +16,10 @@ const machineClock = (kernel: Kernel): Clock => {
 
 const mutants: Record<string, (clock: Clock) => Partial<Clock>> = {
   'a timer one millisecond early': (clock) => ({ setTimer: (ms, fn) => clock.setTimer(ms - 1, fn) }),
-  'a timer that cuts fractions off': (clock) => ({ setTimer: (ms, fn) => clock.setTimer(Math.floor(ms), fn) }),
-  'a timer of 0 that runs at once': (clock) => ({ setTimer: (ms, fn) => (ms <= 0 ? fn() : clock.setTimer(ms, fn)) }),
+  'a timer that truncates fractions': (clock) => ({ setTimer: (ms, fn) => clock.setTimer(Math.floor(ms), fn) }),
+  'a timer of 0 that runs synchronously': (clock) => ({
+    setTimer: (ms, fn) => (ms <= 0 ? fn() : clock.setTimer(ms, fn)),
+  }),
   'a timer that runs twice': (clock) => ({
     setTimer: (ms, fn) => {
       clock.setTimer(ms + 1, fn);
@@ -39,7 +41,7 @@ const mutants: Record<string, (clock: Clock) => Partial<Clock>> = {
     };
   },
   'a timer that cannot be cleared': () => ({ clearTimer: () => {} }),
-  'a timer that cannot be cleared once its time has come': (clock) => {
+  'a timer that cannot be cleared once it is due': (clock) => {
     const dues = new Map<unknown, number>();
     return {
       setTimer: (ms, fn) => {
@@ -62,7 +64,7 @@ const mutants: Record<string, (clock: Clock) => Partial<Clock>> = {
       },
     };
   },
-  'handles that are used again': (clock) => {
+  'handles that are reused': (clock) => {
     const timers: unknown[] = [];
     const free: number[] = [];
     return {
@@ -77,7 +79,7 @@ const mutants: Record<string, (clock: Clock) => Partial<Clock>> = {
       clearTimer: (handle) => clock.clearTimer(timers[handle as number]),
     };
   },
-  'defer that calls at once': () => ({ defer: (fn) => fn() }),
+  'defer that calls synchronously': () => ({ defer: (fn) => fn() }),
   'defer in the wrong order': (clock) => {
     let stack: (() => void)[] = [];
     return {
@@ -120,7 +122,7 @@ const mutants: Record<string, (clock: Clock) => Partial<Clock>> = {
     let calls = 0;
     return { now: () => clock.now() - (++calls % 50 === 0 ? 2 : 0) };
   },
-  'time that stands still': () => ({ now: () => 5 }),
+  'time that does not advance': () => ({ now: () => 5 }),
   'wall time with a fraction': (clock) => ({ wall: () => clock.now() }),
 };
 
@@ -142,7 +144,7 @@ async function caught(spoil: (clock: Clock) => Partial<Clock>): Promise<string[]
   return failed;
 }
 
-it('the right clock is found right', async () => {
+it('a correct clock passes', async () => {
   expect(await caught(() => ({}))).toEqual([]);
 });
 

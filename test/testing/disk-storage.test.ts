@@ -126,7 +126,7 @@ describe('what a restart would find', () => {
     expect(server.recovered().found.lastZxid).toEqual(lastZxid);
   });
 
-  it('is told without a trace in the simulation: neither the disk nor its chance nor time change', async () => {
+  it('is computed without side effects on the disk, its random numbers or simulated time', async () => {
     const run = async (looks: boolean): Promise<string> => {
       const server = new Server();
       await server.start();

@@ -50,7 +50,7 @@ function lab(seed = 1): { disk: LabDisk; files: Files } {
 const REMAINS: readonly Remains[] = ['nothing', 'all', 'some'];
 
 describe('what a power loss leaves', () => {
-  it('is what was written, whatever becomes of the buffer that it was written from', async () => {
+  it('is what was written, even if the source buffer changes later', async () => {
     const { disk, files } = lab();
     const file = await files.make('/d/a', 'first');
     const bytes = Buffer.from('other');
@@ -76,7 +76,7 @@ describe('what a power loss leaves', () => {
     expect(disk.counts.lost).toBeGreaterThan(2);
   });
 
-  it('is everything when all remains, and after the death of the process alone', async () => {
+  it('is everything if all pending writes persist, or if only the process dies', async () => {
     for (const how of ['power', 'process'] as const) {
       const { disk, files } = lab();
       const file = await files.make('/d/a', 'first');
@@ -89,7 +89,7 @@ describe('what a power loss leaves', () => {
     }
   });
 
-  it('can be any of the sectors of a write, and any of the changes of names', async () => {
+  it('can be any of the sectors of a write, and any of the directory changes', async () => {
     const left = new Set<string>();
     const names = new Set<string>();
     for (let seed = 1; seed < 80; seed++) {
@@ -109,7 +109,7 @@ describe('what a power loss leaves', () => {
     expect([...names].sort()).toEqual(['/d/a', '/d/a /d/new', '/d/b', '/d/b /d/new']);
   });
 
-  it('has the names of a folder that was synced, and no others', async () => {
+  it('has the entries of a directory that was synced, and no others', async () => {
     const { disk, files } = lab();
     await files.call((done) => disk.mkdir('/e', done));
     await files.make('/d/a', 'x');
@@ -120,7 +120,7 @@ describe('what a power loss leaves', () => {
     expect(disk.list()).toEqual(['/d/a', '/e/a']);
   });
 
-  it('is there without a sync where each write is durable', async () => {
+  it('needs no sync if each write is durable', async () => {
     const { disk, files } = lab();
     const file = await files.make('/d/a', 'first', 'createDurable');
     expect(file.durableWrites).toBe(true);
@@ -131,7 +131,7 @@ describe('what a power loss leaves', () => {
 });
 
 describe('an image', () => {
-  it('tells what a power loss would leave, changes nothing, and is not changed', async () => {
+  it('shows what a power loss would leave, has no side effects, and is immutable', async () => {
     const { disk, files } = lab();
     const file = await files.make('/d/a', 'first');
     await files.write(file, 'SECOND');
@@ -155,7 +155,7 @@ describe('an image', () => {
 });
 
 describe('content', () => {
-  it('is what was written, over pages, holes, cuts and extensions', async () => {
+  it('is what was written, across pages, holes, truncations and extensions', async () => {
     const chance = new Chance(3, 'content');
     const { disk, files } = lab();
     const file = await files.make('/d/a', '');
@@ -192,7 +192,7 @@ describe('content', () => {
     expect([image?.size, image?.pages.size]).toEqual([2 ** 40, 2]);
   });
 
-  it('is refused as by a real system', async () => {
+  it('fails with the errors of a real file system', async () => {
     const { disk, files } = lab();
     await files.make('/d/a', 'x');
     const code = (promise: Promise<unknown>): Promise<unknown> =>
@@ -213,7 +213,7 @@ describe('content', () => {
 });
 
 describe('time', () => {
-  it('passes as the bounds say, and operations of one file keep their order', async () => {
+  it('passes within the latency bounds, and operations of one file keep their order', async () => {
     const { disk, files } = lab(5);
     const file = await files.make('/d/a', '');
     disk.latency = { cached: [1, 20], durable: [100, 100.5] };
@@ -237,7 +237,7 @@ describe('time', () => {
     expect(disk.kernel.now - between).toBeLessThanOrEqual(100.51);
   });
 
-  it('is the same for the same seed, event for event, and another for another seed', async () => {
+  it('is the same for the same seed, event for event, and differs for another seed', async () => {
     const digest = async (seed: number): Promise<string> => {
       const { disk, files } = lab(seed);
       const file = await files.make('/d/a', 'first');
@@ -253,7 +253,7 @@ describe('time', () => {
     expect(await digest(1)).not.toBe(await digest(2));
   });
 
-  it('has an effect only at its end: until then a reader sees nothing of a write', async () => {
+  it('passes before a write becomes visible to readers', async () => {
     const { disk, files } = lab();
     const file = await files.make('/d/a', 'first');
     const writing = files.write(file, 'SECOND');
@@ -268,7 +268,7 @@ describe('a crash', () => {
     ['before', ['first']],
     ['torn', ['Sirst', 'SErst', 'SECst', 'SECOt', 'SECON']],
     ['after', ['SECOND']],
-  ])('comes %s a step, and the caller is never told', async (moment, outcomes) => {
+  ])('happens %s a step, and the callback never runs', async (moment, outcomes) => {
     const seen = new Set<string | undefined>();
     for (let seed = 1; seed < 40; seed++) {
       const { disk, files } = lab(seed);
@@ -288,7 +288,7 @@ describe('a crash', () => {
     expect([...seen].sort()).toEqual(outcomes.sort());
   });
 
-  it('can come at each step by its number, and the step goes on where nothing crashes', async () => {
+  it('can be injected at any step by number, and the step proceeds without a crash', async () => {
     const lines: string[] = [];
     for (let step = 1; step <= 6; step++) {
       const { disk, files } = lab();
@@ -313,8 +313,8 @@ describe('a crash', () => {
   });
 });
 
-describe('the death of a process', () => {
-  it('leaves what was under way undone, done or done by a part', async () => {
+describe('a process crash', () => {
+  it('leaves operations in flight unapplied, applied or partially applied', async () => {
     const seen = new Set<string | undefined>();
     for (let seed = 1; seed < 60; seed++) {
       const { disk, files } = lab(seed);
@@ -327,7 +327,7 @@ describe('the death of a process', () => {
     expect([...seen].sort()).toEqual(['BBB', 'BBa', 'Baa', 'aaa']);
   });
 
-  it('closes files and locks of the process, and nothing of it reaches the disk any more', async () => {
+  it('releases the files and locks of the process, and none of its I/O reaches the disk afterwards', async () => {
     const { disk, files } = lab();
     const file = await files.make('/d/a', 'first');
     const lock = (): Promise<unknown> => files.call((done) => disk.lock('/d/lock', done));
@@ -342,7 +342,7 @@ describe('the death of a process', () => {
     expect([text(disk, '/d/a'), disk.openFiles]).toEqual(['first', 0]);
   });
 
-  it('is what a disk takes it for that was told of nothing', async () => {
+  it('is assumed when the machine restarts without notifying the disk', async () => {
     const { disk, files } = lab();
     await files.make('/d/a', 'first');
     await files.call((done) => disk.lock('/d/lock', done));
@@ -354,7 +354,7 @@ describe('the death of a process', () => {
 });
 
 describe('faults', () => {
-  it('fail the steps that match, so often, until they are taken back', async () => {
+  it('fail matching steps a given number of times, or until they are healed', async () => {
     const { disk, files } = lab();
     const file = await files.make('/d/a', 'first');
     disk.failOn(/^sync .*a$/g, 'EIO', 2);
@@ -374,7 +374,7 @@ describe('faults', () => {
     expect([disk.counts.EIO, disk.counts.ENOSPC]).toEqual([4, 1]);
   });
 
-  it('make a failed sync one that no later sync makes good, though a reader sees no difference', async () => {
+  it('make a failed sync unrecoverable by later syncs, although readers see no difference', async () => {
     const { disk, files } = lab();
     const seen = new Set<string | undefined>();
     const file = await files.make('/d/a', 'first');
@@ -392,8 +392,8 @@ describe('faults', () => {
   });
 });
 
-describe('a bad disk', () => {
-  it('that is full takes nothing, and can be deleted from', async () => {
+describe('a faulty disk', () => {
+  it('that is full rejects writes, and allows deletions', async () => {
     const { disk, files } = lab();
     const file = await files.make('/d/a', 'first');
     disk.full = true;
@@ -406,7 +406,7 @@ describe('a bad disk', () => {
     expect(disk.counts.ENOSPC).toBe(2);
   });
 
-  it('that lies seems well until the power goes', async () => {
+  it('that lies about syncs seems healthy until a power loss', async () => {
     const { disk, files } = lab();
     const plain = await files.make('/d/a', 'first');
     const durable = await files.make('/d/b', 'first', 'createDurable');
@@ -427,7 +427,7 @@ describe('a bad disk', () => {
     expect([text(disk, '/d/b'), text(disk, '/d/c')]).toEqual(['first', 'SECOND']);
   });
 
-  it('that rots has one bit flipped, for readers and after a power loss', async () => {
+  it('with bit rot has one bit flipped, for readers and after a power loss', async () => {
     const { disk, files } = lab();
     const first = '0'.repeat(9000);
     const file = await files.make('/d/a', first);
@@ -457,8 +457,8 @@ describe('a bad disk', () => {
   });
 });
 
-describe('from outside', () => {
-  it('files can be put, looked at and taken away, durably', async () => {
+describe('direct access', () => {
+  it('files can be written, read and removed, durably', async () => {
     const { disk, files } = lab();
     disk.put('/d/e/a', bytes('put'));
     await files.unlink('/d/e/a');

@@ -72,7 +72,7 @@ const PLAN: readonly Fault[] = [
   { at: 600, kind: 'reset', servers: [1, 3] },
 ];
 
-test('explore finds the seed that breaks, prints what it takes and what happened, and rejects', async () => {
+test('explore finds the failing seed, prints how to reproduce it and what happened, and rejects', async () => {
   const { failed, printed } = await failure({ ...fragile, seeds: 30 });
   const { result } = failed;
   expect(failed.message).toMatch(new RegExp(`^seed ${result.seed} fails, with 1 fault: .*server \\d went wrong`));
@@ -107,7 +107,7 @@ test('shrink leaves the one fault that matters, and makes it shorter', async () 
   expect((await runSeed(1, { ...options, faults: half })).failure).toBeNull();
 });
 
-test('shrink keeps to its bound of runs', async () => {
+test('shrink respects its run limit', async () => {
   let runs = 0;
   const options: RunOptions = {
     ...QUICK,
@@ -123,7 +123,7 @@ test('shrink keeps to its bound of runs', async () => {
   expect((await shrink(failing, options)).faults.length).toBe(0);
 });
 
-test('shrink stays with the rule that was broken first', async () => {
+test('shrink preserves the rule that was violated first', async () => {
   const options: RunOptions = {
     ...onePartition,
     faults: PLAN,
@@ -136,7 +136,7 @@ test('shrink stays with the rule that was broken first', async () => {
   expect(least.failure).toMatchObject({ rule: 'Together' });
 });
 
-test('a trace is a text that gives the same failure again', async () => {
+test('a trace is text that reproduces the failure', async () => {
   const found = await runSeed(1, { ...onePartition, faults: PLAN.slice(3) });
   const text = traceOf(found);
   expect(JSON.parse(text)).toMatchObject({ seed: 1, digest: found.digest, failure: found.failure?.message });
@@ -145,7 +145,7 @@ test('a trace is a text that gives the same failure again', async () => {
   expect(stamp(await replay(text, onePartition))).toEqual(stamp(found));
 });
 
-test('stopAtFirst: false goes on through all seeds and gives the failures', async () => {
+test('stopAtFirst: false runs all seeds and returns the failures', async () => {
   const seen: number[] = [];
   const scenario = async (sim: Simulation): Promise<void> => {
     if (sim.seed % 2 === 0) throw new Error(`seed ${sim.seed} is even`);
@@ -168,7 +168,7 @@ test('stopAtFirst: false goes on through all seeds and gives the failures', asyn
   expect(events).toBeGreaterThan(0);
 });
 
-test('faults: false leaves everything in peace, a mix keeps to its kinds', async () => {
+test('faults: false injects none, and a mix injects only its kinds', async () => {
   const scenario: RunOptions['scenario'] = (sim, { duration }) => sim.advance(duration);
   const peaceful = await runSeed(1, { ...QUICK, faults: false, scenario });
   expect([peaceful.failure, peaceful.faults, peaceful.transitions.get('leading -> looking')]).toEqual([null, [], 0]);
@@ -179,7 +179,7 @@ test('faults: false leaves everything in peace, a mix keeps to its kinds', async
   expect(mixed.injected.get('crash')).toBeGreaterThan(0);
 });
 
-test('a plan of the caller is carried out, with defaults for what it leaves open', async () => {
+test('a custom plan is executed, with defaults for omitted fields', async () => {
   const states: string[] = [];
   const result = await runSeed(1, {
     ...QUICK,
@@ -218,7 +218,7 @@ test('every kind of fault can be in a plan with nothing but a server', async () 
   expect(result.failure).toBeNull();
 });
 
-test('the setup is over before the first fault', async () => {
+test('the setup completes before the first fault', async () => {
   const result = await runSeed(2, {
     ...QUICK,
     faults: [{ at: 0, kind: 'crashAll', servers: [1, 2, 3] }],
@@ -238,7 +238,7 @@ test('the setup is over before the first fault', async () => {
   expect(result.failure).toBeNull();
 });
 
-test('work that nobody waits for does not end the host when a run fails, nor goes on after it', async () => {
+test('unawaited work neither crashes the host when a run fails nor continues afterwards', async () => {
   const rejected = vi.fn();
   process.on('unhandledRejection', rejected);
   const monitor = async (sim: Simulation): Promise<void> => {
@@ -268,7 +268,7 @@ test('work that nobody waits for does not end the host when a run fails, nor goe
   process.off('unhandledRejection', rejected);
 });
 
-test('a program ends without ado when its node does, and its own errors count', async () => {
+test('a program ends silently when its node does, and its own errors fail the run', async () => {
   const broken = (what: (program: Program) => Promise<unknown>): Promise<RunResult> =>
     runSeed(1, {
       ...QUICK,
@@ -310,7 +310,7 @@ test('a program ends without ado when its node does, and its own errors count', 
   expect(failing.failure).toMatchObject({ rule: 'Mine' });
 });
 
-test('a run that takes chance from elsewhere is found out', async () => {
+test('a run that uses unseeded randomness is detected', async () => {
   let calls = 0;
   const { printed, failed } = await failure({
     ...QUICK,

@@ -7,7 +7,7 @@ import { formatLine, Trace } from '../../src/testing/time/trace.ts';
 const newKernel = (): Kernel => new Kernel(new Trace(100), 100_000);
 
 describe('kernel', () => {
-  test('events come in the order of time, and of scheduling when the time is the same', async () => {
+  test('events run in time order, with ties in scheduling order', async () => {
     const kernel = newKernel();
     const seen: string[] = [];
     const chance = new Chance(1, 'test');
@@ -20,7 +20,7 @@ describe('kernel', () => {
     expect(seen).toEqual([...seen].sort());
   });
 
-  test('time stands still while nobody waits', async () => {
+  test('time does not advance while nothing is awaited', async () => {
     const kernel = newKernel();
     let ran = false;
     kernel.after(1, null, 'x', () => {
@@ -32,7 +32,7 @@ describe('kernel', () => {
     expect([kernel.now, ran]).toEqual([5, true]);
   });
 
-  test('every promise is carried as far as it goes before the next event', async () => {
+  test('microtasks are drained before the next event', async () => {
     const kernel = newKernel();
     const seen: string[] = [];
     const deep = async (n: number): Promise<void> => (n === 0 ? void seen.push('settled') : deep(n - 1));
@@ -54,7 +54,7 @@ describe('kernel', () => {
     expect(ran).toBe(false);
   });
 
-  test('until resolves in the moment of the event, and rejects when it takes too long', async () => {
+  test('until resolves at the time of the event, and rejects on timeout', async () => {
     const kernel = newKernel();
     let done = false;
     kernel.after(7, null, 'x', () => {
@@ -76,8 +76,8 @@ describe('kernel', () => {
   });
 });
 
-describe('kernel: how it ends', () => {
-  test('a failure reaches everybody who waits, and nothing happens after it', async () => {
+describe('kernel: termination', () => {
+  test('a failure rejects all waiters, and nothing happens after it', async () => {
     const kernel = newKernel();
     const seen: string[] = [];
     const waiting = [kernel.sleep(10), kernel.keepRunning(new Promise(() => {}))];
@@ -88,11 +88,11 @@ describe('kernel: how it ends', () => {
     expect(seen).toEqual([]);
   });
 
-  test('waiting for what nothing can bring is an error, no hang', async () => {
+  test('a wait that can never complete is an error, not a hang', async () => {
     await expect(newKernel().keepRunning(new Promise(() => {}))).rejects.toThrow('no event is scheduled');
   });
 
-  test('what a process throws is a failure that names the server', async () => {
+  test('an exception in a process is a failure that names the server', async () => {
     const kernel = newKernel();
     new Machine(kernel, 4).after(1, 'x', () => {
       throw new Error('oops');
@@ -100,7 +100,7 @@ describe('kernel: how it ends', () => {
     await expect(kernel.sleep(2)).rejects.toThrow(/server 4: .*oops/);
   });
 
-  test('events without end are a failure', async () => {
+  test('an endless stream of events is a failure', async () => {
     const kernel = new Kernel(new Trace(10), 1000);
     const again = (): void => void kernel.after(0, null, 'x', again);
     again();
@@ -109,7 +109,7 @@ describe('kernel: how it ends', () => {
 });
 
 describe('machine', () => {
-  test('a crash ends all that the process has scheduled', async () => {
+  test('a crash cancels everything that the process has scheduled', async () => {
     const kernel = newKernel();
     const machine = new Machine(kernel, 1);
     const seen: string[] = [];
@@ -124,7 +124,7 @@ describe('machine', () => {
     expect(seen).toEqual(['new life']);
   });
 
-  test('a pause holds everything up, in order', async () => {
+  test('a pause delays all events, and keeps their order', async () => {
     const kernel = newKernel();
     const machine = new Machine(kernel, 1);
     const seen: string[] = [];
@@ -154,7 +154,7 @@ describe('machine', () => {
     expect(machine.clock.now() - then).toBe(5);
   });
 
-  test('a jump moves the wall clock alone', () => {
+  test('a jump moves only the wall clock', () => {
     const machine = new Machine(newKernel(), 1);
     const [now, wall] = [machine.clock.now(), machine.clock.wall()];
     machine.jumpWall(-5000);
@@ -162,7 +162,7 @@ describe('machine', () => {
   });
 });
 
-describe('chance', () => {
+describe('randomness', () => {
   test('is the same on every machine', () => {
     const chance = new Chance(42, 'name');
     // Written down once: another engine or another version must draw these.
@@ -185,7 +185,7 @@ describe('chance', () => {
     expect(new Set(all).size).toBe(all.length);
   });
 
-  test('is spread evenly enough', () => {
+  test('is roughly uniform', () => {
     const chance = new Chance(7, 'spread');
     const counts = new Array<number>(10).fill(0);
     for (let i = 0; i < 100_000; i++) counts[chance.below(10)]++;
@@ -195,7 +195,7 @@ describe('chance', () => {
     expect(Math.abs(hits - 25_000)).toBeLessThan(700);
   });
 
-  test('drawing from a fork changes nothing in what it came from', () => {
+  test('drawing from a fork does not affect its parent', () => {
     const [a, b] = [new Chance(3, 'x'), new Chance(3, 'x')];
     a.fork('y').below(5);
     expect(a.below(1e9)).toBe(b.below(1e9));
@@ -203,7 +203,7 @@ describe('chance', () => {
 });
 
 describe('trace', () => {
-  test('the digest tells apart order, time, server, kind, detail and bytes', () => {
+  test('the digest distinguishes order, time, server, kind, detail and bytes', () => {
     const digests = [
       (t: Trace) => t.event(1, 1, 'a'),
       (t: Trace) => t.event(2, 1, 'a'),
@@ -230,7 +230,7 @@ describe('trace', () => {
     for (const digest of digests) expect(digest).toMatch(/^[0-9a-f]{16}$/);
   });
 
-  test('keeps the last lines and asks for their text only when they are read', () => {
+  test('keeps the last lines and formats them lazily', () => {
     const trace = new Trace(3);
     let asked = 0;
     for (let i = 1; i <= 10; i++)

@@ -27,7 +27,7 @@ const open = Number.POSITIVE_INFINITY;
 
 const cases: [name: string, verdict: 'linearizable' | 'violated', history: Operation<number>[]][] = [
   ['nothing', 'linearizable', []],
-  ['one after the other', 'linearizable', [write(1, 0, 1), read(1, 2, 3), write(2, 4, 5), read(2, 6, 7)]],
+  ['sequential operations', 'linearizable', [write(1, 0, 1), read(1, 2, 3), write(2, 4, 5), read(2, 6, 7)]],
   ['a read that overlaps a write sees the old value', 'linearizable', [write(1, 0, 9), read(0, 1, 2), read(1, 3, 4)]],
   ['a value that was never written', 'violated', [write(1, 0, 1), read(2, 2, 3)]],
   ['a read sees the old value after the write was answered', 'violated', [write(1, 0, 1), read(0, 2, 3)]],
@@ -65,19 +65,19 @@ test.each(cases)('%s', (_name, verdict, history) => {
   expect(checkLinearizable(register, [...history].reverse(), 10_000).kind).toBe(verdict);
 });
 
-test('a violation names the operation that nothing explains', () => {
+test('a violation names the operation that cannot be linearized', () => {
   const verdict = checkLinearizable(register, [write(1, 0, 1), read(1, 2, 3), read(7, 4, 5), read(1, 6, 7)], 1000);
   expect(verdict).toEqual({ kind: 'violated', at: 'read 7', state: '1' });
 });
 
 // Without a memory of what was tried, n writes at once that no order explains cost n! attempts.
-test('many operations at the same time, with and without an explanation', () => {
+test('many concurrent operations, linearizable and not', () => {
   const writes = Array.from({ length: 12 }, (_, i) => write(i + 1, 0, 100));
   expect(checkLinearizable(register, [...writes, read(7, 101, 102)], 100_000).kind).toBe('linearizable');
   expect(checkLinearizable(register, [...writes, read(99, 101, 102)], 1_000_000).kind).toBe('violated');
 });
 
-test('many unknown outcomes cost little, and a history that needs too much is undecided, not fine', () => {
+test('many unknown outcomes are cheap, and a history that exceeds the budget is undecided, not accepted', () => {
   const history: Operation<number>[] = [];
   for (let i = 0; i < 300; i++) {
     history.push(write(1000 + i, 3 * i, open), write(i, 3 * i, 3 * i + 1), read(i, 3 * i + 1.5, 3 * i + 2));
@@ -105,7 +105,7 @@ function bruteForce(operations: readonly Operation<number>[]): boolean {
   return visit(0, operations);
 }
 
-test('agrees with trying every order, on random small histories', () => {
+test('agrees with brute force on random small histories', () => {
   const chance = new Chance(1, 'histories');
   const verdicts = { linearizable: 0, violated: 0 };
   for (let round = 0; round < 4000; round++) {

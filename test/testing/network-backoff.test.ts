@@ -35,7 +35,7 @@ describe('data', () => {
     expect([...far.bytes]).toEqual([...sample(10), ...sample(10, 1)]);
   });
 
-  test('is given up after 15 minutes', async () => {
+  test('times out after 15 minutes', async () => {
     const { rig, near, since } = await connected();
     rig.network.cut(1, 2);
     near.write(sample(10));

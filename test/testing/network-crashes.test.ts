@@ -4,7 +4,7 @@ import { Rig, sample } from './network-kit.ts';
 const isPrefix = (part: Uint8Array, whole: Uint8Array): boolean => part.every((byte, i) => byte === whole[i]);
 
 describe('a process that dies', () => {
-  it('its peers get what its machine had taken, or a part of it, and an end, soon', async () => {
+  it('its peers get all or part of the data that its machine had accepted, and soon a close', async () => {
     const ends = new Set<string>();
     for (let seed = 1; seed <= 40; seed++) {
       const rig = new Rig(2, seed, { window: 1000 });
@@ -24,7 +24,7 @@ describe('a process that dies', () => {
     expect([...ends].sort()).toEqual(['closed: read ECONNRESET', 'ended']);
   });
 
-  it('its ports are free, and who connects is refused until the next process listens', async () => {
+  it('its ports are free, and connections are refused until the next process listens', async () => {
     const rig = new Rig(2, 1);
     await rig.listen(2);
     rig.crash(2, 'process');
@@ -35,7 +35,7 @@ describe('a process that dies', () => {
     await rig.pair(1, 2);
   });
 
-  it('what it has under way itself tells it nothing more', async () => {
+  it('its operations in flight never call back', async () => {
     const rig = new Rig(2, 1);
     const [near, far] = await rig.pair(1, 2);
     near.write(sample(10));
@@ -50,7 +50,7 @@ describe('a process that dies', () => {
     expect([far.told, far.count, far.taken, late.told]).toEqual([[], 0, 0, []]);
   });
 
-  it('what a dead process still calls does nothing', async () => {
+  it('calls from a dead process have no effect', async () => {
     const rig = new Rig(2, 1);
     await rig.listen(1);
     rig.crash(2, 'process');
@@ -64,7 +64,7 @@ describe('a process that dies', () => {
 });
 
 describe('a crash and the network', () => {
-  it('may be told after the process was killed: what is called in between does nothing', async () => {
+  it('the network may learn of it after the kill: calls in between have no effect', async () => {
     const rig = new Rig(2, 1);
     const [near, far] = await rig.pair(1, 2);
     rig.machines[2].kill();
@@ -77,7 +77,7 @@ describe('a crash and the network', () => {
     expect([near.count, near.told.length, far.told]).toEqual([0, 2, []]);
   });
 
-  it('what a cut holds of a process that dies comes through when it is healed, of a machine without power nothing does', async () => {
+  it('data held by a partition arrives after the heal if the process died, but not if the machine lost power', async () => {
     for (const how of ['process', 'power'] as const) {
       let most = 0;
       for (let seed = 1; seed <= 10; seed++) {
@@ -95,7 +95,7 @@ describe('a crash and the network', () => {
     }
   });
 
-  it('what had arrived at a machine without power is not answered when it is there again', async () => {
+  it('data that had arrived before a power loss gets no response after the reboot', async () => {
     const rig = new Rig(2, 1, { breakAfter: 60_000 });
     const [near] = await rig.pair(1, 2);
     rig.machines[2].pause(1000);
@@ -113,7 +113,7 @@ describe('a crash and the network', () => {
 });
 
 describe('a machine that loses its power', () => {
-  it('is silent, and answers with a reset when it is there again and is sent something', async () => {
+  it('is silent, and answers data with a reset after the reboot', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const rig = new Rig(2, seed, { latency: { min: 5, max: 5 }, breakAfter: 60_000 });
       const [near, far] = await rig.pair(1, 2);
@@ -133,7 +133,7 @@ describe('a machine that loses its power', () => {
     }
   });
 
-  it('whoever sends nothing is told in the end as well', async () => {
+  it('an idle peer eventually gets a reset too', async () => {
     const rig = new Rig(2, 1);
     const [near] = await rig.pair(1, 2);
     rig.crash(2, 'power');
@@ -144,7 +144,7 @@ describe('a machine that loses its power', () => {
     expect(near.reason).toBe('read ECONNRESET');
   });
 
-  it('for longer than their patience: its peers give up', async () => {
+  it('for longer than the timeout: its peers disconnect', async () => {
     const rig = new Rig(2, 1, { breakAfter: 3000 });
     const [near] = await rig.pair(1, 2);
     rig.crash(2, 'power');
@@ -154,7 +154,7 @@ describe('a machine that loses its power', () => {
     expect(rig.network.connections()).toEqual([]);
   });
 
-  it('who connects gets no answer, and is connected or refused when it is there again', async () => {
+  it('a connection attempt hangs, and succeeds or is refused after the reboot', async () => {
     const rig = new Rig(2, 1);
     const refused = rig.dial(1, 2, 2000);
     rig.crash(2, 'power');
@@ -170,7 +170,7 @@ describe('a machine that loses its power', () => {
 });
 
 describe('names', () => {
-  it('a host that cannot be found fails look-ups and connects by its name, for the time given or until it is healed', async () => {
+  it('an unresolvable host fails lookups and connections by name, for the given time or until it is healed', async () => {
     const rig = new Rig(2, 1);
     const lookup = (host: string): Promise<string> =>
       rig.kernel.keepRunning(
@@ -195,7 +195,7 @@ describe('names', () => {
     expect(await lookup('host2')).toBe('10.0.0.2');
   });
 
-  it('two listeners of one port are one too many, whatever address they name', async () => {
+  it('a second listener on a port fails, whatever its address', async () => {
     const rig = new Rig(2, 1);
     const first = await rig.listen(1);
     await expect(rig.listen(1)).rejects.toThrow('EADDRINUSE');
@@ -232,7 +232,7 @@ describe('determinism', () => {
     expect(await story(8)).not.toBe(first);
   });
 
-  it('the digest is over the bytes', async () => {
+  it('the digest covers the bytes', async () => {
     const run = async (mark: number): Promise<string> => {
       const rig = new Rig(2, 1);
       const [near, far] = await rig.pair(1, 2);

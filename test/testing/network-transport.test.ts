@@ -29,14 +29,14 @@ function harness(rig: Rig): TransportHarness {
   };
 }
 
-describe('the TCP transport over simulated sockets keeps the contract of transports', () => {
+describe('the TCP transport over simulated sockets satisfies the transport contract', () => {
   const torn = { latency: { min: 0.1, max: 5 }, tear: 1, segment: 2000, window: 30_000, bytesPerMs: 10_000 };
   const kinds = {
     'fast network whose connections break when they are cut': {
       make: async () => harness(new Rig(9, 1, { breakAfter: 300 })),
       cuts: true,
     },
-    'network that tears everything': {
+    'network that fragments everything': {
       make: async () => harness(new Rig(9, 2, { ...torn, breakAfter: Infinity })),
       stalls: true,
     },
@@ -146,7 +146,7 @@ class Storm {
   }
 }
 
-describe('an ensemble of TCP transports in a storm', () => {
+describe('an ensemble of TCP transports under random faults', () => {
   async function run(seed: number): Promise<{ digest: string; messages: number }> {
     const storm = new Storm(seed);
     await storm.open();
@@ -166,13 +166,13 @@ describe('an ensemble of TCP transports in a storm', () => {
     return { digest: storm.rig.kernel.trace.digest, messages };
   }
 
-  it('every link gives the beginning of what was sent, in order; election links come up again; nothing is left after the close', async () => {
+  it('every link delivers a prefix of what was sent; election links reconnect; nothing leaks after close', async () => {
     let messages = 0;
     for (let seed = 1; seed <= 15; seed++) messages += (await run(seed)).messages;
     expect(messages).toBeGreaterThan(10_000);
   });
 
-  it('the same seed gives the same storm', async () => {
+  it('the same seed gives the same run', async () => {
     const [first, second, other] = [await run(99), await run(99), await run(100)];
     expect(second).toEqual(first);
     expect(other.digest).not.toBe(first.digest);

@@ -8,7 +8,7 @@ const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1);
 /** What is told of a connection whose other side has gone on. */
 const isPrefix = (part: Uint8Array, whole: Uint8Array): boolean => part.every((byte, i) => byte === whole[i]);
 
-describe('simulated sockets keep the contract of sockets', () => {
+describe('simulated sockets satisfy the socket contract', () => {
   const make = (seed: number, settings: ConstructorParameters<typeof Rig>[2]) => async (): Promise<SocketsHarness> => {
     const rig = new Rig(2, seed, settings);
     let port = 1000;
@@ -28,11 +28,11 @@ describe('simulated sockets keep the contract of sockets', () => {
   for (const { name, run } of socketsConformance(
     make(2, { latency: { min: 0.1, max: 3 }, tear: 1, window: 20_000, segment: 3000, loss: 0.001 }),
   ))
-    it(`torn, late and with a small window: ${name}`, run);
+    it(`fragmented, delayed and with a small window: ${name}`, run);
 });
 
 describe('delivery', () => {
-  it('bytes come in order and complete, in other pieces than they were written in', async () => {
+  it('bytes arrive complete and in order, with different chunk boundaries', async () => {
     const sizes = new Set<number>();
     for (const seed of SEEDS) {
       const rig = new Rig(2, seed, { segment: 50, tear: 0.5, loss: 0.05 });
@@ -47,7 +47,7 @@ describe('delivery', () => {
     expect(Math.max(...sizes)).toBeGreaterThan(100);
   });
 
-  it('a chunk that is kept beyond the call is spoilt, and what is written is copied', async () => {
+  it('a chunk that is retained after the callback is overwritten, and written data is copied', async () => {
     const rig = new Rig(2, 1);
     const [near, far] = await rig.pair(1, 2);
     let kept: Uint8Array = new Uint8Array();
@@ -93,7 +93,7 @@ describe('time', () => {
     expect(rig.kernel.now).toBe(30 + 10 + 20);
   });
 
-  it('a lost packet holds up what is behind it on its connection alone', async () => {
+  it('a lost packet delays later data only on its own connection', async () => {
     const rig = new Rig(2, 1, { latency: { min: 1, max: 1 }, retransmit: { min: 200, max: 200 } });
     const [near, far] = await rig.pair(1, 2);
     const [other, otherFar] = await rig.pair(1, 2);
@@ -109,7 +109,7 @@ describe('time', () => {
     expect(rig.network.counts.get('network: lost packet')).toBe(1);
   });
 
-  it('a path that is slow is slow in one direction, and fast again after it, with what is under way', async () => {
+  it('a slow path affects one direction, and its recovery applies to data in flight too', async () => {
     const rig = new Rig(2, 1);
     const [near, far] = await rig.pair(1, 2);
     rig.network.slow(1, 2, { bytesPerMs: 1 });
@@ -124,8 +124,8 @@ describe('time', () => {
   });
 });
 
-describe('back-pressure', () => {
-  it('a process that stands still fills the window and no more, and then all comes in order', async () => {
+describe('backpressure', () => {
+  it('a paused process buffers at most one window, and then receives everything in order', async () => {
     const rig = new Rig(2, 1, { window: 10_000, segment: 1000 });
     const [near, far] = await rig.pair(1, 2);
     rig.machines[2].pause(5000);
@@ -138,7 +138,7 @@ describe('back-pressure', () => {
     expect([near.taken, near.socket.pending]).toEqual([30, 0]);
   });
 
-  it('a process that stands still is connected to all the same, and finds the connection afterwards', async () => {
+  it('a connection to a paused process succeeds, and is accepted when it resumes', async () => {
     const rig = new Rig(2, 1);
     await rig.listen(2);
     rig.machines[2].pause(1000);
@@ -151,7 +151,7 @@ describe('back-pressure', () => {
     expect(rig.accepted[2][0].bytes).toEqual(sample(10));
   });
 
-  it('a slow reader holds its senders back, until it is fast again', async () => {
+  it('a slow reader applies backpressure to its senders, until it is fast again', async () => {
     const rig = new Rig(2, 1, { window: 5000, segment: 500 });
     const [near, far] = await rig.pair(1, 2);
     rig.network.slowReader(2, 10);
@@ -166,8 +166,8 @@ describe('back-pressure', () => {
   });
 });
 
-describe('cuts', () => {
-  it('one direction holds bytes, connects and ends, loses nothing, and the other goes on', async () => {
+describe('partitions', () => {
+  it('a one-way partition delays data, connects and closes without loss, and the other direction works', async () => {
     const rig = new Rig(2, 1);
     const [near, far] = await rig.pair(1, 2);
     rig.network.cut(1, 2);
@@ -186,7 +186,7 @@ describe('cuts', () => {
     expect(alsoLate.reason).toMatch(/ECONNREFUSED/);
   });
 
-  it('what was sent before the cut and has not arrived is held too, what has arrived is not', async () => {
+  it('data in flight at the start of a partition is held too, but data that has arrived is not', async () => {
     const rig = new Rig(2, 1, { latency: { min: 10, max: 10 } });
     const [near, far] = await rig.pair(1, 2);
     rig.machines[2].pause(100);
@@ -202,7 +202,7 @@ describe('cuts', () => {
     expect(far.count).toBe(20);
   });
 
-  it('a sender whose acknowledgements are cut off is held back by its window', async () => {
+  it('a sender whose acknowledgements are blocked is limited by its window', async () => {
     const rig = new Rig(2, 1, { window: 1000 });
     const [near, far] = await rig.pair(1, 2);
     rig.network.cut(2, 1);
@@ -215,8 +215,8 @@ describe('cuts', () => {
   });
 });
 
-describe('patience', () => {
-  it('after too long a cut the connection breaks on both sides, at different times, also when nothing was sent', async () => {
+describe('timeouts', () => {
+  it('after a long partition the connection breaks on both sides, at different times, even when nothing was sent', async () => {
     for (const bytes of [0, 100]) {
       const rig = new Rig(2, 1, { breakAfter: 4000 });
       const [near, far] = await rig.pair(1, 2);
@@ -235,7 +235,7 @@ describe('patience', () => {
     }
   });
 
-  it('two cuts, each shorter than the patience, break nothing', async () => {
+  it('two partitions, each shorter than the timeout, break nothing', async () => {
     const rig = new Rig(2, 1, { breakAfter: 4000 });
     const [near, far] = await rig.pair(1, 2);
     for (let i = 0; i < 2; i++) {
@@ -248,7 +248,7 @@ describe('patience', () => {
     expect([far.count, near.told, far.told]).toEqual([20, ['opened'], []]);
   });
 
-  it('partitions and isolation cut what they say and nothing else', async () => {
+  it('partitions and isolation block only the specified links', async () => {
     const reached = async (set: (rig: Rig) => void): Promise<string[]> => {
       const rig = new Rig(4, 1);
       const pairs = [];
@@ -283,7 +283,7 @@ describe('patience', () => {
 });
 
 describe('broken connections', () => {
-  it('a reset delivers a part of what is under way, mid-frame, and tells both sides, or one when it writes', async () => {
+  it('a reset delivers part of the data in flight, mid-frame, and reaches both sides, or one only when it writes', async () => {
     const kept = new Set<number>();
     let quiet = 0;
     for (const seed of SEEDS) {
@@ -311,7 +311,7 @@ describe('broken connections', () => {
     expect(quiet).toBeLessThan(SEEDS.length - 3);
   });
 
-  it('what comes behind a lost packet does not arrive without it, when the connection breaks before it is sent again', async () => {
+  it('data after a lost packet is not delivered if the connection breaks before the retransmission', async () => {
     for (const seed of SEEDS) {
       const rig = new Rig(2, seed, { retransmit: { min: 200, max: 200 } });
       const [near, far] = await rig.pair(1, 2);
@@ -326,7 +326,7 @@ describe('broken connections', () => {
     }
   });
 
-  it('a side that is told nothing and sends nothing gives up in the end', async () => {
+  it('an idle side that gets no reset eventually times out', async () => {
     for (const seed of SEEDS) {
       const rig = new Rig(2, seed, { breakAfter: 1000 });
       const [near, far] = await rig.pair(1, 2);
@@ -337,8 +337,8 @@ describe('broken connections', () => {
   });
 });
 
-describe('ends', () => {
-  it('after destroy the other side gets what the network had taken, or a part of it and a reset', async () => {
+describe('closing', () => {
+  it('after destroy the other side gets what the network had accepted, or a part of it and a reset', async () => {
     const ends = new Set<string>();
     for (let seed = 1; seed <= 60; seed++) {
       const rig = new Rig(2, seed, { window: 1000 });
@@ -356,7 +356,7 @@ describe('ends', () => {
     expect([...ends].sort()).toEqual(['closed: read ECONNRESET', 'ended']);
   });
 
-  it('who goes on writing to a side that has destroyed its end is reset', async () => {
+  it('writing to a destroyed socket causes a reset', async () => {
     const rig = new Rig(2, 1);
     const [near, far] = await rig.pair(1, 2);
     near.socket.destroy();
@@ -368,7 +368,7 @@ describe('ends', () => {
     expect(rig.network.connections()).toEqual([]);
   });
 
-  it('an attempt that a cut holds is gone as soon as it is given up', async () => {
+  it('a connection attempt held by a partition is removed as soon as it is aborted', async () => {
     const rig = new Rig(2, 1);
     await rig.listen(2);
     rig.network.cut(1, 2);
@@ -382,7 +382,7 @@ describe('ends', () => {
     expect([near.told, rig.accepted[2]]).toEqual([['closed: '], []]);
   });
 
-  it('an attempt that is given up leaves nothing, at any moment of it', async () => {
+  it('a connection attempt that is aborted at any point leaks nothing', async () => {
     for (let ms = 0; ms < 8; ms++) {
       const rig = new Rig(2, ms, { latency: { min: 2, max: 2 } });
       await rig.listen(2);

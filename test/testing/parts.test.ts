@@ -16,7 +16,7 @@ async function writeAndLosePower(options: Omit<SimulationOptions, 'seed'>): Prom
   expect(sim.node(2).tree.getData('/n19')?.text()).toBe('x');
 }
 
-test('a storage of the caller’s own runs on the simulated disk', async () => {
+test('a custom storage runs on the simulated disk', async () => {
   const opened: number[] = [];
   const storage = ({ id, fs }: ProcessParts) => {
     opened.push(id);
@@ -26,14 +26,14 @@ test('a storage of the caller’s own runs on the simulated disk', async () => {
   expect(opened).toEqual([1, 2, 3, 1, 2, 3]);
 });
 
-test('a storage that calls durable what is not is found out by a power loss', async () => {
+test('a power loss exposes a storage that falsely reports durability', async () => {
   const storage = ({ fs }: ProcessParts) => fileStorage({ dataDir: '/data', fs, fsync: false });
   const failure = await writeAndLosePower({ storage }).catch((error: unknown) => error);
   expect(failure).toBeInstanceOf(Violation);
   expect((failure as Violation).rule).toBe('DurableIsKept');
 });
 
-test('a transport of the caller’s own runs on the simulated network', async () => {
+test('a custom transport runs on the simulated network', async () => {
   let dials = 0;
   const transport = ({ sockets }: ProcessParts) =>
     tcpTransport({

@@ -48,7 +48,7 @@ test('explore writes a page beside its report', async () => {
   expect(run.messages.filter((message) => message[3] >= 0).length).toBeGreaterThan(10);
 });
 
-test('of a long run the last part is kept, with the state that it begins in', async () => {
+test('keeps the last part of a long run, with its initial state', async () => {
   const result = await runSeed(1, cutOff);
   const [all, part] = [recordingIn(await playerOf(result, cutOff)), recordingIn(await playerOf(result, cutOff, 50))];
   expect(part.story).toEqual(all.story.slice(-50));
@@ -84,7 +84,7 @@ async function opened(
 }
 
 describe.runIf(has('chromium'))('in a browser', () => {
-  it('leads through a run with the keyboard', async () => {
+  it('steps through a run with the keyboard', async () => {
     const { page, troubles } = await opened(failed);
     const run = recordingIn(failed);
     const now = () => page.textContent('#now');
@@ -107,7 +107,7 @@ describe.runIf(has('chromium'))('in a browser', () => {
     await page.close();
   });
 
-  it('shows what each server was at an event', async () => {
+  it('shows the state of each server at an event', async () => {
     const { page } = await opened(failed);
     const roles = async (): Promise<string[]> => page.locator('#states td:nth-child(2)').allTextContents();
     expect((await roles())[1]).toBe('looking');
@@ -116,7 +116,7 @@ describe.runIf(has('chromium'))('in a browser', () => {
     await page.close();
   });
 
-  it('fits a phone, light and dark, and takes a finger', async () => {
+  it('fits a phone, light and dark, and supports touch', async () => {
     const colors = new Set<unknown>();
     for (const colorScheme of ['light', 'dark'] as const) {
       const { page, troubles } = await opened(failed, {
@@ -141,7 +141,7 @@ describe.runIf(has('chromium'))('in a browser', () => {
 });
 
 describe.runIf(has('chromium'))('in a browser, a long run', () => {
-  it('takes 100,000 events', async () => {
+  it('handles 100,000 events', async () => {
     const count = 100_000;
     const story = Array.from(
       { length: count },

@@ -46,7 +46,7 @@ test('a session does not see time go back', async () => {
   expect(seen).not.toBe('old');
 });
 
-test('a session that lives is not said to have expired', async () => {
+test('a live session is not reported as expired', async () => {
   let code: string | undefined;
   await deposed('after', async (_, resume) => {
     const resumed = await resume().catch((error: { code: string }) => error.code);

@@ -14,7 +14,7 @@ async function started(seed: number, options: Omit<SimulationOptions, 'seed'> = 
 
 const followersOf = (sim: Simulation): number[] => sim.participants.filter((id) => id !== sim.leader);
 
-test('a session over the wire is one like any other, from a machine of its own', async () => {
+test('a network session behaves like any other, and runs on its own machine', async () => {
   const sim = await started(1);
   const session = await sim.connect({ timeout: 4000 });
   await session.create('/here', 'text', { mode: 'ephemeral' });
@@ -29,7 +29,7 @@ test('a session over the wire is one like any other, from a machine of its own',
   await sim.until(() => sim.servers.every((id) => sim.node(id).tree.exists('/here') === undefined));
 });
 
-test('a client is made once for a name, and no two machines have the same', async () => {
+test('a client is created once per name, and machine names are unique', async () => {
   const sim = await started(2);
   const worker = sim.client('worker');
   expect(sim.client('worker')).toBe(worker);
@@ -38,7 +38,7 @@ test('a client is made once for a name, and no two machines have the same', asyn
   expect(() => sim.isUp(1002)).toThrow('server 1002 does not exist');
 });
 
-test('which servers, and below which znode', async () => {
+test('a client can select its servers and a chroot', async () => {
   const sim = await started(3);
   const [one, two] = sim.servers;
   await (await sim.openSession(one)).create('/app');
@@ -51,12 +51,12 @@ test('which servers, and below which znode', async () => {
   await expect(sim.connect({ servers: [9] })).rejects.toThrow('server 9 does not exist');
 });
 
-test('without a client port nobody connects', async () => {
+test('without a client port no client can connect', async () => {
   const sim = await started(4, { ensemble: { clientPort: undefined } });
   await expect(sim.connect()).rejects.toThrow('the servers have no client port');
 });
 
-test('a client that is cut off gives its session up by its own clock, and the servers do the same', async () => {
+test('a partitioned client expires its session by its own clock, and so do the servers', async () => {
   const sim = await started(5);
   const worker = sim.client('worker');
   const session = await worker.connect({ timeout: 6000 });
@@ -71,7 +71,7 @@ test('a client that is cut off gives its session up by its own clock, and the se
   expect(await next.exists('/worker')).toBeNull();
 });
 
-test('a server that is cut off is cut off from clients as well: they go on elsewhere', async () => {
+test('an isolated server is unreachable for clients too, and they fail over', async () => {
   const sim = await started(6);
   const servers: number[] = [];
   const wire: WireProbe = { ...SILENT, answered: (server) => void servers.push(server) };
@@ -82,7 +82,7 @@ test('a server that is cut off is cut off from clients as well: they go on elsew
   expect(new Set(servers).size).toBe(2);
 });
 
-test('what a client waits for ends with its process, and its session after its time', async () => {
+test("a client's pending calls end with its process, and its session after the timeout", async () => {
   const sim = await started(7);
   const worker = sim.client('worker');
   const session = await worker.connect({ timeout: 3000 });
@@ -103,7 +103,7 @@ test('what a client waits for ends with its process, and its session after its t
   expect((await worker.connect()).state).toBe('connected');
 });
 
-test('a machine without power says nothing: its session lives until its time is over', async () => {
+test('a machine without power sends nothing: its session lives until the timeout', async () => {
   const sim = await started(8);
   const worker = sim.client('worker');
   await (await worker.connect({ timeout: 5000 })).create('/worker', null, { mode: 'ephemeral' });
@@ -113,7 +113,7 @@ test('a machine without power says nothing: its session lives until its time is 
   await sim.until(() => sim.node(1).tree.exists('/worker') === undefined, 3000);
 });
 
-test('a program lives and dies with its process, and begins again with the next', async () => {
+test('a program lives and dies with its process, and restarts with the next', async () => {
   const sim = await started(9);
   const worker = sim.client('worker');
   const seen: string[] = [];
@@ -138,7 +138,7 @@ test('a program lives and dies with its process, and begins again with the next'
   expect(seen).toEqual(['worker 1001 1,2,3', 'worker 1001 1,2,3']);
 });
 
-test('what a program throws ends the simulation', async () => {
+test('an exception in a program ends the simulation', async () => {
   const sim = await started(10);
   sim.client('worker').spawn(async ({ sleep }) => {
     await sleep(100);
@@ -147,7 +147,7 @@ test('what a program throws ends the simulation', async () => {
   await expect(sim.advance(1000)).rejects.toThrow('a fault of mine');
 });
 
-test('a client that stands still finds its session gone when it goes on', async () => {
+test('a paused client finds its session expired when it resumes', async () => {
   const sim = await started(11);
   const worker = sim.client('worker');
   const session = await worker.connect({ timeout: 3000 });
@@ -173,7 +173,7 @@ test('the same seed gives the same run, clients included', async () => {
   expect(await run()).toBe(await run());
 });
 
-test('what happens to sessions over the wire is counted', async () => {
+test('events of network sessions are counted', async () => {
   const sim = createSimulation({
     seed: 15,
     ensemble: { tickTime: TICK, readOnlyMode: true, globalOutstandingLimit: 1 },

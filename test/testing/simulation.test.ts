@@ -36,7 +36,7 @@ test('a new simulation is down until it is started, and then all serve with one 
   expect(sim.now).toBeGreaterThan(0);
 });
 
-test('servers are chosen one by one, with roles, weights and groups', async () => {
+test('servers are configured individually, with roles, weights and groups', async () => {
   const servers = [
     { id: 7, group: 1, weight: 1 },
     { id: 3, group: 1, weight: 0 },
@@ -53,11 +53,11 @@ test('servers are chosen one by one, with roles, weights and groups', async () =
   expect(() => sim.crash(1)).toThrow('server 1 does not exist');
 });
 
-test.each([-1, 1.5, Number.NaN, 2 ** 53, '7' as unknown as number])('%s is no seed', (seed) => {
+test.each([-1, 1.5, Number.NaN, 2 ** 53, '7' as unknown as number])('%s is not a valid seed', (seed) => {
   expect(() => createSimulation({ seed })).toThrow('seed must be an integer');
 });
 
-test('a start that cannot come to its end rejects within its bound and says why', async () => {
+test('a start that cannot complete rejects within its timeout and reports why', async () => {
   const sim = createSimulation({ seed: 3 });
   sim.partition([1], [2, 3]);
   sim.partition([2], [3]);
@@ -69,7 +69,7 @@ test('a start that cannot come to its end rejects within its bound and says why'
 
 // ---- time ----
 
-test('time stands still unless somebody waits, and hours pass in no time', async () => {
+test('time advances only while something is awaited, and hours pass instantly', async () => {
   const sim = await started(4);
   const { now } = sim;
   await new Promise((resolve) => setImmediate(resolve));
@@ -79,7 +79,7 @@ test('time stands still unless somebody waits, and hours pass in no time', async
   expect(sim.now).toBe(now + 60_000);
 });
 
-test('until looks after every event, and rejects when it takes too long or throws', async () => {
+test('until checks after every event, and rejects on timeout or if the condition throws', async () => {
   const sim = await started(5);
   const session = await sim.openSession(1);
   const written = session.create('/a');
@@ -94,7 +94,7 @@ test('until looks after every event, and rejects when it takes too long or throw
   await expect(sim.until((async () => false) as unknown as () => boolean)).rejects.toThrow('must not be asynchronous');
 });
 
-test('run lets time pass for promises that are not of the simulation', async () => {
+test('run advances time for promises from outside the simulation', async () => {
   const sim = await started(6);
   const { now } = sim;
   const timer = (ms: number): Promise<string> =>
@@ -105,7 +105,7 @@ test('run lets time pass for promises that are not of the simulation', async () 
   await expect(sim.run(Promise.reject(new Error('own')))).rejects.toThrow('own');
 });
 
-test('several wait at once, each for its own', async () => {
+test('concurrent waits resolve independently', async () => {
   const sim = await started(7);
   const { now } = sim;
   const order: string[] = [];
@@ -142,7 +142,7 @@ test('sessions, watches and sync work from outside as in a program', async () =>
   await finale(sim);
 });
 
-test('a session expires when nothing of its process is left, and lives through a change of leader', async () => {
+test('a session expires when its process is gone, and survives a leader change', async () => {
   const sim = await started(9);
   const stays = await sim.openSession(followerOf(sim));
   const away = sim.participants.find((id) => id !== sim.leader && id !== followerOf(sim))!;
@@ -163,7 +163,7 @@ test('a session expires when nothing of its process is left, and lives through a
 
 // ---- processes ----
 
-test('a killed process loses nothing that it has acknowledged, and comes back with its disk', async () => {
+test('a killed process loses nothing that it has acknowledged, and restarts with its disk', async () => {
   const sim = await started(10);
   const id = followerOf(sim);
   const session = await sim.openSession(id);
@@ -178,7 +178,7 @@ test('a killed process loses nothing that it has acknowledged, and comes back wi
   await finale(sim);
 });
 
-test('a power failure of all takes nothing that was acknowledged, and leaves all with the same of what was under way', async () => {
+test('a power loss on all servers loses no acknowledged write, and they agree on the writes in flight', async () => {
   const sim = await started(11);
   const session = await sim.openSession(1);
   await session.create('/synced');
@@ -209,7 +209,7 @@ test.each([
   await finale(sim);
 });
 
-test('whoever waits for a process that dies is told, and so is who asks it later; nobody else', async () => {
+test('only pending and later calls on a dead process reject with ProcessDied', async () => {
   const sim = await started(12);
   const id = followerOf(sim);
   const session = await sim.openSession(id);
@@ -227,7 +227,7 @@ test('whoever waits for a process that dies is told, and so is who asks it later
   expect(await outcomeOf(sim.node(id).sync())).toBe('done');
 });
 
-test('a call on a node that has ended by an error, and whose process is gone since, leaves no rejection to the host', async () => {
+test('a call on a failed node whose process has since exited causes no unhandled rejection', async () => {
   const sim = await started(13);
   const id = followerOf(sim);
   const session = await sim.openSession(id);
@@ -242,7 +242,7 @@ test('a call on a node that has ended by an error, and whose process is gone sin
   await finale(sim);
 });
 
-test('a stopped node leaves in order; with its process, or without', async () => {
+test('a node stops gracefully, with or without its process', async () => {
   const sim = await started(14);
   const id = followerOf(sim);
   const { life } = sim.machine(id);
@@ -257,7 +257,7 @@ test('a stopped node leaves in order; with its process, or without', async () =>
   await finale(sim);
 });
 
-test('a paused server does nothing and then goes on where it was', async () => {
+test('a paused server does nothing and then resumes where it was', async () => {
   const sim = await started(15);
   const id = followerOf(sim);
   const session = await sim.openSession(id);
@@ -271,7 +271,7 @@ test('a paused server does nothing and then goes on where it was', async () => {
 
 // ---- network ----
 
-test('a leader cut off from a quorum is replaced, and comes back when the network is healed', async () => {
+test('a leader cut off from a quorum is replaced, and rejoins when the network is healed', async () => {
   const sim = await started(16);
   const old = sim.leader!;
   sim.isolate(old);
@@ -285,7 +285,7 @@ test('a leader cut off from a quorum is replaced, and comes back when the networ
   await finale(sim);
 });
 
-test('a partition of one direction holds up that one alone', async () => {
+test('a one-way partition blocks only that direction', async () => {
   const sim = await started(17);
   const id = followerOf(sim);
   const others = sim.servers.filter((other) => other !== id);
@@ -304,7 +304,7 @@ test('a partition of one direction holds up that one alone', async () => {
 
 // ---- programs ----
 
-test('a program dies with its process, in the middle of whatever it does, and begins anew with the next', async () => {
+test('a program dies with its process at any point, and restarts with the next', async () => {
   const sim = await started(18);
   const id = followerOf(sim);
   const told: string[] = [];
@@ -332,7 +332,7 @@ test('a program dies with its process, in the middle of whatever it does, and be
   expect(told.slice(2)).toEqual([`${id} 2.0 1000`, `${id} 2.1 2000`, `${id} 2.2 3000`, '2 over']);
 });
 
-test('a program that throws ends the simulation with its error, for everybody who waits and who comes later', async () => {
+test('a program that throws ends the simulation with its error, for pending and later waits', async () => {
   const sim = await started(19);
   sim.spawn(1, async ({ sleep }) => {
     await sleep(10);
@@ -355,7 +355,7 @@ test('a program that throws ends the simulation with its error, for everybody wh
   await expect(sim.run(Promise.reject(new Error('late')))).rejects.toThrow('the application is wrong');
 });
 
-test('a program that only notices the end of its node ends nothing', async () => {
+test('a program that only observes its node stopping does not end the simulation', async () => {
   const sim = await started(20);
   const id = followerOf(sim);
   sim.spawn(id, async ({ node, sleep }) => {
@@ -384,7 +384,7 @@ test('an error that would have ended a process ends the simulation and names the
 
 // ---- rules, probes, the story ----
 
-test('a broken rule ends the simulation for everybody with a Violation', async () => {
+test('a violated rule ends the simulation, and all waits reject with a Violation', async () => {
   const sim = await started(22);
   const session = await sim.openSession(1);
   const waits = [sim.advance(5000), session.create('/a').then(() => sim.advance(5000))];
@@ -396,7 +396,7 @@ test('a broken rule ends the simulation for everybody with a Violation', async (
   expect(sim.story()).toContain('FAILED: ');
 });
 
-test("a rule of the caller's own is looked at after every event, until it is taken away", async () => {
+test('a custom rule is checked after every event, until it is removed', async () => {
   const sim = await started(23);
   const session = await sim.openSession(1);
   const forget = sim.always('NoSecond', () => sim.treeOf(sim.leader!).exists('/second') === undefined);
@@ -409,7 +409,7 @@ test("a rule of the caller's own is looked at after every event, until it is tak
   forget();
 });
 
-test('a finale names who does not come together, and in what they differ', async () => {
+test('finale names the servers that do not converge, and how they differ', async () => {
   const sim = await started(25);
   sim.isolate(1);
   await sim.advance(20_000);
@@ -423,7 +423,7 @@ test('a finale names who does not come together, and in what they differ', async
   await expect(finale(sim)).rejects.toBeInstanceOf(Violation);
 });
 
-test('a probe sees what the servers do, and a filter keeps packets back', async () => {
+test('a probe sees what the servers do, and a filter withholds packets', async () => {
   const sim = await started(26);
   const [proposals, applied]: number[][] = [[], []];
   sim.addProbe(
@@ -449,7 +449,7 @@ test('a probe sees what the servers do, and a filter keeps packets back', async 
   await sim.run(late);
 });
 
-test('the story is in order of time, in words, and no longer than it was asked to be', async () => {
+test('the event log is chronological, readable, and limited to the requested length', async () => {
   const sim = await started(27, { story: 40 });
   sim.crash(2);
   sim.partition([1], [3]);
@@ -463,7 +463,7 @@ test('the story is in order of time, in words, and no longer than it was asked t
   expect(times).toEqual([...times].sort((a, b) => a - b));
 });
 
-test('the digest is that of everything that happened: equal for equal runs, another for another seed or one call more', async () => {
+test('the digest covers every event: it is equal for equal runs, and differs for another seed or an extra call', async () => {
   const digestOf = async (seed: number, extra = false): Promise<string> => {
     const sim = await started(seed);
     const session = await sim.openSession(1);
@@ -479,7 +479,7 @@ test('the digest is that of everything that happened: equal for equal runs, anot
   expect(await digestOf(28, true)).not.toBe(first);
 });
 
-test('a closed simulation does nothing more, and two of them know nothing of each other', async () => {
+test('a closed simulation does nothing more, and two simulations are independent', async () => {
   const [one, two] = await Promise.all([started(30), started(30)]);
   expect(one.digest).toBe(two.digest);
   await Promise.all([one.advance(1000), two.advance(3000)]);
@@ -498,7 +498,7 @@ test('a closed simulation does nothing more, and two of them know nothing of eac
 
 // ---- listeners ----
 
-test('a listener that fails ends the run as a program would, unless the application hears of it', async () => {
+test('a listener that fails ends the run as a program would, unless the application handles the error', async () => {
   for (const place of ['node', 'client']) {
     const sim = await started(30, { ensemble: { clientPort: 2181 } });
     const session = await (place === 'node' ? sim.openSession(1) : sim.client('a').connect());

@@ -61,13 +61,13 @@ const pathsOf = (walked: SnapshotSource): string[] => {
   return all.map(({ path }) => path);
 };
 
-it('hands a source on at once when there are no pauses', () => {
+it('passes the source through immediately when there are no pauses', () => {
   const { source, got, timers } = begin(0);
   expect(got).toEqual([source]);
   expect(timers.count).toBe(0);
 });
 
-it('meets what is applied in the pauses, and says with the digest up to where', () => {
+it('includes transactions applied during the pauses, and its digest has the last zxid', () => {
   const { tree, applied, timers, got, errors, closed } = begin(5);
   timers.run();
   timers.run();
@@ -82,7 +82,7 @@ it('meets what is applied in the pauses, and says with the digest up to where', 
   expect(walked.digest()?.zxid).toEqual(tree.lastZxid);
 });
 
-it('closes the source of a walk that is given up, and tells that', () => {
+it('closes the source of a cancelled walk, and reports the cancellation', () => {
   const { timers, walk, got, errors, closed } = begin(5);
   timers.run();
   walk.end();

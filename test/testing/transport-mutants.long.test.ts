@@ -179,18 +179,18 @@ const notification = (message: ElectionMessage, change: object): ElectionMessage
 /** Faults that need a state of their own are made anew for each test. */
 const mutants: Record<string, () => Spoil> = {
   'open that calls back twice': () => ({ open: twice }),
-  'open that never tells of a failure': () => ({ failedOpen: never }),
-  'open that tells of a failure twice': () => ({ failedOpen: twice }),
+  'open that never reports a failure': () => ({ failedOpen: never }),
+  'open that reports a failure twice': () => ({ failedOpen: twice }),
   'open without an error at an address that is taken': () => ({
     failedOpen: (_next, done) => done(null, deafTransport),
   }),
   'a message lost in a hundred': () => ({
     send: (next, message, link) => (link.sent % 100 === 99 ? undefined : next(message)),
   }),
-  'the first message lost, as before the link stands': () => ({
+  'the first message lost, as before the link is established': () => ({
     send: (next, message, link) => (link.sent === 1 ? undefined : next(message)),
   }),
-  'a message that comes twice': () => ({
+  'a duplicated message': () => ({
     messages: (next, batch, link) => next(link.received % 7 === 0 ? [...batch, batch[batch.length - 1]] : batch),
   }),
   'a batch in the wrong order': () => ({ messages: (next, batch) => next([...batch].reverse()) }),
@@ -200,21 +200,21 @@ const mutants: Record<string, () => Spoil> = {
       next([]);
     },
   }),
-  'messages after the own close': () => ({
+  'messages after a local close': () => ({
     closeLink: (next, link) => {
       next();
       if (link.handler !== null) queueMicrotask(() => link.handler?.messages([{ type: Packet.SNAPSHOT_END }]));
     },
   }),
-  'closed told twice': () => ({ closed: twice }),
-  'closed never told': () => ({ closed: never }),
-  'closed told after the own close': () => ({
+  'closed called twice': () => ({ closed: twice }),
+  'closed never called': () => ({ closed: never }),
+  'closed called after a local close': () => ({
     closeLink: (next, link) => {
       next();
       queueMicrotask(() => link.handler?.closed('own'));
     },
   }),
-  'closed told inside the own close': () => ({
+  'closed called inside a local close': () => ({
     closeLink: (next, link) => {
       next();
       if (!link.closedByOwner) link.handler?.closed('own');
@@ -233,7 +233,7 @@ const mutants: Record<string, () => Spoil> = {
       next(message);
     },
   }),
-  'dial of an unknown id that fails at once': () => ({
+  'dial of an unknown id that fails synchronously': () => ({
     dial: (next, peer, handler) => {
       if (peer < 9) return next();
       handler.closed('unknown');
@@ -256,14 +256,14 @@ const mutants: Record<string, () => Spoil> = {
       },
     };
   },
-  'drained never told': () => ({ drained: never }),
-  'drained told inside send': () => ({
+  'drained never called': () => ({ drained: never }),
+  'drained called inside send': () => ({
     send: (next, message, link) => {
       next(message);
       link.handler?.drained();
     },
   }),
-  'drained told with bytes left': () => ({ buffered: (value) => value + 1 }),
+  'drained called with bytes left': () => ({ buffered: (value) => value + 1 }),
   'nothing counted as buffered': () => ({ buffered: () => 0 }),
   'snapshots without their end': () => ({
     messages: (next, batch) => {
@@ -319,25 +319,25 @@ const mutants: Record<string, () => Spoil> = {
       },
     };
   },
-  'an election message that was replaced comes as well': () => ({
+  'an election message that was replaced arrives as well': () => ({
     election: (next, message) => {
       if (message.kind === 'notification' && message.leader === 5) next({ ...message, leader: 4 });
       next(message);
     },
   }),
-  'an older election message comes last': () => ({
+  'an older election message arrives last': () => ({
     election: (next, message) => {
       next(message);
       if (message.kind === 'notification' && message.leader === 209) next({ ...message, leader: 208 });
     },
   }),
-  'election messages to unknown ids come to somebody': () => ({
+  'election messages to unknown ids are delivered': () => ({
     sendElection: (next, peer, message, open) => {
       if (peer >= 9) open.sendElection(2, message);
       else next(message);
     },
   }),
-  'an election message that comes inside the call': () => {
+  'an election message that is delivered synchronously': () => {
     const heard: ((message: ElectionMessage) => void)[] = [];
     return {
       election: (next, message) => {
@@ -357,16 +357,16 @@ const mutants: Record<string, () => Spoil> = {
   'a notification without its config': () => ({
     election: (next, message) => next(notification(message, { config: null })),
   }),
-  'ids of the basic election cut to seven bits': () => ({
+  'ids of the basic election truncated to seven bits': () => ({
     election: (next, message) =>
       next(message.kind === 'voteResponse' ? { ...message, leader: message.leader & 127 } : message),
   }),
-  'that a link is up is not told': () => ({ electionLink: (next, up) => (up ? undefined : next(up)) }),
-  'that a link is down is not told': () => ({ electionLink: (next, up) => (up ? next(up) : undefined) }),
-  'election links said to be up always': () => ({ electionLinkUp: () => true }),
-  'election links said to be up never': () => ({ electionLinkUp: () => false }),
+  'link up is not reported': () => ({ electionLink: (next, up) => (up ? undefined : next(up)) }),
+  'link down is not reported': () => ({ electionLink: (next, up) => (up ? next(up) : undefined) }),
+  'election links always reported as up': () => ({ electionLinkUp: () => true }),
+  'election links never reported as up': () => ({ electionLinkUp: () => false }),
   'reconnectElection does nothing': () => ({ reconnectElection: never }),
-  'close calls back inside the call': () => ({
+  'close calls back synchronously': () => ({
     close: (next, done) => {
       next();
       done();
@@ -427,7 +427,7 @@ async function caught(makeSpoil: () => Spoil): Promise<string | undefined> {
   return undefined;
 }
 
-it('the right transport is found right', async () => {
+it('a correct transport passes', async () => {
   expect(await caught(() => ({}))).toBeUndefined();
 });
 

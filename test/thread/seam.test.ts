@@ -93,7 +93,7 @@ test('the application’s tree begins with a snapshot and follows the replica’
   expect(threads.isLevel()).toBe(true);
 });
 
-test('a large tree comes in slices, with what changes meanwhile', async () => {
+test('a large tree is transferred in slices, with concurrent changes', async () => {
   threads = new Threads();
   const { node } = threads;
   const starting = node.start();
@@ -113,7 +113,7 @@ test('a large tree comes in slices, with what changes meanwhile', async () => {
   expect(threads.isLevel()).toBe(true);
 });
 
-test('a blocked application keeps its sessions, and finds everything in order', async () => {
+test('a blocked application keeps its sessions, and receives everything in order', async () => {
   const { node, replica } = await started();
   const session = await node.openSession();
   const seen: string[] = [];
@@ -139,7 +139,7 @@ test('a blocked application keeps its sessions, and finds everything in order', 
   expect(isKept(threads, session.id)).toBe(true);
 });
 
-test('a session that was left is not kept alive, even if there is always more to read', async () => {
+test('a detached session is not kept alive, even if there is always more to read', async () => {
   const { node, replica } = await started();
   threads.isBlocked = true;
   const opening = node.openSession();
@@ -154,7 +154,7 @@ test('a session that was left is not kept alive, even if there is always more to
   await eventually('it is not kept alive', () => !isKept(threads, id));
 });
 
-test('a session that the application resumes is its own before it has read so', async () => {
+test('a resumed session is kept alive before the application has read the response', async () => {
   const { node } = await started();
   const session = await node.openSession();
   await session.detach();
@@ -189,7 +189,7 @@ test('an application that leaves too much unread gets a new tree, and its watche
   expect(new Set(seen.map(({ path }) => path)).size).toBe(202);
 });
 
-test('the answer to a sync that was given up does not answer the next one', async () => {
+test('the response to an abandoned sync does not resolve the next one', async () => {
   const { node, replica } = await started(20_000);
   replica.manual();
   const lost = failure(node.sync());
@@ -209,7 +209,7 @@ test('the answer to a sync that was given up does not answer the next one', asyn
   await next;
 });
 
-test('requests that were sent to a replica which has lost its ensemble are not done after all', async () => {
+test('requests that were sent to a replica which has lost its ensemble are not applied later', async () => {
   const { node, replica } = await started();
   const session = await node.openSession();
   replica.manual();
@@ -225,7 +225,7 @@ test('requests that were sent to a replica which has lost its ensemble are not d
   expect(replica.tree.getChildren('/')).toEqual(expect.not.arrayContaining(['a', 'b']));
 });
 
-test('the configuration that the replica writes without a transaction shows here too', async () => {
+test('the configuration that the replica writes without a transaction reaches the application too', async () => {
   const { node, replica } = await started();
   const version = Long.fromNumber(0x100000000, true);
   replica.tree.setConfig('server.1=memory:1:2:participant\nversion=100000000' as Octets, version, 0);

@@ -10,7 +10,7 @@ import { text, write } from '../testing/story.ts';
 
 const setRoot = (counter: number, bytes: number): Txn => write(1, counter, text('x'.repeat(bytes))).txn as Txn;
 
-test('what an application may leave unread is counted from the end of its copy of the tree, which may be larger', () => {
+test('the backlog limit of an application is counted from the end of its copy of the tree, which may be larger', () => {
   const tree = new ZnodeTree();
   tree.apply(setRoot(1, 5000), false);
   const deferred: (() => void)[] = [];
@@ -31,7 +31,7 @@ test('what an application may leave unread is counted from the end of its copy o
   expect(feed.generation).toBe(0);
 });
 
-test('a tree and the transactions behind it reach the application in pieces, one in each of its turns', () => {
+test('a tree and the transactions after it reach the application in chunks, one per event loop turn', () => {
   const deferred: (() => void)[] = [];
   // Each piece takes a millisecond.
   let now = 0;

@@ -92,7 +92,7 @@ async function expectRefusal(seen: object, reason: RegExp): Promise<void> {
 }
 
 describe('the key of a secret', () => {
-  it('never changes, because copies of different releases must derive the same one', () => {
+  it('never changes, because instances of different releases must derive the same one', () => {
     expect(sockets(['correct horse battery staple']).fingerprints).toEqual(['fa4e6df19be2b034']);
     expect(createHash('sha256').update(keyOf(SCOPE, 'correct horse battery staple').signed).digest('hex')).toBe(
       '5255d99f2994bbdd4e480896a54339a67d8abc7abe490744295f928ca919a441',

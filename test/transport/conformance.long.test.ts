@@ -71,7 +71,7 @@ for (const [kind, make, abilities] of kinds) {
 
 // No promise of the seam, but what makes both fast.
 describe.each(kinds)('%s', (_kind, make) => {
-  it('hands over in few calls what was sent in one turn', async () => {
+  it('delivers the messages of one turn in few batches', async () => {
     const bench = new TransportBench(await make());
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);

@@ -78,7 +78,7 @@ function linked(a: Station, b: Station): [LinkLog, LinkLog] {
 }
 
 describe('delays', () => {
-  it('messages of one turn come as one batch, by reference, when their time has come', () => {
+  it('messages of one turn arrive as one batch, by reference, when they are due', () => {
     const [out, inn] = linked(one, two);
     network.setDelay(20);
     const message = ack(1);
@@ -118,7 +118,7 @@ describe('delays', () => {
     expect(two.accepted.length).toBe(1);
   });
 
-  it('a close comes behind what was sent before it', () => {
+  it('a close arrives after what was sent before it', () => {
     const [out, inn] = linked(one, two);
     network.setDelay(10);
     out.link.send(ack(1));
@@ -130,8 +130,8 @@ describe('delays', () => {
   });
 });
 
-describe('cuts', () => {
-  it('break links on both sides, lose what was on its way, and refuse new ones until healed', () => {
+describe('partitions', () => {
+  it('break links on both sides, drop messages in flight, and refuse new ones until healed', () => {
     const [out, inn] = linked(one, two);
     const [other] = linked(one, three);
     network.setDelay(10);
@@ -168,7 +168,7 @@ describe('cuts', () => {
     expect(out.link.buffered).toBe(0);
   });
 
-  it('one way, hold up only that direction', () => {
+  it('one way, block only that direction', () => {
     const [out, inn] = linked(one, two);
     network.cut(1, 2, { oneWay: true });
     out.link.send(ack(1));
@@ -194,7 +194,7 @@ describe('cuts', () => {
 });
 
 describe('elections', () => {
-  it('links break with a cut, come back with healing, and the last message is sent again', () => {
+  it('links break in a partition, reconnect after the heal, and the last message is resent', () => {
     one.open.sendElection(2, vote(1));
     clock.run();
     expect(two.elections).toEqual([{ from: 1, message: vote(1) }]);
@@ -214,7 +214,7 @@ describe('elections', () => {
     expect(one.open.electionLinkUp(2)).toBe(true);
   });
 
-  it('all messages come while the link is up, in order, with their delay', () => {
+  it('all messages arrive while the link is up, in order, with their delay', () => {
     one.open.sendElection(2, vote(1));
     clock.run();
     network.setDelay(10);
@@ -225,7 +225,7 @@ describe('elections', () => {
     expect(two.elections.map((e) => e.message)).toEqual([vote(1), vote(2), vote(3), vote(4)]);
   });
 
-  it('a server that comes back is not called by those whom only its former self has called', () => {
+  it('a restarted server is not dialled by peers that only its previous incarnation had dialled', () => {
     one.open.sendElection(2, vote(1));
     clock.run();
     one.open.close(() => {});

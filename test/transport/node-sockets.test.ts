@@ -31,11 +31,11 @@ async function harness(mode): Promise<SocketsHarness> {
   };
 }
 
-describe.each([{ reusesChunks: false }, { reusesChunks: true }])('the sockets of Node with %o', (mode) => {
+describe.each([{ reusesChunks: false }, { reusesChunks: true }])("Node's sockets with %o", (mode) => {
   for (const { name, run } of socketsConformance(() => harness(mode))) it(name, run);
 });
 
-describe('a lookup of the user', () => {
+describe('a custom lookup', () => {
   const kinds: Record<string, LookupFunction> = {
     'that fails at once': (host, _options, callback) => callback(new Error(`nobody knows ${host}`), ''),
     'that throws': (host) => {
@@ -46,7 +46,7 @@ describe('a lookup of the user', () => {
       callback(null, '127.0.0.1', 4);
     },
   };
-  it.each(Object.keys(kinds))('%s tells one end, later', async (kind) => {
+  it.each(Object.keys(kinds))('%s reports one result, asynchronously', async (kind) => {
     const sockets = nodeSockets({ lookup: kinds[kind] });
     const told: string[] = [];
     const tell = (what: string) => (text?: string) => void told.push(`${what} ${text}`);
@@ -85,7 +85,7 @@ describe('all addresses', () => {
   });
 });
 
-it('a look-up gives every address of the name', async () => {
+it('a lookup gives every address of the name', async () => {
   const found = ['10.1.1.1', 'fd00::1', '10.1.1.2'];
   const lookup: LookupFunction = (_host, options, callback) => {
     if (options.all)
@@ -101,7 +101,7 @@ it('a look-up gives every address of the name', async () => {
   expect(own).toEqual([null, '::1', ['::1']]);
 });
 
-it('a listener that has closed and sockets that are gone leave no handle', async () => {
+it('a closed listener and closed sockets leak no handle', async () => {
   const handles = () => process.getActiveResourcesInfo().filter((kind) => /TCP/.test(kind)).length;
   const before = handles();
   const [port] = await freePorts(1);

@@ -75,7 +75,7 @@ test.each<[one: keyof typeof steps, two: keyof typeof steps, oneToTwo: boolean, 
 
 test.each<[what: string, one: keyof typeof steps, two: keyof typeof steps, here: RegExp, there: RegExp]>([
   [
-    'a server that logs in at one without SASL',
+    'a server that authenticates to one without SASL',
     'without SASL',
     'requiring',
     /attempted SASL authentication, which is disabled on this server/,
@@ -182,7 +182,7 @@ test.each<[what: string, options: object, message: string]>([
     { learnerRequireSasl: false, serverRequireSasl: true },
     'quorumSasl.serverRequireSasl: requires learnerRequireSasl',
   ],
-  ['a text for a flag', { learnerRequireSasl: 'yes' }, 'quorumSasl.learnerRequireSasl: must be true or false'],
+  ['a string for a flag', { learnerRequireSasl: 'yes' }, 'quorumSasl.learnerRequireSasl: must be true or false'],
 ])('options with %s are rejected', (_, options, message) => {
   const open = () => tcpTransport(sasl(options));
   expect(open).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS' }));

@@ -84,8 +84,8 @@ const bad: [what: string, certificate: QuorumTlsOptions, reason: RegExp][] = [
     identity({ names: 'DNS:other.example' }),
     /certificate (was rejected: it matches neither 127.0.0.1|does not match the host name)/,
   ],
-  ['that is out of date', identity({ days: [-2, -1] }), /certificate is expired or not yet valid/],
-  ['of an unknown authority', { ...stranger.sign(), ca: authority.cert }, /certificate is not issued by a trusted CA/],
+  ['that has expired', identity({ days: [-2, -1] }), /certificate is expired or not yet valid/],
+  ['from an unknown CA', { ...stranger.sign(), ca: authority.cert }, /certificate is not issued by a trusted CA/],
 ];
 
 test('a CA in the key store admits no server, in either direction', async () => {
@@ -125,7 +125,7 @@ test('a server can connect with a certificate for the host of any member', async
 });
 
 test.each([...bad, ['for servers only', identity({ use: 'serverAuth' }), /certificate cannot be used/] as const])(
-  'a server that dials with a certificate %s is refused, and the other says why',
+  'a server that dials with a certificate %s is refused, and the other reports why',
   async (_, quorumTls, reason) => {
     const servers = await pair({ quorumTls }, secure);
     expect(await reaches(servers)).toBe(false);
@@ -134,7 +134,7 @@ test.each([...bad, ['for servers only', identity({ use: 'serverAuth' }), /certif
 );
 
 test.each(bad)(
-  'a server that is dialled and has a certificate %s is left, with the reason',
+  'a server that is dialled and has a certificate %s is disconnected, with the reason',
   async (_, quorumTls, reason) => {
     const { from, to } = await pair(secure, { quorumTls });
     const link = from.dial(1);

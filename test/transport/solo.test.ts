@@ -24,7 +24,7 @@ const open = (): Promise<OpenTransport> => {
   });
 };
 
-test('reaches nobody, and says so in a later turn', async () => {
+test('reaches no server, and reports that asynchronously', async () => {
   const transport = await open();
   transport.sendElection(2, { state: 0 } as never);
   transport.reconnectElection();
@@ -37,7 +37,7 @@ test('reaches nobody, and says so in a later turn', async () => {
   expect(handler.closed).toHaveBeenCalledExactlyOnceWith('there is no other server');
 });
 
-test('tells nothing after a close, of the link or of itself', async () => {
+test('emits nothing after the link or the transport is closed', async () => {
   const transport = await open();
   const closed = vi.fn();
   const handler: QuorumLinkHandler = { messages: closed, drained: closed, closed };

@@ -47,7 +47,7 @@ beforeEach(() => {
   link.attachSocket(socket);
 });
 
-test('the messages of a turn leave in one write at its end', () => {
+test('the messages of a turn are sent in one write at its end', () => {
   link.send(ack(1));
   link.send(ack(2));
   expect(writes).toEqual([]);
@@ -55,7 +55,7 @@ test('the messages of a turn leave in one write at its end', () => {
   expect(writes).toEqual([2]);
 });
 
-test('an urgent message leaves at once and takes those before it along', () => {
+test('an urgent message is sent immediately, and flushes earlier ones', () => {
   link.send(ack(1));
   link.send(ack(2), true);
   expect(writes).toEqual([2]);
@@ -63,7 +63,7 @@ test('an urgent message leaves at once and takes those before it along', () => {
   expect(writes).toEqual([2]);
 });
 
-test('while the network has not taken a write, an urgent message waits like any other', () => {
+test('while the network has not accepted a write, an urgent message waits like any other', () => {
   link.send(ack(1), true);
   link.send(ack(2), true);
   link.send(ack(3));

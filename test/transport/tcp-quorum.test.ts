@@ -64,7 +64,7 @@ test.each([
     [upToDate],
     entries.flatMap(({ zxid }) => Array(10).fill({ type: Packet.COMMIT, zxid })),
   ],
-])('reads %s in small pieces, in order, though the socket uses its chunk again', async (_what, before, messages) => {
+])('reads %s in small batches, in order, though the socket reuses its buffer', async (_what, before, messages) => {
   const { clock, socket, link, received } = learnerLink(before);
   let left = encoded(messages);
   while (received.length < messages.length) {
@@ -88,7 +88,7 @@ test('reads about a hundred COMMITs at a time after NEWLEADER', async () => {
   expect(received).toHaveLength(102);
 });
 
-test('takes megabytes that have come at once in several turns', async () => {
+test('spreads a burst of megabytes over several event loop turns', async () => {
   const { clock, socket, link, received, released } = learnerLink([upToDate, proposals[0]]);
   let left = encoded(proposals);
   for (let turn = 0; left.length > 0; turn++) {

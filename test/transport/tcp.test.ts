@@ -112,7 +112,7 @@ const alive = async (station: Station, servers: readonly ServerAddress[]): Promi
 };
 
 describe('the election port in ZooKeeper terms', () => {
-  it('a smaller id knocks: header, then closed; the larger one connects back and stays', async () => {
+  it('a smaller id sends its header and closes; the larger one connects back and stays connected', async () => {
     const servers = await addresses([1, 2]);
     const larger = await rawServer(servers[1].electionPort);
     const one = await run(servers[0], servers);
@@ -130,7 +130,7 @@ describe('the election port in ZooKeeper terms', () => {
     expect(toHex(back.received)).toBe(toHex(frame(vote(1))));
   });
 
-  it('a larger id answers a knock by closing it and connecting, to the address it knows', async () => {
+  it('a larger id closes the connection from a smaller one, and connects back to the address it knows', async () => {
     const servers = await addresses([1, 2]);
     const smaller = await rawServer(servers[0].electionPort);
     const two = await run(servers[1], servers);
@@ -146,7 +146,7 @@ describe('the election port in ZooKeeper terms', () => {
     );
   });
 
-  it('a new valid connection replaces the old one, without a word of a loss', async () => {
+  it('a new valid connection replaces the old one, without reporting a disconnect', async () => {
     const servers = await addresses([1, 2]);
     const one = await run(servers[0], servers);
     const header = encodeElectionHeader({ sid: 2, addresses: ['x:1'] });
@@ -159,7 +159,7 @@ describe('the election port in ZooKeeper terms', () => {
     expect(one.ups).toEqual(['2 up', '2 up']);
   });
 
-  it('a knock long after its link came up drops the link and makes a new one', async () => {
+  it('a connect-back request long after its link came up replaces the link', async () => {
     const servers = await addresses([1, 2]);
     const smaller = await rawServer(servers[0].electionPort);
     let ahead = 0;
@@ -182,7 +182,7 @@ describe('bad input on the election port', () => {
     ['our own id', encodeElectionHeader({ sid: 1, addresses: ['x:1'] })],
     ['a negative id', fromHex('ffffffffffff0000ffffffffffffffff0000000178')],
     ['another version', fromHex('fffffffffffffff0000000000000000200000001')],
-    ['an address without end', fromHex('ffffffffffff000000000000000000027fffffff')],
+    ['an oversized address', fromHex('ffffffffffff000000000000000000027fffffff')],
     ['an HTTP request', new TextEncoder().encode('GET / HTTP/1.1\r\n\r\n')],
   ])('closes a connection with %s', async (_what, bytes) => {
     const servers = await addresses([1, 2]);
@@ -198,7 +198,7 @@ describe('bad input on the election port', () => {
     await until(() => one.elections.length === 1);
   });
 
-  it('closes a connection that says nothing, and many of those keep nobody out', async () => {
+  it('closes a silent connection, and many of them block no member', async () => {
     const servers = await addresses([1, 2]);
     const one = await run(servers[0], servers, {}, { connectTimeout: 400 });
     const silent = await Promise.all(Array.from({ length: 200 }, () => rawConnect(servers[0].electionPort)));
@@ -212,7 +212,7 @@ describe('bad input on the election port', () => {
     ['00000000', 'an empty frame'],
     ['ffffffff', 'a negative frame'],
     ['00080001', 'an oversized frame'],
-  ])('closes the link of a member that sends %s, %s, and takes it again', async (hex) => {
+  ])('closes the link of a member that sends %s, %s, and accepts its reconnect', async (hex) => {
     const servers = await addresses([1, 2, 3]);
     const one = await run(servers[0], servers);
     const three = await run(servers[2], servers);
@@ -238,7 +238,7 @@ describe('bad input on the quorum port', () => {
     ['a negative length', fromHex(`00000003${zxid}80000000`)],
     ['a SNAP from a learner', fromHex(`0000000f${zxid}ffffffffffffffff`)],
     ['text', new TextEncoder().encode('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n')],
-  ])('closes a link with %s after what came before it', async (_what, bytes) => {
+  ])('closes a link with %s after delivering earlier packets', async (_what, bytes) => {
     const servers = await addresses([1]);
     const one = await run(servers[0], servers);
     const good = await rawConnect(servers[0].quorumPort);
@@ -253,7 +253,7 @@ describe('bad input on the quorum port', () => {
     await until(() => one.accepted.some((l) => l.got.length === 1 && l.ends.length === 0));
   });
 
-  it('lives through random bytes, resets and cuts at any place', async () => {
+  it('survives random bytes, resets and truncation at any offset', async () => {
     const servers = await addresses([1]);
     const one = await run(servers[0], servers);
     let seed = 99;
@@ -290,7 +290,7 @@ describe('links that end', () => {
     },
   );
 
-  it('an attempt to connect is given up in time', async () => {
+  it('a connection attempt times out', async () => {
     const servers = await addresses([1]);
     // A name that is never resolved stands for a host that never answers.
     const lookup: LookupFunction = () => {};
@@ -303,7 +303,7 @@ describe('links that end', () => {
     await until(() => one.ups.includes('2 down'));
   });
 
-  it('a slow reader is seen in `buffered`, keeps nobody waiting, and drains in the end', async () => {
+  it('a slow reader shows in `buffered`, blocks no other link, and eventually drains', async () => {
     const servers = await addresses([1, 2, 3]);
     const peer = await rawServer(servers[1].quorumPort);
     const one = await run(servers[0], servers);
@@ -341,7 +341,7 @@ describe('links that end', () => {
 });
 
 describe('a captured ZooKeeper leader', () => {
-  it('is understood through a real socket in odd chunks', async () => {
+  it('is decoded through a real socket in irregular chunks', async () => {
     const servers = await addresses([1, 2]);
     const peer = await rawServer(servers[1].quorumPort);
     const one = await run(servers[0], servers);
@@ -371,7 +371,7 @@ describe('ports', () => {
     expect(server.listening).toBe(true);
   });
 
-  it('a port that can be none is an error, not an exception', async () => {
+  it('an invalid port is an error, not an exception', async () => {
     const [server] = await addresses([1]);
     await expect(run({ ...server, electionPort: 70_000 }, [server])).rejects.toThrow(/70000/);
     const one = await run(server, [server, { ...server, id: 2, quorumPort: 70_000, electionPort: 70_000 }]);
@@ -382,7 +382,7 @@ describe('ports', () => {
 });
 
 describe('name resolution', () => {
-  it('a name that cannot be resolved is a failed attempt, and is tried again (ZOOKEEPER-3320, ZOOKEEPER-3756)', async () => {
+  it('a name that cannot be resolved is a failed attempt, and is retried (ZOOKEEPER-3320, ZOOKEEPER-3756)', async () => {
     const servers = await addresses([1, 2]);
     let broken = true;
     const lookup: LookupFunction = (host, options, callback) => {
@@ -438,7 +438,7 @@ describe('name resolution', () => {
     },
   );
 
-  it('an own name that stays unknown is an error of open', async () => {
+  it("open fails if the server's own name never resolves", async () => {
     const [server] = await addresses([1]);
     const lookup: LookupFunction = (_host, _options, callback) => callback(new Error('no such name'), '');
     await expect(
@@ -453,7 +453,7 @@ describe('name resolution', () => {
 });
 
 describe('a port that cannot be opened yet', () => {
-  it('a port in use is tried again, and the log says so once', async () => {
+  it('a port in use is retried, and logged once', async () => {
     const [server] = await addresses([1]);
     const taken = await rawServer(server.electionPort);
     const { lines, logger } = logOf();
@@ -468,7 +468,7 @@ describe('a port that cannot be opened yet', () => {
     ]);
   });
 
-  it('a name that leads to another machine at first is looked up again', async () => {
+  it('a name that resolves to another machine at first is looked up again', async () => {
     const [server] = await addresses([1]);
     let address = '203.0.113.1';
     const lookup = leadingTo(() => address);
@@ -480,7 +480,7 @@ describe('a port that cannot be opened yet', () => {
     await opening;
   });
 
-  it('a lookup of the own name that is never answered is logged and repeated', async () => {
+  it("a lookup of the server's own name that is never answered is logged and retried", async () => {
     const [server] = await addresses([1]);
     let isDown = true;
     const lookup: LookupFunction = (...args) => void (!isDown && leadingTo(() => '127.0.0.1')(...args));
@@ -507,8 +507,8 @@ describe('a port that cannot be opened yet', () => {
   });
 });
 
-describe('the log of an operator', () => {
-  it('tells at once of a server that cannot be reached, once a minute, and when it is back', async () => {
+describe('the log', () => {
+  it('reports an unreachable server immediately, then once a minute, and when it recovers', async () => {
     const servers = await addresses([1, 2]);
     const { lines, logger } = logOf();
     let ahead = 0;
@@ -528,7 +528,7 @@ describe('the log of an operator', () => {
     expect(lines.slice(3)).toEqual([expect.stringMatching('^warn Connection broken for id 1: .'), missing]);
   });
 
-  it('tells of a server that can be reached and does not connect back', async () => {
+  it('reports a reachable server that does not connect back', async () => {
     const servers = await addresses([1, 2]);
     const two = await rawServer(servers[1].electionPort);
     const { lines, logger } = logOf();
@@ -543,7 +543,7 @@ describe('the log of an operator', () => {
     expect(lines[0]).toMatch(/^warn Cannot open channel to 2 .*does not connect back/);
   });
 
-  it('tells of a leader whose quorum port cannot be reached, and when it can', async () => {
+  it('reports a leader whose quorum port is unreachable, and its recovery', async () => {
     const servers = await addresses([1, 2]);
     const { lines, logger } = logOf();
     const one = await run(servers[0], servers, {}, { logger });
@@ -572,7 +572,7 @@ describe('the log of an operator', () => {
     expect(lines).toEqual([]);
   });
 
-  it('has one line for a machine that says what no server says again and again', async () => {
+  it('has one line for a machine that repeatedly sends invalid data', async () => {
     const [server] = await addresses([1]);
     const { lines, logger } = logOf();
     await run(server, [server], {}, { logger });

@@ -138,7 +138,7 @@ describe('fixAcl', () => {
     expect(looks).toBeLessThan(4 * list.length);
   });
 
-  it('lets no identities grow a list without bounds', () => {
+  it('limits the growth of a list through expanded identities', () => {
     const own: Id[] = Array.from({ length: 10 }, (_, i) => ({ scheme: 'digest', id: `user${i}:x` }));
     const list = Array.from({ length: 1000 }, (_, perms) => acl('auth', '', perms));
     expect(fixAcl(list, own)).toHaveLength(10_000);

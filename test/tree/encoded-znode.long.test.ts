@@ -70,7 +70,7 @@ function fileOf(tree: ZnodeTree, source = tree.openSnapshot(), pieceBytes = 50_0
   return file;
 }
 
-test('znodes loaded from their bytes are those that come as records', () => {
+test('znodes loaded from bytes equal those loaded from records', () => {
   const file = fileOf(varied());
   const slow = load(file, false);
   const fast = load(file, true);
@@ -102,7 +102,7 @@ test('a tree that is expected to be large is the same, also after changes of its
 });
 
 test.each([700, 50_000])(
-  'znodes written from their bytes are those that leave as records, in pieces of %i bytes',
+  'znodes written from bytes equal those written from records, in chunks of %i bytes',
   (pieceBytes) => {
     const tree = new ZnodeTree();
     const { table } = tree;

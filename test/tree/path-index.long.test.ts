@@ -28,8 +28,8 @@ afterEach(() => vi.mocked(hashes.textHash).mockRestore());
 
 it.each([
   ['numbers at the end', (i: number) => `/app/node-${i}`],
-  ['what differs is in the middle', (i: number) => `/services/${(i * 2654435761).toString(16)}/config`],
-  ['of one letter, longer and longer', (i: number) => `/${'a'.repeat(i % 5000)}${i}`],
+  ['differences in the middle', (i: number) => `/services/${(i * 2654435761).toString(16)}/config`],
+  ['one letter repeated, with increasing length', (i: number) => `/${'a'.repeat(i % 5000)}${i}`],
   ['letters of every alphabet', (i: number) => `/${String.fromCharCode(0x20 + (i % 60_000))}/${i}`],
 ])('finds every path that was added and none that was removed: %s', (_what, pathOf) => {
   const { index, known, add, remove } = pair(5000);

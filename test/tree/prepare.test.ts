@@ -98,14 +98,14 @@ describe('checks of a write, the first failure wins', () => {
     expect(rig.tree.has('/by5')).toBe(false);
   });
 
-  it('refuses TTLs where they are off, permissions only where they are on', () => {
+  it('rejects TTLs if they are disabled, and checks permissions only if they are enabled', () => {
     const rig = furnished(new Rig({ extendedTypes: false, skipAcl: true }));
     expect(rig.err(ttl('/n', 5))).toBe(Err.unimplemented);
     expect(rig.err(create('/n', { flags: 5 }))).toBe(Err.unimplemented);
     expect(rig.err(set('/closed', 'x'))).toBe(0);
   });
 
-  it('lets identities in, and the super user everywhere', () => {
+  it('admits matching identities, and the super user everywhere', () => {
     const rig = furnished(new Rig({ aclRules: { superDigest: 'root:x', schemes: new Map() } }));
     expect(rig.err(set('/closed', 'x'), SERVER, [alice])).toBe(Err.noAuth);
     expect(rig.err(set('/closed', 'x'), SERVER, [alice, { scheme: 'digest', id: 'nobody:x' }])).toBe(0);
@@ -113,7 +113,7 @@ describe('checks of a write, the first failure wins', () => {
     expect(rig.err(set('/closed', 'x'), SERVER, [{ scheme: 'super', id: '' }])).toBe(0);
   });
 
-  it('bounds what one request may hold', () => {
+  it('limits the contents of one request', () => {
     const rig = furnished(new Rig({ maxData: 100 }));
     expect(rig.err(set('/a', 'x'.repeat(98)))).toBe(0);
     expect(rig.err(set('/a', 'x'.repeat(99)))).toBe(Err.badArguments);

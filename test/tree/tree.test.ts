@@ -150,7 +150,7 @@ describe('a replay', () => {
     expect(tree.exists('/')?.pzxid).toEqual(makeZxid(1, 3));
   });
 
-  it('does nothing and throws nothing for a transaction that makes no sense', () => {
+  it('ignores an inapplicable transaction without throwing', () => {
     const tree = new ZnodeTree({ digest: true });
     const before = { ...(dump(tree) as object), lastZxid: '' };
     const bad: TxnBody[] = [
@@ -222,7 +222,7 @@ describe('apply', () => {
     expect([...perms]).toEqual([31, 1]);
   });
 
-  it('notices a digest that differs, where the tree is exact', () => {
+  it('detects a digest mismatch, where the tree is exact', () => {
     const rig = new Rig();
     const wrong: string[] = [];
     rig.tree.onDigestMismatch = (zxid, expected, actual) => wrong.push(`${zxid.low} ${expected.equals(actual)}`);
@@ -260,7 +260,7 @@ describe('walks', () => {
     expect(seen).toEqual(['/', '/a', '/a/1', '/zookeeper', '/zookeeper/config', '/zookeeper/quota']);
   });
 
-  it('end when their top is deleted, and cost nothing once closed', () => {
+  it('end when their root is deleted, and cost nothing once closed', () => {
     const rig = grown();
     const walk = rig.tree.walk('/b');
     expect(walk.next().value?.[0]).toBe('/b');
@@ -287,7 +287,7 @@ const load = (records: ZnodeRecord[], acls: { key: number; acl: typeof OPEN_ACL 
 };
 
 describe('snapshots', () => {
-  it('carry the whole tree over', () => {
+  it('round-trip the whole tree', () => {
     const rig = new Rig();
     const id = rig.open(1);
     rig.run(create('/a', { acl: READ_ACL }));
@@ -347,7 +347,7 @@ describe('snapshots', () => {
   });
 });
 
-describe('snapshots from elsewhere', () => {
+describe('foreign snapshots', () => {
   it('that are not valid trees are refused', () => {
     expect(() => load([record('/a')])).toThrow(InvalidTreeError);
     expect(() => load([record(''), record('/a/b')])).toThrow(/\/a\/b/);

@@ -8,7 +8,7 @@ import { text } from './support.ts';
 const ZERO = makeZxid(0, 0);
 
 describe('ZnodeTable', () => {
-  it('uses slots again, cleared, over many pages', () => {
+  it('clears and reuses slots across many pages', () => {
     const table = new ZnodeTable();
     const root = table.insert('', 0, null);
     for (let i = 0; i < 10_000; i++) table.set(table.insert(`/n${i}`, root, text(`${i}`)), 0, i + 1);
@@ -29,7 +29,7 @@ describe('ZnodeTable', () => {
     expect(table.childNames(root)).toHaveLength(10_000);
   });
 
-  it('finds parents while znodes come and go', () => {
+  it('finds parents while znodes are created and deleted', () => {
     const table = new ZnodeTable();
     const root = table.insert('', 0, null);
     const a = table.insert('/a', root, null);
@@ -55,7 +55,7 @@ describe('ZnodeTable', () => {
     expect([table.size, table.data(a), table.get(root, CHILDREN), table.bytes]).toEqual([2, '1', 1, 3]);
   });
 
-  it('counts what paths and data take', () => {
+  it('tracks the size of paths and data', () => {
     const table = new ZnodeTable();
     const root = table.insert('', 0, null);
     const a = table.insert('/a', root, text('123'));
@@ -69,7 +69,7 @@ describe('ZnodeTable', () => {
     expect(table.bytes).toBe(2);
   });
 
-  it('keeps the list of children whole when its first, last and middle go', () => {
+  it('keeps the list of children intact when its first, last and middle entries are deleted', () => {
     for (const order of ['abc', 'acb', 'bac', 'bca', 'cab', 'cba']) {
       const table = new ZnodeTable();
       const root = table.insert('', 0, null);
@@ -125,7 +125,7 @@ describe('rows', () => {
     expect(joined(0, -1)).toBe(2 ** 32 - 1);
   });
 
-  it('tell the kinds of owner apart', () => {
+  it('distinguish the kinds of owner', () => {
     const kinds = [
       [0, 0],
       [0x01000000, 5],

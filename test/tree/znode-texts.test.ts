@@ -69,7 +69,7 @@ describe('Slabs', () => {
     expect(memory.size).toBeLessThan(4 + 2 + 4);
   });
 
-  it('keep blocks apart', () => {
+  it('do not overlap blocks', () => {
     const slabs = new Slabs();
     const random = mulberry(5);
     const taken = new Map<number, number>();

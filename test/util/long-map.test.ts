@@ -2,7 +2,7 @@ import Long from 'long';
 import { expect, test } from 'vitest';
 import { LongMap } from '../../src/util/long-map.ts';
 
-test.each([0, 7])('a look-up of the high half %i shows every change since the last one', (high) => {
+test.each([0, 7])('a lookup of the high half %i shows every change since the last one', (high) => {
   const map = new LongMap<string>();
   const [key, other] = [high, 9].map((half) => new Long(1, half, true));
   const changes = [

@@ -12,7 +12,7 @@ function plainAdler(bytes: Uint8Array, seed: number): number {
 }
 
 describe('Adler-32', () => {
-  it('is the sum of the definition, for every length and at the limits of 32 bits', () => {
+  it('matches the definition, for every length and at the limits of 32 bits', () => {
     const high = new Uint8Array(20_000).fill(255);
     const mixed = Uint8Array.from({ length: 20_000 }, (_, i) => (i * 131 + (i >> 3)) & 255);
     for (const bytes of [high, mixed]) {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ByteBlocks } from '../../src/wire/byte-blocks.ts';
 
-it('makes copies that outlast their sources, across blocks and from views in turns', () => {
+it('makes copies that outlast their sources, across blocks and from alternating views', () => {
   const memory = Buffer.from(Array.from({ length: 100_000 }, (_, i) => i % 251));
   const sources = [memory.subarray(7), new Uint8Array(memory.buffer, 1000), Buffer.from(memory).reverse()];
   const blocks = new ByteBlocks();

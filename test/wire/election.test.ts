@@ -34,7 +34,7 @@ const streams = vectorFiles('election').flatMap((file) => {
 });
 
 describe('captured election connections', () => {
-  it('are there', () => expect(streams.length).toBeGreaterThan(30));
+  it('exist', () => expect(streams.length).toBeGreaterThan(30));
 
   it.each(streams)('$name decodes and encodes to the same bytes', ({ rows }) => {
     const bytes = concat(rows.map((row) => fromHex(row.frame)));
@@ -66,7 +66,7 @@ describe('captured election connections', () => {
 describe('header', () => {
   const read = (hex: string) => decode(fromHex(hex), 'fast', 1, true).header;
 
-  it('takes one address, several, and the old form', () => {
+  it('accepts one address, several, and the old form', () => {
     for (const header of [
       { sid: 3, addresses: ['127.0.0.1:3888'] },
       { sid: 255, addresses: ['[::1]:3888', 'host.example:3889'] },
@@ -103,7 +103,7 @@ describe('messages', () => {
     config: null,
   };
 
-  it('carries the legacy bodies of 28 and 40 bytes', () => {
+  it('round-trips the legacy bodies of 28 and 40 bytes', () => {
     const forms: [Notification, number][] = [
       [legacy, 28],
       [{ ...legacy, peerEpoch: 6 }, 40],
@@ -115,7 +115,7 @@ describe('messages', () => {
     }
   });
 
-  it('carries the values of a server without a vote', () => {
+  it('round-trips the values of a server without a vote', () => {
     const m: Notification = {
       ...legacy,
       state: 3,
@@ -129,7 +129,7 @@ describe('messages', () => {
     expect(decode(encode([m])).messages).toEqual([m]);
   });
 
-  it('carries the basic election, where 28 bytes are a response', () => {
+  it('round-trips the basic election, where 28 bytes are a response', () => {
     const messages: ElectionMessage[] = [
       { kind: 'voteRequest', xid: -17 },
       { kind: 'voteResponse', xid: -17, id: 3, leader: 2, zxid: makeZxid(9, 0xffffffff) },

@@ -20,7 +20,7 @@ test.each(['peers-good-election', 'peers-good-quorum', 'peers-bad-password-elect
   },
 );
 
-test('another packet is left for others to read', () => {
+test('a packet of another type is not consumed', () => {
   const bytes = Buffer.from('0000000b00000000000000000000001400000000', 'hex');
   const reader = new JuteReader(bytes, 0, bytes.length);
   expect([readAuthPacket(reader), reader.pos, startsAuthentication(bytes)]).toEqual([null, 0, false]);

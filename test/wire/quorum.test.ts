@@ -138,9 +138,9 @@ const node = (path: string, data: string): ZnodeRecord => ({
   pzxid: makeZxid(1, 3),
 });
 
-describe('what captures do not hold', () => {
+describe('cases that the captures lack', () => {
   it.each([{}, { znodes: 5001 }])(
-    'carries a snapshot of many nodes in any chunks and goes on behind it: %o',
+    'round-trips a snapshot of many nodes in any chunks and continues after it: %o',
     (size) => {
       const nodes = [node('', ''), ...Array.from({ length: 5000 }, (_, i) => node(`/n${i}`, 'x'.repeat(i % 50)))];
       const head = {
@@ -164,7 +164,7 @@ describe('what captures do not hold', () => {
     },
   );
 
-  it('takes the short forms of LearnerInfo', () => {
+  it('accepts the short forms of LearnerInfo', () => {
     const packet = (length: number): QuorumMessage => {
       const w = new JuteWriter();
       w.int(11);
@@ -180,7 +180,7 @@ describe('what captures do not hold', () => {
     expect(packet(-1)).toEqual({ ...common, serverId: -1, protocolVersion: 1, configVersion: ZXID_NONE });
   });
 
-  it('takes a NEWLEADER without data', () => {
+  it('accepts a NEWLEADER without data', () => {
     const m: QuorumMessage = { type: Packet.NEWLEADER, zxid: makeZxid(3, 0), config: null };
     expect(decode('learner', encode([m]))).toEqual([m]);
   });
@@ -235,7 +235,7 @@ describe('large input', () => {
   });
 });
 
-describe('bad bytes', () => {
+describe('malformed input', () => {
   const bad = (side: 'leader' | 'learner', hex: string, maxPacket = MAX) =>
     expect(() => decode(side, fromHex(hex), undefined, maxPacket)).toThrow(JuteError);
   const zxid = '0000000100000001';
@@ -248,7 +248,7 @@ describe('bad bytes', () => {
     bad('leader', `00000003${zxid}fffffffffffffff0`);
   });
 
-  it('refuses a packet above the limit before its data has come', () => {
+  it('refuses a packet above the limit before its data has arrived', () => {
     bad('learner', `00000002${zxid}00000401`, 1024);
     expect(decode('learner', fromHex(`00000002${zxid}00000400`), undefined, 1024)).toEqual([]);
   });

@@ -124,11 +124,11 @@ describe('a snapshot file', () => {
   const source = () => new SampleSource(makeZxid(2, 5), 300, 100);
   const file = write(source());
 
-  it('is the same whatever the size of its pieces', () => {
+  it('is the same whatever the size of its chunks', () => {
     for (const size of [1, 1000, 1 << 20]) expect(Buffer.compare(write(source(), size), file)).toBe(0);
   });
 
-  it('comes in pieces near the size asked for', () => {
+  it('is written in chunks near the requested size', () => {
     const writer = new SnapshotFileWriter(source(), 5000);
     const sizes: number[] = [];
     for (let piece = writer.next(); piece !== null; piece = writer.next()) sizes.push(piece.length);

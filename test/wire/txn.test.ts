@@ -61,7 +61,7 @@ function bytesOf(txn: Txn): Uint8Array {
 }
 
 describe('transactions', () => {
-  it.each(bodies)('type $type survives, with and without a digest', (body) => {
+  it.each(bodies)('type $type round-trips, with and without a digest', (body) => {
     for (const d of [null, digest]) {
       const txn: Txn = { header: header(body.type), body, digest: d };
       expect(decodeTxn(bytesOf(txn))).toEqual(txn);
@@ -145,7 +145,7 @@ function bodyOf(record: WriteRequest): Uint8Array {
 }
 
 describe('request bodies', () => {
-  it.each(requests)('operation $op survives', (record) => {
+  it.each(requests)('operation $op round-trips', (record) => {
     expect(decodeRequestBody(record.op, bodyOf(record))).toEqual(record);
   });
 

@@ -132,7 +132,7 @@ describe('fast election: other rounds, other states', () => {
     expect(e.hear(3, vote(LOOKING, 1, { electionEpoch: 9 })).wait(20).leader).toBe(1);
   });
 
-  it('answers a lower round and takes nothing from it', () => {
+  it('answers a lower round and ignores its vote', () => {
     const e = new Fast({}, [2, 3], 4);
     e.effects();
     e.hear(2, vote(LOOKING, 2, { electionEpoch: 2 }));
@@ -145,7 +145,7 @@ describe('fast election: other rounds, other states', () => {
     ['a vote for an observer', 2, vote(LOOKING, 4)],
     ['the vote of a non-voter', 2, vote(LOOKING, NON_VOTER, { peerEpoch: NON_VOTER })],
     ['a vote without an epoch', 2, vote(LOOKING, 3, { peerEpoch: undefined })],
-    ['what an observing server says', 2, vote(OBSERVING, 3)],
+    ['a message from an observing server', 2, vote(OBSERVING, 3)],
     [
       'a message of the basic election',
       2,
@@ -158,7 +158,7 @@ describe('fast election: other rounds, other states', () => {
     expect(e.hear(3, vote(LOOKING, 3)).leader).toBeUndefined();
   });
 
-  it('answers an observer that looks', () => {
+  it('answers a LOOKING observer', () => {
     const e = new Fast({ observers: [4] }, [2, 3, 4]);
     e.effects();
     e.hear(4, vote(LOOKING, NON_VOTER, { peerEpoch: NON_VOTER }));

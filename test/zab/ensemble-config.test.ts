@@ -68,7 +68,7 @@ describe('the configuration that a server knows', () => {
       [4, 1, 2, 3],
     ],
     ['one without a role', `${at(4, 'x:1:2')}\n${theirs('100000000')}`, [1, 2, 3, 4], [4, 1, 2, 3]],
-    ['a server less', theirs('100000000').replace(/server\.3.*\n/, ''), [1, 2], [1, 2]],
+    ['one server fewer', theirs('100000000').replace(/server\.3.*\n/, ''), [1, 2], [1, 2]],
     ['groups', `${theirs('100000000')}\ngroup.1=1:2:3\nweight.1=2`, [1, 2, 3], [1, 2, 3]],
   ])('has a different membership: %s', (_name, text, voters, all) => {
     const config = new EnsembleConfig(1, servers);
@@ -87,11 +87,11 @@ describe('the configuration that a server knows', () => {
 
 describe('a configuration of an ensemble', () => {
   it.each([
-    ['with a line that is none', `${at(4, 'h:1')}\n${theirs('100000000')}`],
+    ['with a malformed line', `${at(4, 'h:1')}\n${theirs('100000000')}`],
     ['in which one voter is not in any group', `${theirs('100000000')}\ngroup.1=1:2`],
     ['without a voter', theirs('100000000').replaceAll('participant', 'observer')],
     [
-      'with more voters than can be',
+      'with too many voters',
       `${Array.from({ length: 40 }, (_, i) => at(i + 4, 'h:1:2')).join('\n')}\n${theirs('100000000')}`,
     ],
   ])('is unusable %s', (_name, text) => {
@@ -352,7 +352,7 @@ describe('a server among other members', () => {
 describe('a committed reconfiguration', () => {
   it.each([
     ['another server joins or leaves', 2, without(3, '100000005')],
-    ['nobody names a leader, and the old one still votes at the same address', null, without(3, '100000005')],
+    ['no leader is designated, and the old one still votes at the same address', null, without(3, '100000005')],
     ['it is removed itself: it follows without a vote', 2, without(1, '100000005')],
   ])('keeps its connections when %s', (_name, named, text) => {
     const looking = following();

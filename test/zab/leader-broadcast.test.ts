@@ -275,7 +275,7 @@ describe('SYNC (ZOOKEEPER-1675, ZOOKEEPER-2136)', () => {
     expect(o.effects()).toEqual(['synced 7']);
   });
 
-  it('of many shares the rounds of PINGs', () => {
+  it('from many callers shares PING rounds', () => {
     for (let i = 1; i <= 5; i++) e.leader.request(request(SYNC, i), null);
     expect(e.effects()).toEqual(['a <- PING 1.0']);
     e.pong('a');
@@ -330,8 +330,8 @@ describe('SYNC of a learner', () => {
   });
 });
 
-describe('the end of a leader', () => {
-  it('comes when a quorum of followers is gone or silent', () => {
+describe("a leader's resignation", () => {
+  it('happens when a quorum of followers is gone or silent', () => {
     e = new Ensemble().establish();
     e.leader.closed(e.link('a'));
     e.ctx.now += 50;
@@ -344,7 +344,7 @@ describe('the end of a leader', () => {
     expect(silent.ctx.left).toContain('quorum');
   });
 
-  it('does not come while a quorum answers, nor does an observer keep it', () => {
+  it('does not happen while a quorum responds, and an observer does not prevent it', () => {
     e = new Ensemble({ observers: [4] }).establish();
     e.join('o', 4, ZXID_NONE, 0, true).ack('o');
     for (let i = 0; i < 20; i++) {
@@ -358,7 +358,7 @@ describe('the end of a leader', () => {
     expect(e.ctx.left).not.toBeNull();
   });
 
-  it('comes when no server follows within initLimit, or voters have moved on to a later election (ZOOKEEPER-3109)', () => {
+  it('happens when no server follows within initLimit, or voters have moved on to a later election (ZOOKEEPER-3109)', () => {
     e = new Ensemble();
     e.ctx.now += 1001;
     e.leader.tick();
@@ -371,7 +371,7 @@ describe('the end of a leader', () => {
     expect(followed.ctx.left).toBeNull();
   });
 
-  it('comes with the last counter: the request that would get 0xffffffff is not accepted (ZOOKEEPER-1277, ZOOKEEPER-2789, ZOOKEEPER-4883)', () => {
+  it('happens at the last counter: the request that would get 0xffffffff is not accepted (ZOOKEEPER-1277, ZOOKEEPER-2789, ZOOKEEPER-4883)', () => {
     const single = new Ensemble({ voters: [1] });
     single.disk();
     single.disk();

@@ -35,7 +35,7 @@ beforeEach(() => {
   expect(start(2)).toEqual(['o4 <- INFORM 1.1', 'o5 <- INFORM 1.1']);
 });
 
-it('sends the commits of a pause together at its end, and the first one after a quiet time at once', () => {
+it('sends the commits of a pause together at its end, and the first one after an idle period at once', () => {
   expect([...commit(), ...commit(), ...advance(3)]).toEqual([]);
   expect(e.leader.deadline).toBe(e.ctx.now + 1);
   expect(advance(1)).toEqual(['o4 <- INFORM 1.2', 'o4 <- INFORM 1.3', 'o5 <- INFORM 1.2', 'o5 <- INFORM 1.3']);

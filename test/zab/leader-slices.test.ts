@@ -39,7 +39,7 @@ test('a DIFF is sent in slices, followed by what is committed meanwhile, and NEW
   expect(next()).toEqual([...pairs(6), 'NEWLEADER 1.0']);
 });
 
-test('so are the messages that waited for a snapshot', () => {
+test('messages queued during a snapshot are sent in slices', () => {
   e.join('b', 3, z(1, 0));
   commit(3);
   expect(sent()).toEqual(['LEADERINFO 1.0', 'SNAP 0.0']);
@@ -48,7 +48,7 @@ test('so are the messages that waited for a snapshot', () => {
   expect(next()).toEqual([...pairs(3), 'NEWLEADER 1.0']);
 });
 
-test('so are the COMMITs that waited for UPTODATE', () => {
+test('COMMITs queued until UPTODATE are sent in slices', () => {
   e.join('b', 3);
   commit(5);
   sent();

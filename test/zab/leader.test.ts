@@ -14,7 +14,7 @@ describe('discovery', () => {
     e = new Ensemble({ observers: [4, 5, 6], acceptedEpoch: 3, committed: [z(2, 1)], currentEpoch: 2 });
   });
 
-  it('proposes an epoch after every accepted one, and says so only when that is durable', () => {
+  it('proposes an epoch after every accepted one, and announces it only when that is durable', () => {
     e.info('a', 2, 7);
     expect(e.effects()).toEqual(['acceptedEpoch 8', 'a <- LEADERINFO 8.0']);
   });
@@ -50,8 +50,8 @@ describe('discovery', () => {
     ['an observer that calls itself a follower', { serverId: 4 }],
     ['an old protocol', { protocolVersion: 0 }],
     ['a newer configuration', { configVersion: z(0, 1) }],
-    ['an epoch after which there is none', { zxid: z(MAX_EPOCH, 0) }],
-    ['an epoch that nobody can have reached', { zxid: z(0x200000, 0) }],
+    ['the highest possible epoch', { zxid: z(MAX_EPOCH, 0) }],
+    ['an implausibly high epoch', { zxid: z(0x200000, 0) }],
   ])('refuses %s, without affecting other learners', (_name, odd) => {
     const message = {
       type: Packet.FOLLOWERINFO,
@@ -95,7 +95,7 @@ describe('links during discovery', () => {
       (ens: Ensemble) =>
         ens.leader.message(ens.link('x'), { type: Packet.REVALIDATE, sessionId: ZXID_NONE, timeout: 1 }),
     ],
-  ])('closes only the link that brings %s', (_name, act) => {
+  ])('closes only the link that sends %s', (_name, act) => {
     e.info('a', 2).disk().effects();
     act(e);
     expect(e.effects().filter((line) => line.startsWith('close'))).toEqual(['close x']);
@@ -183,7 +183,7 @@ describe('the acknowledgements of the epoch', () => {
 });
 
 describe('NEWLEADER', () => {
-  it('is won with a quorum of ACKs, our own only when currentEpoch and the log are durable; then everything is committed', () => {
+  it('completes with a quorum of ACKs, our own only when currentEpoch and the log are durable; then everything is committed', () => {
     e = new Ensemble({ committed: [z(1, 1)], tail: [z(1, 2)] });
     e.info('a', 2).disk().ackEpoch('a', z(1, 2), 1);
     e.effects();
@@ -195,7 +195,7 @@ describe('NEWLEADER', () => {
     expect(e.leader.lastProposed).toEqual(z(1, 0));
   });
 
-  it('is won by the others alone', () => {
+  it("can complete without the leader's own ACK", () => {
     e = new Ensemble();
     e.info('a', 2).info('b', 3).disk().ackEpoch('a').ackEpoch('b').ack('a');
     expect(e.leader.serving).toBe(false);
@@ -203,7 +203,7 @@ describe('NEWLEADER', () => {
     expect(e.leader.serving).toBe(true);
   });
 
-  it('of an early ACK of a proposal does not end anything, nor does that ACK count (ZOOKEEPER-4685)', () => {
+  it('must be acknowledged before the ACK of a proposal counts, and an early ACK is harmless (ZOOKEEPER-4685)', () => {
     e = new Ensemble().establish();
     e.leader.request(request(WRITE), null);
     e.join('b', 3);

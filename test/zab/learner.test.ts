@@ -92,7 +92,7 @@ describe('discovery', () => {
     ['COMMIT before the sync', [leaderInfo(5), commit(z(1, 1))]],
     ['COMMIT of what was not sent', [leaderInfo(5), diff(ZXID_NONE), commit(z(1, 1))]],
     ['a gap (ZOOKEEPER-4925)', [leaderInfo(5), diff(z(1, 3)), proposal(z(1, 1)), proposal(z(1, 3))]],
-    ['a gap behind a snapshot', [leaderInfo(5), ...snap(z(1, 3)), proposal(z(1, 5))]],
+    ['a gap after a snapshot', [leaderInfo(5), ...snap(z(1, 3)), proposal(z(1, 5))]],
     [
       'the end of a snapshot that never began',
       [leaderInfo(5), diff(ZXID_NONE), { type: Packet.SNAPSHOT_END } as QuorumMessage],
@@ -100,7 +100,7 @@ describe('discovery', () => {
     ['NEWLEADER inside a snapshot', [leaderInfo(5), ...snap(z(1, 3)).slice(0, 3), newLeader(5)]],
     ['a proposal inside a snapshot', [leaderInfo(5), ...snap(z(1, 3)).slice(0, 3), proposal(z(1, 4))]],
     [
-      'SYNC that nobody asked for',
+      'an unsolicited SYNC',
       [leaderInfo(5), diff(ZXID_NONE), newLeader(5), upToDate, { type: Packet.SYNC, zxid: ZXID_NONE } as QuorumMessage],
     ],
     [
@@ -142,7 +142,7 @@ describe('stale and invalid input', () => {
     expect(rig.ctx.effects()).toEqual(['close M']);
   });
 
-  it('does not listen to another link', () => {
+  it('ignores messages from another link', () => {
     rig = new Rig();
     rig.ctx.effects();
     rig.learner.message(new FakeLink('other'), leaderInfo(5));
@@ -197,7 +197,7 @@ describe('NEWLEADER', () => {
     expect(rig.get(upToDate, commit(z(5, 1)), commit(z(5, 2)), commit(z(5, 1))).at(-1)).toBe('commit 5.1 5.2');
   });
 
-  it('of an earlier tail that the leader has too does not log it again', () => {
+  it('does not log an earlier tail again if the leader has it too', () => {
     rig = new Rig({ committed: [z(1, 1)], tail: [z(1, 2), z(1, 3)] }).discover(5);
     expect(rig.get(diff(z(1, 3)), newLeader(5))).toEqual(['currentEpoch 5', 'L <- durable ACK 5.0']);
     expect(rig.get(upToDate)).toEqual(['L <- durable ACK 5.0', 'commit 1.2 1.3']);
@@ -215,7 +215,7 @@ describe('NEWLEADER', () => {
   });
 });
 
-describe('a link that dies inside the sync', () => {
+describe('a link that fails during the sync', () => {
   const resume = (after: Rig, leader: number) => {
     after.ctx.left = null;
     const learner = new Follower(after.ctx, leader);
@@ -471,7 +471,7 @@ describe('broadcast', () => {
 });
 
 describe('connecting', () => {
-  it('does not take requests before UPTODATE', () => {
+  it('does not accept requests before UPTODATE', () => {
     rig = new Rig().discover(5);
     rig.get(diff(ZXID_NONE), newLeader(5));
     expect(rig.learner.request(request(5))).toBe(false);

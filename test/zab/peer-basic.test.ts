@@ -53,7 +53,7 @@ describe('the response of a server that has voted', () => {
     expect([rig.answerTo(2)?.leader, rig.answerTo(3)?.leader]).toEqual([3, 3]);
   });
 
-  it('does not name the leader that it has followed to that leader itself, which looks again', () => {
+  it('does not name the leader that it has followed to that leader itself, which is LOOKING again', () => {
     const rig = new Rig().follow3();
     const link = new FakeLink('leader');
     rig.peer.dialled(link);

@@ -185,7 +185,7 @@ describe('quorums', () => {
     [[4, 6], true],
     [[4, 7], false],
     [[1, 2, 3, 5, 7], false],
-  ])('of groups with weights: %o is one: %s', (ids, expected) => {
+  ])('of groups with weights: %o is a quorum: %s', (ids, expected) => {
     expect(groups.isQuorum(setOf(groups, ids))).toBe(expected);
   });
 
@@ -250,7 +250,7 @@ describe('the history', () => {
     expect([history.lastCommitted, history.lastLogged, history.tail.length]).toEqual([z(1, 2), z(1, 3), 1]);
   });
 
-  it('refuses a gap and a repetition (ZOOKEEPER-2846, ZOOKEEPER-4925)', () => {
+  it('refuses a gap and a duplicate (ZOOKEEPER-2846, ZOOKEEPER-4925)', () => {
     const history = historyOf([z(1, 1)], { tail: [z(1, 2)] });
     for (const bad of [z(1, 2), z(1, 4), z(2, 2), z(1, 1)]) {
       expect(history.canAppend(entry(bad))).toBe(false);
@@ -314,7 +314,7 @@ describe('Fifo', () => {
     expect([fifo.length, fifo.shift(), fifo.peek()]).toEqual([0, undefined, undefined]);
   });
 
-  it('truncates to nothing in the middle of its life and goes on', () => {
+  it('remains usable after it is truncated to empty', () => {
     const fifo = new Fifo<number>();
     for (let i = 0; i < 5; i++) fifo.push(i);
     fifo.shift();

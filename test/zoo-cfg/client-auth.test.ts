@@ -97,7 +97,7 @@ test.each<[what: string, lines: readonly string[], jaas: string | undefined, mes
     'Other { };',
     'section Server is missing',
   ],
-  ['a module that is not there', ['authProvider.token=/none.js'], undefined, 'authProvider.token=/none.js: '],
+  ['a missing module', ['authProvider.token=/none.js'], undefined, 'authProvider.token=/none.js: '],
 ])('%s is rejected', async (_, lines, jaas, message) => {
   await expect(read(lines, jaas)).rejects.toMatchObject({
     code: 'BAD_OPTIONS',

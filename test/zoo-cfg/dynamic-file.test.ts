@@ -85,7 +85,7 @@ test('the client port is left to the line of this server, if that has one', asyn
   }
 });
 
-test('server lines give way to a dynamic file, and what they implied stays', async () => {
+test('server lines are replaced by a dynamic file, and what they implied is preserved', async () => {
   const file = join(folder, 'zoo.cfg');
   writeFileSync(join(folder, 'myid'), '1');
   writeFileSync(file, `server.1=a:1:2;2181;2281\n# kept\nserver.2=b:1:2\ngroup.1=1:2\nweight.1=1\ndataDir=${folder}\n`);
@@ -124,13 +124,9 @@ test.each([
     (path: string) => `${path.slice(0, 6)}\\\n    ${path.slice(6, 9)}\\\n  ${path.slice(9)}`,
     '\n',
   ],
-  [
-    'over several lines that end as on Windows',
-    (path: string) => `${path.slice(0, 6)}\\\r\n    ${path.slice(6)}`,
-    '\r\n',
-  ],
-  ['in a file whose lines end as on Windows', (path: string) => path, '\r\n'],
-  ['in a file of an old Macintosh', (path: string) => path, '\r'],
+  ['over several lines with CRLF endings', (path: string) => `${path.slice(0, 6)}\\\r\n    ${path.slice(6)}`, '\r\n'],
+  ['in a file with CRLF line endings', (path: string) => path, '\r\n'],
+  ['in a file with CR line endings', (path: string) => path, '\r'],
 ])('the name of the dynamic file %s is replaced as a whole', async (_, written, end) => {
   const file = join(folder, 'zoo.cfg');
   const dynamic = join(folder, 'members');

@@ -23,13 +23,13 @@ const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 const utf32 = (text: string): Buffer => Buffer.from(Uint32Array.from(text, (letter) => letter.codePointAt(0)!).buffer);
 const UNICODE: Record<string, (text: string) => Buffer> = {
   'UTF-8': (text) => Buffer.from(text),
-  'UTF-8 with a mark': (text) => Buffer.from(`\ufeff${text}`),
+  'UTF-8 with a BOM': (text) => Buffer.from(`\ufeff${text}`),
   'UTF-16LE': utf16,
-  'UTF-16LE with a mark': (text) => utf16(`\ufeff${text}`),
+  'UTF-16LE with a BOM': (text) => utf16(`\ufeff${text}`),
   'UTF-16BE': (text) => utf16(text).swap16(),
-  'UTF-16BE with a mark': (text) => utf16(`\ufeff${text}`).swap16(),
-  'UTF-32LE with a mark': (text) => utf32(`\ufeff${text}`),
-  'UTF-32BE with a mark': (text) => utf32(`\ufeff${text}`).swap32(),
+  'UTF-16BE with a BOM': (text) => utf16(`\ufeff${text}`).swap16(),
+  'UTF-32LE with a BOM': (text) => utf32(`\ufeff${text}`),
+  'UTF-32BE with a BOM': (text) => utf32(`\ufeff${text}`).swap32(),
 };
 const windows = (text: string): Buffer => Buffer.from(text.replaceAll('€', '\x80'), 'latin1');
 const jaas = (password: string): string =>
@@ -82,7 +82,7 @@ test('a password whose reading has changed is named, but not shown', async () =>
   expect(said).not.toContain('süß');
 });
 
-test('a password can include the mark of its file, and a wrong one names the encoding', () => {
+test('a password can include the byte-order mark of its file, and a wrong one names the encoding', () => {
   expect(withPasswordIn(Buffer.from('\ufeffpw\n'), opensWith('\ufeffpw'))).toBe('open');
   expect(() => withPasswordIn(utf16('pw'), opensWith('other'))).toThrow('read as UTF-16');
 });

@@ -14,7 +14,7 @@ import { parseZooCfg } from '../../src/zoo-cfg/zoo-cfg.ts';
 const textOf = (name: string): string => readFileSync(new URL(`files/${name}.cfg`, import.meta.url), 'latin1');
 const read = (name: string, myid?: string) => parseZooCfg(textOf(name), { myid });
 
-describe('server numbers', () => {
+describe('server ids', () => {
   test.each([
     ['numbered-from-0', '0', [0, 1, 2]],
     ['numbered-from-1001', '1257', [1001, 1002, 1003, 1257]],
@@ -25,7 +25,7 @@ describe('server numbers', () => {
     expect(createEnsembleNode(options).id).toBe(Number(myid));
   });
 
-  test('a standalone server may have another number than its only line', () => {
+  test('a standalone server may have a different id than its only server line', () => {
     const { options, warnings } = parseZooCfg(
       'dataDir=/d\nclientPort=1\nautopurge.purgeInterval=1\nserver.0=h:1:2;2181',
       { myid: '7' },
@@ -35,7 +35,7 @@ describe('server numbers', () => {
   });
 });
 
-test('values that mean something else than their writer thinks', () => {
+test('values that do not mean what they appear to', () => {
   const { options, warnings } = read('meant-otherwise');
   // Minutes came with 3.10; before, ZooKeeper refused them.
   expect(options).toMatchObject({ skipAcl: false, extendedTypes: false, maxClientCnxns: 0, minSessionTimeout: 1 });
@@ -61,7 +61,7 @@ test('a lone server with standaloneEnabled=false', () => {
   expect(read('lone-leader', '1').options).toMatchObject({ id: 1, standalone: false, clientPort: 2181 });
 });
 
-test('server lines with a port for clients with TLS', () => {
+test('server lines with a secure client port', () => {
   const { options, warnings } = read('second-client-part', '1');
   expect(options.servers.map(({ client }) => client?.port)).toEqual([2181, 2181, undefined]);
   expect([options.clientPort, warnings]).toEqual([2181, []]);
@@ -83,10 +83,10 @@ describe('files as Windows saves them', () => {
   const forms: [string, (text: string) => Buffer, string | null][] = [
     ['a byte-order mark', (text) => Buffer.from(`\ufeff${text}`, 'utf8'), 'UTF-8 with a byte-order mark'],
     ['PowerShell’s UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le'), 'UTF-16'],
-    ['UTF-16 the other way round', (text) => swapped(`\ufeff${text}`), 'UTF-16'],
-    ['UTF-16 without a mark', (text) => Buffer.from(text, 'utf16le'), 'UTF-16'],
-    ['UTF-16 the other way round, without a mark', (text) => swapped(text), 'UTF-16'],
-    ['lines that end as on Windows', (text) => Buffer.from(text, 'latin1'), null],
+    ['UTF-16BE', (text) => swapped(`\ufeff${text}`), 'UTF-16'],
+    ['UTF-16 without a BOM', (text) => Buffer.from(text, 'utf16le'), 'UTF-16'],
+    ['UTF-16BE without a BOM', (text) => swapped(text), 'UTF-16'],
+    ['CRLF line endings', (text) => Buffer.from(text, 'latin1'), null],
   ];
 
   test.each(forms)('%s', async (_, encoded, form) => {

@@ -95,18 +95,18 @@ const file = (line: string): string => {
 };
 const warningsOf = (line: string): string[] => parseZooCfg(file(line), { myid: '1' }).warnings;
 
-test.each(words(TAKEN))('%s is taken', (line) => {
+test.each(words(TAKEN))('%s is accepted', (line) => {
   expect(warningsOf(line)).toEqual([]);
 });
 
-test.each(words(WARNED))('%s is warned of', (line) => {
+test.each(words(WARNED))('%s causes a warning', (line) => {
   const warnings = warningsOf(line);
   expect(warnings).toHaveLength(1);
   expect(warnings[0]).toContain(line);
   expect(warnings[0]).not.toContain('unknown');
 });
 
-test.each(words(SECRET))('%s is warned of without its value', (line) => {
+test.each(words(SECRET))('%s causes a warning that omits its value', (line) => {
   const [warning, ...more] = warningsOf(line);
   expect(more).toEqual([]);
   expect(warning).toContain(`${line.slice(0, line.indexOf('='))}=(not shown) has no effect: `);
@@ -123,6 +123,6 @@ test.each([
   'snapshot.compression.method=',
   'largeRequestThreshold=-1',
   'secureClientPort=0',
-])('%s asks for nothing, so nothing is said', (line) => {
+])('%s enables nothing, so it causes no warning', (line) => {
   expect(warningsOf(line)).toEqual([]);
 });

@@ -46,11 +46,15 @@ test.each<[what: string, text: string, message: string]>([
     'line 1: a value with characters other than letters, digits and . - _ must be in double quotes',
   ],
   ['single quotes', `Server {\n${MODULE}\nuser_a='x'; };`, 'line 3: a value with characters other'],
-  ['an end of line in quotes', `Server { ${MODULE} user_a="x\ny"; };`, 'line 1: a value with characters other'],
-  ['a sign in a bare value', `Server { ${MODULE} user_a=secret@x; };`, 'line 1: a value with characters other'],
+  ['a line break in quotes', `Server { ${MODULE} user_a="x\ny"; };`, 'line 1: a value with characters other'],
+  [
+    'a special character in a bare value',
+    `Server { ${MODULE} user_a=secret@x; };`,
+    'line 1: a value with characters other',
+  ],
   ['no flag', 'Server { Module user_a=x; };', 'line 1: required, requisite, sufficient or optional must follow'],
   [
-    'a blank in a bare value',
+    'a space in a bare value',
     `Server { ${MODULE} user_a=my secret; };`,
     'line 1: = is missing after the name of an option',
   ],

@@ -44,15 +44,15 @@ test.each([
   ['trust-unmarked.p12', /^it has no trusted certificate; keytool -importcert/],
   ['server.p12', /^it has no trusted certificate/],
   ['server.jks', /^it has no trusted certificate/],
-])('%s is no trust store', (name, reason) => {
+])('%s is not a trust store', (name, reason) => {
   expect(() => readTrustStore(read(name), 'secret')).toThrow(reason);
 });
 
-test.each(['ca.pem', 'trust.jks', 'trust.p12'])('%s is no key store', (name) => {
+test.each(['ca.pem', 'trust.jks', 'trust.p12'])('%s is not a key store', (name) => {
   expect(() => readKeyStore(read(name), 'secret')).toThrow(/no private key|cannot be read/);
 });
 
-test.each(['server.p12', 'server.jks', 'trust.p12', 'trust.jks'])('%s that is cut off or empty', (name) => {
+test.each(['server.p12', 'server.jks', 'trust.p12', 'trust.jks'])('%s that is truncated or empty', (name) => {
   const bytes = read(name);
   for (const length of [0, 3, 4, 20, bytes.length >> 1, bytes.length - 30]) {
     const cut = bytes.subarray(0, length);

@@ -56,7 +56,7 @@ test.each<[string, string, [string, string][]]>([
   ['comments', '# a=1\n  ! b=2\nc=#3', [['c', '#3']]],
   ['empty lines and lines of blanks', '\n \t\f\na=1\n\n', [['a', '1']]],
   [
-    'each end of line',
+    'every kind of line ending',
     'a=1\r\nb=2\rc=3\nd=4',
     [
       ['a', '1'],
@@ -65,10 +65,10 @@ test.each<[string, string, [string, string][]]>([
       ['d', '4'],
     ],
   ],
-  ['a line that goes on', 'a=1,\\\n   2,\\\r\n\t3', [['a', '1,2,3']]],
-  ['a line that goes on with what looks like a comment', 'a=1\\\n#2', [['a', '1#2']]],
-  ['a comment does not go on', '# a\\\nb=1', [['b', '1']]],
-  ['a line that goes on and has nothing yet', '\\\n# a\n\\\n b=1', [['b', '1']]],
+  ['a continued line', 'a=1,\\\n   2,\\\r\n\t3', [['a', '1,2,3']]],
+  ['a continuation that looks like a comment', 'a=1\\\n#2', [['a', '1#2']]],
+  ['a comment is not continued', '# a\\\nb=1', [['b', '1']]],
+  ['an empty line that is continued', '\\\n# a\n\\\n b=1', [['b', '1']]],
   [
     'an escaped backslash at the end joins nothing',
     'a=1\\\\\nb=2',
@@ -77,12 +77,12 @@ test.each<[string, string, [string, string][]]>([
       ['b', '2'],
     ],
   ],
-  ['an open end', 'a=1\\', [['a', '1']]],
+  ['a backslash at the end of the file', 'a=1\\', [['a', '1']]],
   ['escapes', 'a\\=b\\:c\\ d=x\\ty\\nz\\q', [['a=b:c d', 'x\ty\nzq']]],
-  ['a folder of Windows, as Java reads it', 'dataDir=C:\\zoo\\data', [['dataDir', 'C:zoodata']]],
-  ['characters by number', 'a=\\u0041\\u00e9', [['a', 'Aé']]],
+  ['a Windows path, as Java reads it', 'dataDir=C:\\zoo\\data', [['dataDir', 'C:zoodata']]],
+  ['Unicode escapes', 'a=\\u0041\\u00e9', [['a', 'Aé']]],
   [
-    'a key as often as it is given',
+    'a repeated key',
     'a=1\na=2',
     [
       ['a', '1'],
@@ -100,6 +100,6 @@ test('knows the line of each key', () => {
   ]);
 });
 
-test.each(['a=\\u12', 'a=\\uxyzw', '\\u=1'])('%j is no text that Java reads', (text) => {
+test.each(['a=\\u12', 'a=\\uxyzw', '\\u=1'])('%j is rejected, as in Java', (text) => {
   expect(() => readProperties(`\n${text}`)).toThrow('line 2: \\u must be followed by four hexadecimal digits');
 });

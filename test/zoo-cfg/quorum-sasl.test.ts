@@ -86,7 +86,7 @@ test.each<[what: string, keys: Record<string, string>, jaas: string | undefined,
     /jaas.conf: section Kerberos: Kerberos is not supported/,
   ],
   [
-    'a file that is not there',
+    'a missing file',
     { 'java.security.auth.login.config': '/none/jaas' },
     SECTIONS,
     /config=\/none\/jaas: no such file/,

@@ -42,7 +42,7 @@ const STORES = {
   'ssl.quorum.trustStore.password': 'secret',
 };
 
-test('the stores between servers', async () => {
+test('the quorum key store and trust store', async () => {
   const { quorumTls, sslQuorum, portUnification } = await optionsOf({
     ...STORES,
     'ssl.quorum.enabledProtocols': 'TLSv1.2',
@@ -86,7 +86,7 @@ test('a password file takes precedence, without its trailing line break', async 
   await expect(optionsOf(keys)).resolves.toHaveProperty('quorumTls');
 });
 
-test('without names', async () => {
+test('host name verification can be disabled', async () => {
   const { quorumTls } = await optionsOf({ ...STORES, 'ssl.quorum.hostnameVerification': 'false' });
   const { checkServerIdentity, checkClientIdentity } = quorumTls as QuorumTlsOptions;
   const certificate = { raw: new Uint8Array(), subjectaltname: 'DNS:other' };

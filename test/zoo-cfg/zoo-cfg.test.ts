@@ -402,7 +402,7 @@ describe('warnings', () => {
     expect(read(line).warnings).toContain(warning);
   });
 
-  test('what contradicts a server line', () => {
+  test('settings that contradict a server line', () => {
     expect(read(`${THREE}peerType=observer`, { myid: '1' }).warnings).toEqual([
       'peerType=observer has no effect: the line server.1 says participant',
     ]);

@@ -20,7 +20,7 @@ const byAnswer: Difference = {
   reason: 'why',
 };
 
-test('equal steps are counted, and other answers told', () => {
+test('equal steps are counted, and differing responses are reported', () => {
   const { equal, listed, unlisted } = compare(
     [step({}), step({ error: -101 })],
     [step({}), step({ error: -102 })],
@@ -31,13 +31,13 @@ test('equal steps are counted, and other answers told', () => {
   expect(unlisted).toEqual(['c: events a\n  theirs {"error":-101}\n  ours   {"error":-102}']);
 });
 
-test('a play that ended early is told', () => {
+test('a run that ended early is reported', () => {
   expect(compare([step({}), step({})], [step({})], [byEntries], 'c').unlisted).toEqual([
     'c: events a\n  theirs {}\n  ours   undefined',
   ]);
 });
 
-test('entries that one has may be listed, but the others must be equal', () => {
+test('extra entries can be listed as known differences, but the rest must be equal', () => {
   const theirs = [step({ events: ['w NodeCreated /a'] })];
   const differences = [byEntries];
   expect(compare(theirs, [step({ events: ['w NodeCreated /a', 'p overflow /'] })], differences, 'c').listed).toEqual([
@@ -48,7 +48,7 @@ test('entries that one has may be listed, but the others must be equal', () => {
   ).toHaveLength(1);
 });
 
-test('answers are listed for their step and client only', () => {
+test('a known difference applies only to its step and client', () => {
   const both = (command: string, client: string) =>
     compare([step({ error: -4 }, command)], [step({ error: -8 }, command)], [byAnswer], client).listed;
   expect(both('setData a', 'java')).toEqual([byAnswer]);
@@ -56,7 +56,7 @@ test('answers are listed for their step and client only', () => {
   expect(both('delete a', 'java')).toEqual([]);
 });
 
-test('the order of replies is no matter between libraries', () => {
+test('the order of replies is ignored between libraries', () => {
   const [{ answer }] = asOtherClients([step({ events: ['= sync', 'w NodeCreated /a', '= create'] })]);
   expect(JSON.parse(answer)).toEqual({ events: ['w NodeCreated /a'] });
 });

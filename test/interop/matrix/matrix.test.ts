@@ -81,7 +81,7 @@ describe.each(SIZES)('at %s', (size) => {
   });
 });
 
-test('every difference that is listed was met', () => {
+test('every listed difference was observed', () => {
   const unused = [...SERVER_DIFFERENCES, ...CLIENT_DIFFERENCES].filter(
     (difference) => !usedDifferences.has(difference),
   );

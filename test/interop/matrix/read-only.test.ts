@@ -86,7 +86,7 @@ function withoutZxids(steps: readonly Step[]): string[] {
   return steps.map(({ command, answer }) => `${command}: ${answer.replaceAll(/("[cmp]zxid":)\d+/g, '$1 a zxid')}`);
 }
 
-test('clients read from our server without a quorum as from Apache’s, and go on when there is one', async () => {
+test('clients read from our server without a quorum as from Apache’s, and continue when there is one', async () => {
   const [apache, ours] = await Promise.all([stepsAt(apacheThree, 'apache'), stepsAt(ourThree, 'ours')]);
   for (const { name } of KINDS) expect(withoutZxids(ours.get(name)!), name).toEqual(withoutZxids(apache.get(name)!));
 });

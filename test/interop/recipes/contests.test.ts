@@ -25,7 +25,7 @@ const namesIn = (contest: Contest): string[] => [...OURS, 'kazoo', ...(isOfKazoo
 
 describe.each([
   ['our servers', ourThree],
-  ['servers of ZooKeeper', apacheThree],
+  ['ZooKeeper servers', apacheThree],
 ])('at %s', (name, start) => {
   const dir = join(root, name.replaceAll(' ', '-'));
   const programs: Program[] = [];
@@ -52,7 +52,7 @@ describe.each([
     });
   }
 
-  test('never too many holders, and a turn for everybody, while servers are killed in turn', async () => {
+  test('never too many holders, and no starvation, while servers are killed in turn', async () => {
     ensemble = await start(join(dir, 'servers'), { config: { tickTime: 1000, initLimit: 10, syncLimit: 5 } });
     const hosts = ensemble.ports.map((port) => `127.0.0.1:${port}`).join(',');
     programs.push(
@@ -74,7 +74,7 @@ describe.each([
   });
 });
 
-test('two holders at once would be seen', () => {
+test('two simultaneous holders would be detected', () => {
   const file = join(root, 'wrong');
   appendFileSync(file, 'begin a\nend a\nbegin b\n');
   expect(holdersIn(file)).toEqual(['a']);

@@ -74,7 +74,7 @@ async function partiesWithKazoo(ensemble: RunningEnsemble) {
 
 describe.each([
   ['our server', ourAlone],
-  ['a server of Apache', apacheAlone],
+  ['an Apache server', apacheAlone],
 ])('at %s', (name, start) => {
   let ensemble: RunningEnsemble;
 

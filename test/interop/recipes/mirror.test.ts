@@ -40,7 +40,7 @@ const shownBy = (mirror: TreeMirror): unknown[] =>
     .map(([path, { stat, data }]) => [path, { ...stat }, data])
     .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1));
 
-test('shows only states that there were, while the servers are killed in turn', async () => {
+test('shows only states that existed, while the servers are killed in turn', async () => {
   const writer = await open();
   await writer.multi(['/pairs', '/pairs/a', '/pairs/b'].map((path) => ({ type: 'create', path, data: '0' })));
   const mirrors = await Promise.all(

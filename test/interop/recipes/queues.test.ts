@@ -59,7 +59,7 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('elements of both are taken in one order', async () => {
+test('elements from both libraries are consumed in a single order', async () => {
   const queue = new Queue(session, '/order', { codec: text });
   await new KazooClient('/order', 'put', '100=c', '5=a').finish();
   await queue.put('b', { priority: 5 });

@@ -59,7 +59,7 @@ async function expectContainers(
 
 describe.each([
   ['our server', ourAlone],
-  ['a server of ZooKeeper', apacheAlone],
+  ['a ZooKeeper server', apacheAlone],
 ])('at %s', (name, start) => {
   let ensemble: RunningEnsemble;
   let session: Session;
@@ -85,7 +85,7 @@ describe.each([
     return programs[library].answer();
   };
 
-  test.each(['curator', 'kazoo'])('a barrier of %s is ours', async (library) => {
+  test.each(['curator', 'kazoo'])('a barrier of %s interoperates with ours', async (library) => {
     const path = `/gate-${library}`;
     const barrier = new Barrier(session, path);
     await barrier.set();
@@ -125,7 +125,7 @@ describe.each([
   test("a lock's directories are removed, except in the layout of kazoo, whose lock would fail then", () =>
     expectContainers(session, ask));
 
-  test.each(counters)('%s and ours count together', async (_what, library, command, codec) => {
+  test.each(counters)('%s and our client share a counter', async (_what, library, command, codec) => {
     const path = `/${library}-${command}`;
     const counter = new Counter(session, path, { codec });
     await using rival = await connect(`127.0.0.1:${ensemble.ports[0]}`);
