@@ -78,7 +78,7 @@ it('does not combine a copied directory with the log that its original has conti
   await expect(createEach({ dataDir: copy.dataDir }, '/b')).rejects.toMatchObject(refusal);
   const names = (options) => withServer(options, (node) => node.tree.getChildren('/').sort());
   expect(await names(copy)).toEqual(['a', 'zookeeper']);
-  // The original is no copy, under whatever name, and a stale copy of its log is completed.
+  // The original is not a copy, under whatever name, and a stale copy of its log is completed.
   symlinkSync(live.dataDir, at('link'));
   expect(await backup(at('link'), at('backups'))).toMatchObject({ znodes: 6 });
   cpSync(live.dataLogDir, at('moved'), { recursive: true });

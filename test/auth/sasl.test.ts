@@ -77,7 +77,7 @@ describe('authentication', () => {
     ['日本', '€'],
     ['empty', ''],
   ]);
-  /** The client's answer to a challenge, with a change, as the server judges it. */
+  /** The server's verdict on a modified client response to a challenge. */
   function logIn(username: string, password: string, change = (message: string): string => message): string | null {
     const server = new SaslServer(CLIENT_SERVICE, users, random);
     const client = new SaslClient(CLIENT_SERVICE, { username, password }, random);

@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-/** Writes a configuration file; gives its path. */
+/** Writes a configuration file; returns its path. */
 async function config(name: string, lines: Readonly<Record<string, string | number>>): Promise<string> {
   const path = join(folder, name);
   const text = Object.entries(lines).map(([key, value]) => `${key}=${value}\n`);
@@ -56,7 +56,7 @@ async function probe(port: number): Promise<void> {
 const write = (client: RawClient, path: string) =>
   client.call({ op: Op.create, path, data: null, acl: OPEN_ACL, flags: 0, ttl: 0 });
 
-/** What a process says that has failed or was refused: words, and no stack. */
+/** The output of a process that has failed or was refused: a message without a stack trace. */
 const PLAIN = /^(?!.*\n +at )/s;
 
 describe('an ensemble from three configuration files', () => {

@@ -22,7 +22,7 @@ const fileOf = (name: string): string => join(dataDir, 'version-2', name);
 const linesOf = (text: string): string[] => text.split('\n').slice(0, -1);
 const objectsOf = (text: string): Record<string, unknown>[] => linesOf(text).map((line) => JSON.parse(line));
 
-/** A copy of a file with one byte changed, or cut. */
+/** A copy of a file with one byte changed, or truncated. */
 function damaged(name: string, at: number, how: 'flip' | 'cut'): string {
   const bytes = readFileSync(fileOf(name));
   bytes[at] ^= 0x55;

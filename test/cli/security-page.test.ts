@@ -36,7 +36,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** The beginnings of ports that end in 1, 2 and 3 and are free. */
+/** Prefixes of ports that end in 1, 2 and 3 and are free. */
 async function freeTens(count: number): Promise<string[]> {
   const free = new Set(await freePorts(20 * count));
   const tens = new Set([...free].map((port) => Math.floor(port / 10)));

@@ -65,7 +65,7 @@ it('unread responses are bounded across all clients', async () => {
   const other = await rig.client();
   ok(await other.call(create('/large', LARGE)));
   let most = 0;
-  // Each of them alone would be let: 60 answers of half a megabyte to reads behind a write.
+  // Each client alone is within the limit: 60 responses of half a megabyte to reads after a write.
   for (let i = 0; i < 12; i++) {
     const greedy = await rig.client();
     greedy.pause();
@@ -85,7 +85,7 @@ it('the identities of a connection are limited in number and size', async () => 
   for (const { id } of [leader, ...others]) {
     const client = await rig.client(id);
     for (let i = 1; i < 100; i++) ok(await proves(client, `user${i}:x`));
-    // The same once more is nothing new.
+    // A duplicate identity does not count.
     ok(await proves(client, 'user1:x'));
     ok(await client.call(create(`/a${id}`)));
     expect(await proves(client, 'one too many:x')).toMatchObject({ err: -115 });

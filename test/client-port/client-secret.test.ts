@@ -124,7 +124,7 @@ describe('a client with a secret', () => {
   test('never talks to a port without secrets', async () => {
     const servers = await start({ clientSecret: undefined });
     const before = servers.node(1).tree.lastZxid;
-    // A round must have ended when the time is over.
+    // A round must have ended before the timeout.
     await eventually('the fault', () =>
       open(servers, { secret, openTimeout: 500 }).then(
         () => expect.unreachable(),
@@ -246,7 +246,7 @@ describe('an unauthenticated client', () => {
     const { leader, others } = await servers.roles();
     const [owner, mover] = [await servers.client(leader.id), await servers.dial(others[0].id)];
     ok(await logIn(owner));
-    // The first look finds nothing, as on a follower that lags.
+    // The first lookup finds nothing, as on a follower that lags.
     const has = LongMap.prototype.has;
     let isHidden = true;
     vi.spyOn(LongMap.prototype, 'has').mockImplementation(function (this: LongMap<unknown>, id) {

@@ -17,7 +17,7 @@ it('fires a watch that is set right after all other watches, including an in-pro
   const seen: string[] = [];
   expect(await session.exists('/first', { watch: ({ path }) => seen.push(path) })).toBeNull();
   const client = await rig.client();
-  // All in one turn: nobody watches any more when the second watch is set.
+  // All in one turn: no watch is left when the second watch is set.
   const replies = await Promise.all([
     client.send(3, exists('/first'), 1),
     client.send(1, create('/first'), 2),

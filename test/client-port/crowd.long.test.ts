@@ -37,7 +37,7 @@ describe('many clients', () => {
     const metric = (name: string) => [leader, ...others].reduce((sum, node) => sum + (node.metrics()[name] ?? 0), 0);
     const idle = { connections: metric('clientConnections'), watches: metric('clientWatches') };
 
-    // The clients live in a process of their own, so that it is the servers' memory that is looked at.
+    // The clients run in a separate process, so that only the servers' memory is measured.
     crowd = await Crowd.start([...rig.ports.values()]);
     const round = async (): Promise<number> => {
       await within('all clients are connected and watch', crowd!.connect(SESSIONS, '/crowd'), 60_000);
@@ -69,7 +69,7 @@ describe('many clients', () => {
 
 /**
  * A client that does not read what it asks for, one that sends garbage, one that stops in the middle of a frame;
- * returns what ends them.
+ * returns a function that closes them.
  */
 async function misbehave(rig: PortRig): Promise<() => Promise<void>> {
   const slow = await rig.client(1);
@@ -82,7 +82,7 @@ async function misbehave(rig: PortRig): Promise<() => Promise<void>> {
   half.write(frameOf(requestOf(1, 1, new Uint8Array(1000))).subarray(0, 500));
   const halfOpen = await rig.dial(1);
   return async () => {
-    // Who has not said who it is may have been given up by now.
+    // A connection without a handshake may have timed out by now.
     for (const client of [slow, half]) {
       expect(client.isClosed).toBe(false);
       client.resume();
@@ -99,7 +99,7 @@ async function misbehave(rig: PortRig): Promise<() => Promise<void>> {
   };
 }
 
-/** What is in use, after all garbage has been collected, bytes. */
+/** Bytes in use after a full garbage collection. */
 function heapUsed(): number {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;

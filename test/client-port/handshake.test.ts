@@ -4,7 +4,7 @@ import { eventually } from '../ensemble/client.ts';
 import { bodyOf, bytesOf, frameOf, type RawClient, requestOf } from '../interop/raw.ts';
 import { ok, PortRig } from './rig.ts';
 
-/** A connect request whose password has a length that there is not. */
+/** A connect request whose password has an invalid length. */
 const badPassword = () =>
   bytesOf((w) => {
     w.int(0);

@@ -71,7 +71,7 @@ it('limits the number of held handshakes, and holds none unnecessarily', async (
   expect(count).toBe(10_001);
   held.forget(1);
   expect(held.hold(count)).toBe(true);
-  // A leader, and the next election: whoever comes now has a second of his own.
+  // A leader, and the next election: a client that connects now is held for a full second.
   await clock.advance(HOLD_TIME / 2);
   expect(held.takeAll()).toHaveLength(10_000);
   held.begin();

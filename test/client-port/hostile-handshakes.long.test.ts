@@ -49,7 +49,7 @@ afterAll(async () => {
   await node.stop();
 });
 
-/** The session that stands works on, and a new client is served. */
+/** The existing session still works, and a new client is served. */
 async function othersNoticeNothing(): Promise<void> {
   await bystander.create('/a', 'x', { mode: 'ephemeral' });
   await bystander.delete('/a');
@@ -58,7 +58,7 @@ async function othersNoticeNothing(): Promise<void> {
   expect(log.join('\n')).not.toContain('the bystander is');
 }
 
-/** The first bytes of a ClientHello that says to be 512 bytes long. */
+/** The first bytes of a ClientHello that claims to be 512 bytes long. */
 const HALF_A_HELLO = Buffer.from('16030102000100', 'hex');
 
 /** Sends bytes and resolves when the server has ended the connection. */
@@ -96,7 +96,7 @@ test.each<[what: string, certificate: TlsClientOptions, reason: string]>([
   ['for servers only', authority.sign({ use: 'serverAuth' }), 'cannot be used (INVALID_PURPOSE)'],
 ])('a client’s certificate that is %s', async (_what, certificate, reason) => {
   log.length = 0;
-  // Node refuses it without a word to the client, so there is no code of its own.
+  // Node refuses it without notifying the client, so there is no code of its own.
   await expect(connect(`localhost:${port}`, { tls: { ...certificate, ca }, openTimeout: 500 })).rejects.toMatchObject({
     code: 'CONNECTION_LOSS',
     message: expect.stringContaining('it might have rejected the client certificate'),
@@ -162,7 +162,7 @@ test('1,000 connections that never finish a handshake are closed without a leak'
   const handshakes = (): number => queryObjects(TLSSocket, { format: 'count' }) as number;
   await othersNoticeNothing();
   const before = { objects: objects(), handshakes: handshakes() };
-  // Two in three have begun; the others say nothing at all.
+  // Two in three have started a handshake; the others send nothing.
   const ends = await Promise.all(
     Array.from({ length: 1000 }, async (_, i) => {
       const socket = connectTcp(port, '127.0.0.1').on('error', () => {});

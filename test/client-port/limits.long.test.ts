@@ -115,11 +115,11 @@ it('answers pings and reads immediately while writes are throttled', async () =>
   writes.push(second.call(set).then(() => written++));
   ok(await reader.ping());
   ok(await reader.call({ op: 4, path: '/n', watch: true }));
-  // Behind its own write a read must wait, or it could miss it; and a write waits for room.
+  // After its own write a read must wait, or it could miss it; and a write waits for capacity.
   const [late, behind] = [reader.call(set), reader.call({ op: 4, path: '/n', watch: false })];
   let answered = false;
   void behind.then(() => (answered = true));
-  // Nor may what is refused pile up behind a write.
+  // Rejected requests must not accumulate behind a write either.
   const large = new Uint8Array(5000);
   const refused = [1, 2, 3].map((i) => writer.send(1, large, 70 + i));
   for (let i = 0; i < 3; i++) ok(await other.ping());
@@ -171,7 +171,7 @@ it('applies backpressure only to the client that does not read', async () => {
   const held = () => rig.node(1).metrics().clientBytesToSend;
   await eventually('the server has stopped reading', () => held() > 1_000_000);
   for (let i = 0; i < 20; i++) ok(await other.call({ op: 5, path: '/large', data: octetsFromText(text), version: -1 }));
-  // 100 MB are wanted of the server; it holds the little that was over the mark, and one answer.
+  // The client requests 100 MB; the server buffers only the excess over the high-water mark, and one response.
   expect(held()).toBeLessThan(2_000_000);
   expect(answered).toBe(0);
   slow.resume();

@@ -102,7 +102,7 @@ it.each(['leader', 'follower'])(
     const results = readMultiResults(new JuteReader(ok(await client.call({ op: 14, ops })).body));
     expect(results).toMatchObject([
       { type: 1, path: `/m-${role}`, stat: null },
-      // As it was made: the part behind it has changed it since.
+      // The Stat at creation: the next operation has changed it since.
       { type: 15, path: `/m-${role}/2`, stat: { version: 0, dataLength: 0 } },
       { type: 5, stat: { version: 1, dataLength: 1 } },
     ]);
@@ -124,7 +124,7 @@ it.each(['leader', 'follower'])('on a %s: a malformed write does not reach the l
   const bad = [1, 2, 5, 7, 14, 15, 16, 19, 21].map((op) => client.send(op, cut));
   const answers = await Promise.all([...bad, client.send(14, wrongPart)]);
   expect(answers.map((answer) => answer !== 'closed' && answer.err)).toEqual(answers.map(() => -5));
-  // Nothing was written down, as it is for a write that a leader refuses.
+  // Nothing was logged, unlike for a write that a leader refuses.
   const after = ok(await client.call(create(`/after-${role}`))).zxid;
   expect(after.sub(before).toNumber()).toBe(1);
 });

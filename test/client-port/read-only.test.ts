@@ -45,11 +45,10 @@ it('without a quorum, serves only reads, and only to clients that allow read-onl
     expect((await reader.call(request)).err, `operation ${request.op}`).toBe(-119);
   }
   ok(await reader.ping());
-  // The session that was there before the quorum was lost goes on, and one that asks for more than reads is sent away.
+  // The session from before the quorum loss continues, and a client that needs writes is rejected.
   const again = await readOnlyClient(1, { sessionId: before.sessionId, password: before.password });
   expect(again.sessionId).toEqual(before.sessionId);
-  // It can't know of sessions that others have opened since. Whoever comes with one must not take that for the word
-  // that it has expired.
+  // The server cannot know sessions that were opened elsewhere since, so its rejection must not look like an expiry.
   const newer = Long.fromNumber(0x1234, true);
   const stranger = await rig.dial(1);
   const refusal = await stranger.hello({ readOnly: true, sessionId: newer, password: sessionPassword(newer) });
@@ -59,7 +58,7 @@ it('without a quorum, serves only reads, and only to clients that allow read-onl
   const old = await rig.dial(1);
   expect(await old.hello({ readOnly: null })).toBe('closed');
 
-  // With a quorum all of them must come again, to a server that does everything.
+  // When the quorum returns, all clients must reconnect to a read-write server.
   await rig.start(2);
   await reader.closed;
   await again.closed;
@@ -74,7 +73,7 @@ it('serves no client without a quorum unless read-only mode is enabled', async (
   await rig.kill(2);
   await rig.kill(3);
   await client.closed;
-  // One that begins to be alone later and is told to: when it serves readers, this one would have long done so.
+  // A server with read-only mode that loses its quorum later: once it serves reads, the first one would have too.
   const other = await PortRig.start({ voters: 3, tickTime: 100, syncLimit: 5, readOnlyMode: true });
   try {
     await other.kill(2);

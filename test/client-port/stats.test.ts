@@ -52,9 +52,9 @@ it('a connection updates its own counters and those of its port, which are reset
     lastLatency: 3,
     established: 5,
   });
-  // A ping has no number.
+  // A ping has no xid.
   expect(two).toMatchObject({ received: 1, sent: 2, lastOp: 11, lastXid: -1, lastLatency: 0 });
-  // A clock that is looked at seldom may seem to go back.
+  // A clock that is rarely read may seem to go backwards.
   one.answered(1, 8, Long.UONE, 200, 199);
   expect(one.lastLatency).toBe(0);
   one.reset();

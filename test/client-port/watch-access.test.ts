@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => rig.end());
 
-/** The events so far, and none is on its way. */
+/** The events so far, with none in flight. */
 async function events(client: RawClient): Promise<string[]> {
   ok(await client.call({ op: 9, path: '/' }));
   const told = client.frames.flatMap((frame) => (frame.kind === 'event' ? [`${frame.type} ${frame.path}`] : []));
@@ -37,7 +37,7 @@ it('sends no event for a znode that the client cannot read (ZOOKEEPER-4799)', as
   expect(await events(stranger)).toEqual(['1 /hers/open', '3 /hers/open']);
   expect(await events(friend)).toEqual(['1 /hers', '1 /hers/open', '1 /hers/open/e', '3 /hers/open', '3 /hers']);
 
-  // Identities count as they are when it happens, and so does the list.
+  // The identities and the ACL at the time of the event apply.
   ok(await friend.call({ op: 7, path: '/hers', acl: OPEN, version: -1 }));
   for (const client of [stranger, friend]) ok(await client.call({ op: 8, path: '/hers', watch: true }));
   ok(await friend.call({ op: 7, path: '/hers', acl: ALICES, version: -1 }));

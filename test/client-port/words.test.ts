@@ -124,8 +124,8 @@ it('dump: the leader lists session expiry times, the others only sessions; all l
     expect(text).toMatch(/\nConnections dump:\nConnections Sets \(2\)\/\(2\):\n/);
     expect(text).toMatch(/\n\tip: \/127\.0\.0\.1:\d+ sessionId: 0x0\n/);
   }
-  // Whose client has not said who it is is ended in ten seconds, whose is silent by its timeout, and both by the wall
-  // clock. Time is counted in seconds.
+  // A connection without a handshake expires in ten seconds, and an idle one after its timeout, both by the wall clock.
+  // Time is counted in seconds.
   const times = [...other.matchAll(/expire at (.*):$/gm)].map(([, text]) => Date.parse(text)).sort((a, b) => a - b);
   const SLACK = 2000;
   for (const [i, [from, to]] of [
@@ -243,7 +243,7 @@ it('recognises words only at the beginning of a connection', async () => {
 it('srst and crst reset the statistics', async () => {
   expect(await word(leader, 'srst')).toBe('Server stats reset.\n');
   let srvr = await word(leader, 'srvr');
-  // The answer to srst, and the question of srvr.
+  // The response to srst, and the srvr request.
   expect(srvr).toContain('\nReceived: 1\nSent: 1\n');
   expect(srvr).toContain('\nProposal sizes last/min/max: -1/-1/-1\n');
   expect(await word(leader, 'crst')).toBe('Connection stats reset.\n');

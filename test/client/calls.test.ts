@@ -48,7 +48,7 @@ test('xids continue after a reconnect, and responses on the old connection are i
   const next = await lab.reconnect();
   const call = session.exists('/a');
   await lab.clock.turn();
-  // The bytes of a connection that is over may still be on their way up.
+  // Data from a closed connection may still be delivered.
   server.client.data(new Uint8Array([0, 0, 0, 16, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 0]));
   expect(next.requests.map(({ xid }) => xid)).toEqual([2]);
   next.reply(2, 3, Err.noNode);
@@ -62,7 +62,7 @@ test('a resumed session starts at a different xid, so that it cannot match a lat
   void session.exists('/a');
   void session.exists('/b');
   await lab.clock.turn();
-  // Chance takes the highest here.
+  // The random source returns its maximum here.
   expect(server.requests.map(({ xid }) => xid)).toEqual([0x40000000, 0x40000001]);
 });
 
@@ -270,7 +270,7 @@ test('identities: are sent first on every connection', async () => {
     [-4, 'digest', 'a:b'],
     [-4, 'digest', 'c:d'],
   ]);
-  // Until the servers know who it is nothing is asked.
+  // No request is sent until authentication completes.
   expect(await failure(session.getData('/a'))).toMatchObject({ code: 'CONNECTION_LOSS', outcome: 'not-done' });
   next.reply(-4, 0);
   next.reply(-4, 0);
@@ -341,7 +341,7 @@ test('a server without a quorum: used only when a whole round has found no other
   lab.server.reply(1, 5, Err.notReadOnly);
   expect(await write).toMatchObject({ code: 'NOT_READ_ONLY', outcome: 'not-done' });
 
-  // Its id was the server's invention: one with a quorum makes a new session.
+  // Its id was local to that server: one with a quorum creates a new session.
   const states: string[] = [];
   session.on('state', (state) => states.push(state));
   const serving = lab.server;

@@ -151,7 +151,7 @@ test('a lost server: the session resumes on the next one, with its last seen zxi
   await lab.clock.turn();
   server.reply(1, 40, 0, statBody());
   await read;
-  // Of a transaction whose event has come others may be missing; -1 is no zxid.
+  // After one event of a transaction, others may still be missing; -1 is not a zxid.
   server.event(1, '/x', makeZxid(1, 50));
   const unknown = failure(session.whoAmI());
   await lab.clock.turn();
@@ -268,7 +268,7 @@ test("a partition: the session expires by the client's clock, 4/3 of the timeout
   const { session, server, states } = await lab.session();
   await lab.clock.advance(3001);
   server.reply(-2);
-  // Nothing comes any more, and nobody answers.
+  // No more data arrives, and no server responds.
   await lab.clock.advance(11_990);
   expect(states).toEqual(['suspended']);
   await lab.clock.advance(20);

@@ -13,7 +13,7 @@ function named(addresses: readonly string[] | Error | null = ADDRESSES): Lab {
 
 const dialled = (lab: Lab): string[] => lab.sockets.dialled.map(({ host, port }) => `${host} ${port}`);
 
-/** The client dials one after the other, and everybody refuses. */
+/** The client dials each address in turn, and all refuse. */
 async function refuse(lab: Lab, times: number): Promise<void> {
   for (let i = 0; i < times; i++) {
     const before = lab.sockets.dialled.length;

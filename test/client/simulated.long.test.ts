@@ -9,7 +9,7 @@ function start(seed: number): Simulation {
   return createSimulation({ seed, ensemble: { tickTime: TICK, clientPort: 2181, readOnlyMode: true } });
 }
 
-/** Sets `/counter` again and again, and knows which values it may have. */
+/** Sets `/counter` repeatedly, and knows which values it may have. */
 class Counter {
   acknowledged = 0;
   attempted = 0;
@@ -44,9 +44,7 @@ class Counter {
   }
 }
 
-/**
- * Knows the value of `/counter` by a watch alone: after each event, and after a reading that failed, it reads again.
- */
+/** Tracks `/counter` only through a watch: it reads again after each event and after a failed read. */
 class Mirror {
   value = Number.NaN;
 
@@ -55,12 +53,12 @@ class Mirror {
     readonly simulation: Simulation,
   ) {}
 
-  /** With a one-shot watch, set again by each reading. */
+  /** With a one-shot watch, set again by each read. */
   async follow(): Promise<void> {
     await this.#read(() => void this.follow());
   }
 
-  /** With a watch that stays. */
+  /** With a persistent watch. */
   stay(): void {
     this.session.watch('/counter', () => void this.#read());
   }
@@ -164,7 +162,7 @@ test('a client that is partitioned from all servers learns that its session has 
     await simulation.until(() => session.state === 'suspended');
     expect(await witness.exists('/mine')).not.toBeNull();
     await simulation.until(() => session.state === 'expired');
-    // The last word was up to a third of the timeout old when the network was cut.
+    // The last message was up to a third of the timeout old when the network was cut.
     expect(suspended - from).toBeLessThanOrEqual((TIMEOUT * 2) / 3 + 1);
     expect(simulation.now - from).toBeLessThanOrEqual((TIMEOUT * 4) / 3 + 1);
     expect(simulation.now - from).toBeGreaterThanOrEqual(TIMEOUT - 1);

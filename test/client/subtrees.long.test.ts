@@ -17,7 +17,7 @@ const isWhole = (sim: Simulation): boolean =>
 
 const LOST = ['CONNECTION_LOSS', 'SESSION_EXPIRED'];
 
-/** Creates and deletes until the time is over; counts what came of it. */
+/** Creates and deletes until the time is over; counts the outcomes. */
 async function work(
   sim: Simulation,
   open: () => Promise<Session>,
@@ -37,7 +37,7 @@ async function work(
     }
     counts.set(end, (counts.get(end) ?? 0) + 1);
     await sim.advance(sim.chance.between(0, 50));
-    // A session that is lost for good is replaced, any other goes on.
+    // A session that is lost for good is replaced, any other continues.
     if (LOST.includes(end)) await session.ready().catch(async () => (session = await open()));
   }
 }

@@ -39,7 +39,7 @@ function make(options: Partial<EnsembleNodeOptions>): EnsembleNode {
   return node;
 }
 
-/** A server with this TLS. Gives its port. */
+/** A server with this TLS. Returns its port. */
 async function serve(clientTls: TlsServerOptions): Promise<number> {
   const [secureClientPort] = await freePorts(1);
   await make({ clientTls, secureClientPort }).start();

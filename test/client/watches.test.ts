@@ -8,7 +8,7 @@ import { type FakeConnection, type FakeRequest, Lab, statBody } from './fake-ser
 
 const { nodeCreated, nodeDeleted, nodeDataChanged, nodeChildrenChanged } = EventType;
 
-/** A callback that notes what it gets. */
+/** A callback that records its events. */
 function notes(): { (event: WatchEvent): void; seen: string[] } {
   const seen: string[] = [];
   const note = (event: WatchEvent): void => void seen.push(`${event.type} ${event.path}`);
@@ -142,7 +142,7 @@ test('persistent watches: a recursive and a plain one on one path both fire, whi
   expect(registrations(server)).toEqual(['add /a 0', 'add /a 1']);
   const answer = answerer(server);
   answer();
-  // 3.8.0 with the recursive mode alone: creations and deletions tell of the children.
+  // 3.8.0 with the recursive mode alone: creations and deletions imply child events.
   server.event(nodeCreated, '/a/x');
   server.event(nodeCreated, '/a/x/y');
   server.event(nodeDeleted, '/a/x');
@@ -155,10 +155,10 @@ test('persistent watches: a recursive and a plain one on one path both fire, whi
   expect(recursive.seen).toEqual(['created /a/x', 'created /a/x/y', 'deleted /a/x', 'created /a/z', 'dataChanged /a']);
   end();
   await lab.clock.turn();
-  // A server with both modes is told which of them is of no more use.
+  // A server with both modes is told which of them is no longer needed.
   expect(registrations(server)).toEqual(['add /a 0', 'add /a 1', 'add /a 0', 'remove /a 5']);
   answer();
-  // What it has sent before it reads that is for no watch.
+  // Events that it sent before reading that request match no watch.
   server.event(nodeCreated, '/a/w');
   server.event(nodeChildrenChanged, '/a');
   expect(plain.seen).toEqual([...changes, 'childrenChanged /a']);
@@ -178,11 +178,11 @@ test('persistent watches: a mode applies until the server has confirmed another'
   end();
   await lab.clock.turn();
   expect(registrations(server)).toEqual(['add /a 1', 'add /a 0', 'remove /a 5']);
-  // The server has not read that yet, and so says nothing of children.
+  // The server has not read that yet, and so sends no child events.
   server.event(nodeCreated, '/a/x');
   expect([plain.seen, child.seen]).toEqual([['childrenChanged /a'], ['childrenChanged /a']]);
   server.reply(server.requests.at(-2)!.xid);
-  // One of before 3.9 knows no such kind of watch.
+  // A server before 3.9 does not know this watch type.
   server.reply(server.requests.at(-1)!.xid, 5, Err.marshallingError);
   server.event(nodeChildrenChanged, '/a');
   expect(plain.seen).toEqual(['childrenChanged /a', 'childrenChanged /a']);
@@ -218,7 +218,7 @@ test('persistent and one-shot watches: a read does not replace the mode, and use
     ['/a', false],
     ['/a', false],
   ]);
-  // The registration ends with its last user only, and those under way count: but they need nothing of what is below.
+  // The registration ends with its last user only, and those in flight count: but they need nothing of what is below.
   end();
   await lab.clock.turn();
   answer();
@@ -309,7 +309,7 @@ test('a new connection: first restores all watches from the last zxid of the old
   next.reply(next.requests[0].xid, 25);
   next.event(nodeDataChanged, '/plain');
   expect([seen.data.seen, seen.absent.seen, seen.child.seen]).toEqual([['dataChanged /data'], ['created /absent'], []]);
-  // Nobody knows what those that stay have missed.
+  // It is unknown what the persistent watches have missed.
   expect([seen.plain.seen, seen.recursive.seen]).toEqual([
     ['overflow /plain', 'dataChanged /plain'],
     ['overflow /recursive'],
@@ -337,7 +337,7 @@ test('a new connection: events that one-shot watches missed are not delivered to
   session.watch('/data', there);
   session.watch('/', fresh, { recursive: true });
   const next = await lab.reconnect();
-  // It was deleted and made again, which is told as one change.
+  // It was deleted and recreated, which is reported as one change.
   next.event(nodeDataChanged, '/data');
   expect([seen.data.seen, there.seen, fresh.seen]).toEqual([['dataChanged /data'], [], []]);
   next.reply(next.requests[0].xid, 25);

@@ -112,7 +112,7 @@ test('calls in flight on a failing disk reject with the cause', async () => {
   expect(cause?.message).toContain('ENOSPC');
   expect(fatal).toEqual([cause]);
   const stopped = errors.filter((error) => error?.code === 'NODE_STOPPED');
-  // The others may commit the write before this server's own disk says no; then the first two are answered in time.
+  // The others may commit the write before this server's own disk fails; then the first two are answered in time.
   expect(stopped.length).toBeGreaterThanOrEqual(1);
   for (const error of errors) if (error !== undefined) expect(error).toMatchObject({ code: 'NODE_STOPPED', cause });
   expect(errors[4]).toBe(stopped.at(-1));

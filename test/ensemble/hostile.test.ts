@@ -41,10 +41,7 @@ beforeEach(async () => {
 });
 afterEach(() => rig.close());
 
-/**
- * Nothing of what was done has been noticed by those who work with the ensemble; and nothing of it comes back after a
- * restart.
- */
+/** The ensemble's clients were unaffected, and none of the input has an effect after a restart. */
 async function unharmed(): Promise<void> {
   await rig.progress(writers, 50);
   for (const writer of writers) expect(Object.fromEntries(writer.errors), writer.name).toEqual({});
@@ -56,7 +53,7 @@ async function unharmed(): Promise<void> {
   await rig.verify([]);
 }
 
-/** Files and sockets of this process; where the system does not tell, none. */
+/** File descriptors of this process, or none if the system does not report them. */
 const openFiles = (): number => (has('/proc') ? readdirSync('/proc/self/fd').length : 0);
 
 const reasons = (id: number): string =>
@@ -69,7 +66,7 @@ const reasons = (id: number): string =>
     )
     .join('\n');
 
-/** What a stranger may throw at a port of either kind. */
+/** Garbage that an unknown peer may send to either port. */
 function garbage(next: (bound: number) => number): Uint8Array[] {
   const random = (length: number) => Uint8Array.from({ length }, () => next(256));
   const hello = introduction(4, { type: Packet.OBSERVERINFO });
@@ -109,7 +106,7 @@ test.each(['leader', 'follower'] as const)(
       for (const bytes of garbage(next)) attackers.push(new Attacker(port).send(bytes));
     }
     await eventually('all are connected', () => attackers.every(({ connected, closed }) => connected || closed));
-    // Half of them go away in the middle, half wait to be thrown out.
+    // Half of them disconnect midway, and half wait to be disconnected.
     for (const [k, attacker] of attackers.entries()) if (k % 2 === 0) attacker.socket.end();
     await eventually('all connections are closed', () => attackers.every(({ closed }) => closed));
     await eventually('all files are closed', () => openFiles() <= before);
@@ -272,7 +269,7 @@ test('a learner whose requests are truncated at every byte: an error each, and t
     const body = w.copy();
     for (let end = 0; end < body.length; end++) fake.request(request.op, body.slice(0, end), ++sent);
   }
-  // Operations that are none, or are not for a learner to send, with bodies that are none.
+  // Unknown operations and those that a learner must not send, with malformed bodies.
   const next = seeded(4711);
   for (let op = -20; op <= 120; op++) {
     if (op === Op.sync || op === Op.closeSession) continue;
@@ -282,7 +279,7 @@ test('a learner whose requests are truncated at every byte: an error each, and t
       ++sent,
     );
   }
-  // A whole one at the end.
+  // A complete one at the end.
   const w = new JuteWriter(256);
   encodeRequestBody(w, { op: Op.create, path: '/whole', data: X, acl: OPEN_ACL, flags: 0, ttl: 0 });
   fake.request(Op.create, w.copy(), ++sent);

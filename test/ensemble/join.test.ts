@@ -90,7 +90,7 @@ test('two join concurrently, and all restart with the same options', async () =>
   for (const node of await Promise.all(starting))
     expect([ids(node), node.tree.exists('/one') !== undefined]).toEqual([members, true]);
 
-  // The one that has begun the ensemble joins like the others from then on.
+  // The one that has bootstrapped the ensemble joins like the others from then on.
   await stop(restarted);
   const last = kept(await within('the first joins', createEnsembleNode({ ...options(places[1], places[0]), id: 1 })));
   expect([last.id, ids(last)]).toEqual([1, members]);

@@ -18,7 +18,7 @@ async function begin(count: number, members: number): Promise<readonly ServerSpe
   return servers;
 }
 
-/** Starts a server that is no member: it knows the members, and observes until it hears the configuration. */
+/** Starts a server that is not a member: it knows the members, and observes until it receives the configuration. */
 const follow = (id: number, members: readonly ServerSpec[]): Promise<void> =>
   rig.start(id, { servers: [...members, { ...rig.servers[id - 1], role: 'observer' }] });
 

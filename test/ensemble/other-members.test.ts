@@ -58,7 +58,7 @@ test('a leader commits a reconfiguration from its log with both quorums, and all
   const entry = reconfig(version, [...rig.servers.slice(1), fourth]);
   for (const id of [2, 3]) await append(rig.storages.get(id) as Storage, id, entry);
   const told: string[] = [];
-  /** Leaders that have lost their followers, other than by the end of all. */
+  /** Leaders that have lost their followers, other than at the final shutdown. */
   const bereft: string[] = [];
   const start = (id: number): void => {
     const node = rig.make(id);
@@ -79,7 +79,7 @@ test('a leader commits a reconfiguration from its log with both quorums, and all
   expect(rig.node(2).tree.exists('/before')).toBeDefined();
   expect(rig.node(2).tree.getData('/zookeeper/config')?.text()).toContain(`version=${version.toString(16)}`);
 
-  // A start by the options of old.
+  // A start with the old options.
   const writer = await rig.node(2).openSession();
   await writer.create('/after');
   lookForBereft();

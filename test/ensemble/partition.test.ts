@@ -19,7 +19,7 @@ async function ensemble(options: Partial<RigOptions> = {}): Promise<{ leader: En
   return rig.roles();
 }
 
-/** Cuts off without a sign: links stay open and nothing moves on them. */
+/** Partitions silently: links stay open and nothing is delivered on them. */
 const stall = (id: number, others: readonly EnsembleNode[]) =>
   rig.network.partition(
     [id],
@@ -55,7 +55,7 @@ test('a leader that is cut off answers no sync, acknowledges no write, and steps
   };
   while (leader.serving && performance.now() < cut + 5_000) await ask();
   expect(leader.serving).toBe(false);
-  // syncLimit is 5 ticks; the rest is patience with a busy machine.
+  // syncLimit is 5 ticks; the rest is slack for a busy machine.
   expect(performance.now() - cut).toBeGreaterThan(4 * TICK);
   await eventually('the others go on', () => others.every((node) => node.serving && node.leaderId !== leader.id));
   const newer = await others[0].openSession({ timeout: 60_000 });
@@ -171,7 +171,7 @@ test('a follower behind a slow link does not slow the others', async () => {
 async function fill(node: EnsembleNode): Promise<void> {
   const session = await node.openSession({ timeout: 60_000 });
   const data = 'x'.repeat(2000);
-  // Not all at once: what waits for a learner has its limits.
+  // Not all at once: a learner's backlog is limited.
   for (let from = 0; from < 4000; from += 200) {
     await within(
       'the tree is filled',
@@ -236,7 +236,7 @@ test('a learner that stalls in the middle of its snapshot blocks no write, and i
 test.each(['follows', 'is sent a snapshot'] as const)(
   'a learner that stalls while it %s takes no more than maxLearnerBacklog of memory',
   async (when) => {
-    // Only the bytes that wait may end it: the limits in time are far away.
+    // Only the backlog limit may close the link: the timeouts are much longer.
     const limit = 1_000_000;
     const { leader, others } = await ensemble({
       commitLogCount: 10,
@@ -267,7 +267,7 @@ test.each(['follows', 'is sent a snapshot'] as const)(
       sent += data.length;
     }
     expect(dropped(), `dropped after ${sent} bytes`).not.toBe(-1);
-    // Beside what the stream itself may have under way, 2 MB.
+    // Beside what the stream itself may have in flight, 2 MB.
     expect(sent).toBeGreaterThan(0.5 * limit);
     rig.network.setDelay(0);
     rig.network.heal();

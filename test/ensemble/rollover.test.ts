@@ -44,7 +44,7 @@ test('the zxid counter rolls over under load, on disk and across a restart', asy
   const mine = await DiskRig.create({ voters: 3, observers: 1, tickTime: 100 });
   rig = mine;
   await mine.startAll();
-  // The jump itself comes while nothing is under way.
+  // The jump itself comes while nothing is in flight.
   const session = await mine.node(2).openSession();
   for (let k = 0; k < 9; k++) await session.create(`/before-${k}`);
   const jumped = await session.create('/jumped');
@@ -62,7 +62,7 @@ test('the zxid counter rolls over under load, on disk and across a restart', asy
     .map((path) => mine.node(1).tree.exists(path)?.czxid);
   const counters = acknowledged.flatMap((zxid) => (zxid !== undefined && epochOf(zxid) === 1 ? [counterOf(zxid)] : []));
   expect(Math.max(...counters)).toBeLessThanOrEqual(0xfffffffe);
-  // What was under way at the end is lost, as with ZooKeeper; that is at most what the writers have under way.
+  // What was in flight at the end is lost, as with ZooKeeper; that is at most what the writers have in flight.
   expect(Math.max(...counters)).toBeGreaterThan(0xffffff80);
   for (const writer of writers)
     expect([...writer.errors.keys()]).toSatisfy((codes: string[]) => codes.every((code) => code === 'CONNECTION_LOSS'));

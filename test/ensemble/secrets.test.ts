@@ -32,7 +32,7 @@ const said: string[] = [];
 const tell = (what: unknown): void =>
   void said.push(typeof what === 'string' ? what : inspect(what, { depth: 20, showHidden: true }));
 
-/** The names of secrets that have been said, as they are or encoded. */
+/** The names of secrets that appear in the output, verbatim or encoded. */
 function leaks(): string[] {
   const text = said.join('\n');
   const forms = (value: string): string[] => [
@@ -56,7 +56,7 @@ async function askAll(port: number, admin: number, prometheus: number): Promise<
   tell(await (await fetch(`http://127.0.0.1:${prometheus}/metrics`)).text());
 }
 
-/** Tells of the error with which a call fails. */
+/** Records the error with which a call fails. */
 const failing = async (call: () => unknown): Promise<void> => {
   const error = await Promise.resolve()
     .then(call)

@@ -63,7 +63,7 @@ test('a session whose server died is closed by the leader after its timeout, in 
   await rig.converge();
   expect(deleted.map(({ path }) => path).sort()).toEqual(Array.from({ length: 20 }, (_, k) => `/dir/${k}`).sort());
   expect(deleted.every(({ zxid }) => zxidEquals(zxid, deleted[0].zxid))).toBe(true);
-  // Nobody sees half of it.
+  // It is atomic for every reader.
   expect([...seenTogether]).toEqual([1]);
   for (const node of [leader, others[1], observer]) {
     expect(node.tree.getChildren('/dir')).toEqual(['other']);
@@ -219,8 +219,7 @@ test.each(['leader', 'follower'] as const)(
     const { tree } = others[1];
     const first = outcomes.findIndex((outcome) => outcome !== 'done');
     expect(first).toBeGreaterThan(500);
-    // In the order of the calls: what was done, what nobody knows, what was refused; of the second a first part was
-    // done.
+    // In call order: applied, unknown outcome, rejected. A prefix of the unknown ones was applied.
     const kinds = outcomes.filter((outcome, k) => outcome !== outcomes[k - 1]);
     expect(kinds.slice(0, 2)).toEqual(['done', 'unknown']);
     expect(kinds.slice(2)).toBeOneOf([[], ['not-done']]);

@@ -54,7 +54,7 @@ const inMemory = (): EnsembleNodeOptions => {
   };
 };
 
-/** What `start` of a node that can't start says; `closed` must say the same. */
+/** The error of a failing `start`; `closed` must reject with the same. */
 async function refusal(node: EnsembleNode): Promise<Error> {
   const error = await within('the start fails', node.start()).then(
     () => undefined,

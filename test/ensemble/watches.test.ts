@@ -165,7 +165,7 @@ test('watches get the difference when the replica is replaced by a snapshot', as
     'dataChanged /dir/reborn',
     'deleted /dir/gone',
   ];
-  // A znode that was deleted and made again shows as one that was changed, or as both steps.
+  // A znode that was deleted and recreated shows as one that was changed, or as both steps.
   const seen = persistent.slice(0, -2).filter((event) => !event.endsWith('/dir/reborn'));
   expect(seen.sort()).toEqual(changes.filter((event) => !event.endsWith('/dir/reborn')).sort());
   expect(persistent.filter((event) => event.endsWith('/dir/reborn')).length).toBeGreaterThan(0);

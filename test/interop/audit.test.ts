@@ -75,7 +75,7 @@ function comparable(lines: readonly string[]): string[] {
   return plain.map((line) => (isEnd(line) ? ends.shift()! : line));
 }
 
-/** What we tell and Apache ZooKeeper does not, or the other way round. */
+/** What we audit and Apache ZooKeeper does not, or the other way round. */
 const asApache = (lines: readonly string[]): string[] =>
   lines
     // It leaves out znodes with a TTL, and the type of a sequential znode in a multi.

@@ -70,7 +70,7 @@ class Apaches {
         dir: folder(),
         clientPort: ports[3 * i + 2],
         servers: members,
-        // Long limits, so that no server is given up because the machine is busy: 10 s to notice one that stands still.
+        // Long limits, so that no server is dropped because the machine is busy: 10 s to notice one that is paused.
         config: { tickTime: 500, initLimit: 20, syncLimit: 20, maxSessionTimeout: 60_000, ...config },
         properties: { 'readonlymode.enabled': 'true' },
       }),
@@ -119,8 +119,8 @@ class Apaches {
 let apaches: Apaches;
 
 async function changesWhileAway(): Promise<void> {
-  // If it is the leader that stands still, the others need syncLimit to notice, and an election: the client, which
-  // looks around after two thirds of its timeout, must live on.
+  // If the leader is paused, the others need syncLimit to notice, and an election. The client reconnects after two
+  // thirds of its timeout, and its session must survive.
   const session = await apaches.open({ timeout: 24_000 });
   await session.create('/away', 'x');
   const seen: string[] = [];
@@ -133,7 +133,7 @@ async function changesWhileAway(): Promise<void> {
   const other = await apaches.open({}, apaches.list(apaches.servers.filter((server) => server !== home)));
   const states: string[] = [];
   session.on('state', (state) => states.push(state));
-  // The server stands still: the client notices by itself, and looks for another meanwhile.
+  // The server is paused: the client notices by itself, and looks for another meanwhile.
   home.signal('SIGSTOP');
   await eventually('it is noticed', () => states.includes('suspended'), 60_000);
   const written = (call: Promise<unknown>) =>
@@ -215,7 +215,7 @@ describe('an ensemble of Apache ZooKeeper', () => {
 
 describe('an ensemble of Apache ZooKeeper without a quorum', () => {
   beforeAll(async () => {
-    // Its servers make sessions without a quorum only where they make them without the leader at all.
+    // Apache's servers create sessions without a quorum only if local sessions are enabled.
     apaches = await Apaches.start({ localSessionsEnabled: 'true', localSessionsUpgradingEnabled: 'true' });
   });
   afterAll(async () => {

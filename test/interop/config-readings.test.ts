@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
-/** Runs Apache's server on a file and then the command on the same one, and gives what `look` saw of each. */
+/** Runs Apache's server on a file and then the command on the same one, and returns what `look` saw of each. */
 async function both<T>(
   config: Record<string, string>,
   look: (port: number) => Promise<T>,
@@ -99,7 +99,7 @@ test('servers 0, 1001 and 1257 are one ensemble, whichever implementation runs t
     for (const client of clients) expect((await client.call({ op: Op.sync, path: '/' })).err).toBe(0);
     await Promise.all(clients.map((client) => client.drop()));
 
-    // Of the two that are left the replica has the greater number.
+    // Of the two that are left the replica has the greater id.
     await last.stop();
     await eventually(
       'the replica leads',

@@ -91,7 +91,7 @@ test('Apache ZooKeeper answers hostile requests by the same rules, except where 
   const list = [...broken].map(([{ what, why }, times]) => `  ${times} times: ${what} (${why})`);
   console.log([`${cases.length} hostile requests to Apache ZooKeeper; where it breaks:`, ...list].join('\n'));
   expect(unexplained).toEqual([]);
-  // A break that is not met any more is none.
+  // A listed failure that no longer occurs must be removed from the list.
   expect(BREAKS.filter((one) => !broken.has(one)).map(({ what }) => what)).toEqual([]);
 });
 

@@ -226,7 +226,7 @@ test.each(['aoo', 'oaa'])('%s: groups and weights mean the same to both', async 
   await weightless.start();
   await ensemble.settled();
   await second.kill();
-  // One vote of two is no quorum, whatever a server without a vote says.
+  // One vote of two is not a quorum, whatever a server without a vote says.
   await eventually(
     'nobody serves',
     async () => (await weightless.mode()) === undefined && (await third.mode()) === undefined,

@@ -34,7 +34,7 @@ function epochs({ dataDir }: Member): { accepted: number; current: number } {
   return { accepted: read('acceptedEpoch'), current: read('currentEpoch') };
 }
 
-/** Kills a server of a running ensemble, and goes on with the other kind of server on what it has left. */
+/** Kills a server of a running ensemble, and continues with the other kind of server on what it has left. */
 async function handOver(running: MixedEnsemble, member: Member): Promise<void> {
   await running.progress(150);
   await member.kill();

@@ -25,7 +25,7 @@ function adler32(bytes: Uint8Array): number {
 }
 
 /**
- * Puts one text for another of the same length into every record of a server's log, and makes the checksums right again
+ * Replaces one string with another of the same length in every record of a server's log, and recomputes the checksums
  * (docs/internals/protocol/files.md#transaction-log).
  */
 function rewriteLog({ dataDir }: Member, from: string, to: string): void {
@@ -47,9 +47,7 @@ const mismatchesAt = async (m: ApacheMember): Promise<number> =>
   Number(/^zk_digest_mismatches_count\t(\d+)$/m.exec(await m.fourLetter('mntr'))?.[1]);
 const mismatchesOf = async (m: OurMember): Promise<number> => (await m.metrics()).digestMismatches;
 
-/**
- * A follower is killed, its tree is made another one behind its back, and it comes again; then there are more writes.
- */
+/** A follower is killed, its tree is altered on disk, and it restarts; then there are more writes. */
 async function spoil(running: MixedEnsemble, follower: Member): Promise<void> {
   const [first] = running.members;
   const { clientPort } = follower === first ? running.members[2] : first;

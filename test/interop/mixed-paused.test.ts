@@ -14,7 +14,7 @@ afterEach(async () => {
   ensemble = undefined;
 });
 
-/** Waits until the others go on without `paused`: under another leader, or under one that has given it up. */
+/** Waits until the others continue without `paused`: under another leader, or under one that has dropped it. */
 async function goOnWithout(running: MixedEnsemble, paused: Member): Promise<Member> {
   const others = running.members.filter((m) => m !== paused);
   let leader = await running.settled(others);
@@ -28,7 +28,7 @@ async function goOnWithout(running: MixedEnsemble, paused: Member): Promise<Memb
   return leader;
 }
 
-/** Pauses a server until the others have gone on; with `killLeader` what leads them is killed just before it wakes. */
+/** Pauses a server until the others have continued; with `killLeader` their leader is killed just before it resumes. */
 async function pauseOne(running: MixedEnsemble, victim: Member, killLeader: boolean): Promise<void> {
   await running.settled();
   await running.progress(200);

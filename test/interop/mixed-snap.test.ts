@@ -10,7 +10,7 @@ import { MixedEnsemble, SUPER } from './mixed.ts';
  * snapshot from a leader of the other kind.
  */
 
-/** So many that our leader tells their number with its SNAP. */
+/** So many that our leader announces their number with its SNAP. */
 const FOLDERS = 27;
 const PER_FOLDER = 5000;
 const SESSIONS = 1000;
@@ -66,7 +66,7 @@ async function contents(member: Member): Promise<Map<string, string>> {
       for (const [i, path] of part.entries()) {
         const [value, children] = [values[i], names[i]];
         if (value.type !== 'getData' || children.type !== 'getChildren') continue;
-        // When a server has written its configuration into its own tree is its own affair.
+        // Each server writes the configuration into its own tree at a different time.
         if (path !== '/zookeeper/config') seen.set(path, JSON.stringify([value.value.octets, value.value.stat]));
         for (const name of children.children) next.push(path === '/' ? `/${name}` : `${path}/${name}`);
       }
@@ -110,7 +110,7 @@ test.each([
   await load.close();
   const tree = await equalContents(joiner, leader);
   expect(tree.size).toBeGreaterThan(FOLDERS * PER_FOLDER + SESSIONS);
-  // Sessions go on at the server that knows them from the snapshot only.
+  // Sessions resume on the server that knows them from the snapshot only.
   for (const k of [0, 1, SESSIONS - 1]) {
     await using moved = await open(joiner, { resume: sessions[k] });
     expect(await moved.getEphemerals('/here')).toEqual([`/here/${k}`]);

@@ -19,7 +19,7 @@ afterEach(async () => {
 
 const at = ({ clientPort }: Member): string => `127.0.0.1:${clientPort}`;
 
-/** Whether a transaction that names `path` stands in the server's log. */
+/** Whether a transaction that names `path` is in the server's log. */
 function isLogged({ dataDir }: Member, path: string): boolean {
   const folder = join(dataDir, 'version-2');
   return readdirSync(folder).some((name) => name.startsWith('log.') && readFileSync(join(folder, name)).includes(path));
@@ -31,13 +31,13 @@ async function create(member: Member, ...paths: string[]): Promise<void> {
 }
 
 /**
- * Server 3 leads, and logs a session and some znodes that no other server gets to hear of: those stand still, and then
- * all are killed. Server 2 leads the next epoch.
+ * Server 3 leads, and logs a session and some znodes that no other server receives: those are paused, and then all are
+ * killed. Server 2 leads the next epoch.
  */
 async function tailOn3(servers: string): Promise<MixedEnsemble> {
   const made = await MixedEnsemble.make({ servers });
   const [first, second, third] = made.members;
-  // Whoever has the largest id of those that look leads: it must be there before there is a quorum without it.
+  // The LOOKING server with the largest id wins, so it must be up before a quorum forms without it.
   await third.start();
   await first.start();
   expect((await made.settled([first, third])).id).toBe(3);

@@ -41,7 +41,7 @@ test('an invalid multi has no side effects on an Apache leader', async () => {
     [withoutScheme(multi(create)), -114],
   ];
   for (const [version, [body, err]] of odd.entries()) {
-    // The write behind it is under way with it, and finds the version that there was.
+    // The next write is pipelined with it, and sees the original version.
     const next = bodyOf({ op: 5, path: '/x', data: null, version });
     const [refused, done] = await Promise.all([client.send(14, body), client.send(5, next)]);
     if (refused === 'closed' || done === 'closed') throw new Error('the connection was closed');

@@ -23,7 +23,7 @@ async function startHere({ options: { logFile: _, configVersion: __, ...options 
 
 const sessionAt = ({ clientPort }: { clientPort: number }): Promise<Session> => connect(`127.0.0.1:${clientPort}`);
 
-/** A call that must be refused, between two writes that go on. */
+/** A call that must be refused, between two writes that succeed. */
 async function mustRefuse(session: Session, who: string): Promise<void> {
   let ended = 0;
   session.on('state', () => ended++);

@@ -13,7 +13,7 @@ import { equalTrees } from './trees.ts';
 
 const KINDS: readonly ServerKind[] = ['ours', 'apache', 'ours'];
 
-/** What zoo.cfg says in each round of restarts: there, and back. */
+/** What zoo.cfg says in each round of restarts: rollout, then rollback. */
 const TLS = [
   { sslQuorum: false, portUnification: true },
   { sslQuorum: true, portUnification: true },

@@ -43,13 +43,13 @@ function kazoo(login: Login): ProcessDriver {
   );
 }
 
-/** What a client is told that makes a znode of its own, and reads and writes the one of alice. */
+/** The responses to a client that creates a znode of its own, and reads and writes the one of alice. */
 async function visit(driver: ProcessDriver, port: number, name: string): Promise<Answer[]> {
   try {
     const { session: _, timeout: __, ...opened } = await driver.call('connect', 's', `127.0.0.1:${port}`, '10000');
     const answers: Answer[] = [opened];
     answers.push(await driver.call('create', 's', `/${name}`, '-', '31:auth:', '0'));
-    // Who has been turned away gets one error or another, as time goes by.
+    // A rejected client gets different errors, depending on timing.
     if (answers[1].error !== undefined && answers[1].error !== Err.invalidAcl)
       return [opened, { refused: 'turned away' }];
     answers.push(await driver.call('getAcl', 's', `/${name}`), await driver.call('setData', 's', '/alice', '00', '-1'));

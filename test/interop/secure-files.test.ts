@@ -46,7 +46,7 @@ async function isServed(port: number, tls?: TlsClientOptions): Promise<boolean> 
   }
 }
 
-/** As whom the Java client is known, with a certificate and a user's password. */
+/** The identities of the Java client, with a certificate and a user's password. */
 async function javaAt(port: number, folder: string, password: string): Promise<unknown> {
   const properties = {
     'zookeeper.client.secure': 'true',

@@ -57,7 +57,7 @@ test.each<[string, string, TlsClientOptions, number]>([
   ['TLS_FAILED', 'without TLS 1.2', { ...good, ...trusted, minVersion: 'TLSv1.3' }, 2],
   ['TLS_PLAIN_PORT', 'at the port without TLS', { ...good, ...trusted }, 0],
 ])('gets %s %s', async (code, _how, tls, at) => {
-  // A port without TLS may be that of a server which starts, so it is tried until the time is over.
+  // A port without TLS may be that of a server which starts, so it is retried until the timeout.
   const openTimeout = code === 'TLS_PLAIN_PORT' ? 1000 : Number.POSITIVE_INFINITY;
   await expect(connect(`localhost:${ports[at]}`, { tls, openTimeout })).rejects.toMatchObject({
     name: 'ZabError',

@@ -87,14 +87,14 @@ test('the Java client', async () => {
 
 test.each([
   ['old', 'is expired or not yet valid'],
-  // It shows none that is of no authority which the server names.
+  // It presents no certificate from a CA that the server does not list.
   ['foreign', 'it presented no certificate'],
 ] as const)(
   'the Java client with the %s certificate is refused, and the log reports why',
   async (certificate, reason) => {
     const client = java(files[certificate]);
     const told = logged(reason);
-    // The client goes on for ever and reports nothing.
+    // The client retries forever and reports nothing.
     const never = client.call('connect', 'a', `localhost:${port}`, '10000').catch(() => undefined);
     await told;
     await client.end();

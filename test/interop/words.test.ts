@@ -125,7 +125,7 @@ it("ZooKeeper's own four-letter word client, which its scripts use, gets its res
   }
 });
 
-/** The form of an answer: numbers and what is a server's own give way to a mark. */
+/** The format of a response: numbers and server-specific values are replaced by a placeholder. */
 const formOf = (text: string): string =>
   text
     .replace(/^(Zookeeper version|zookeeper\.version|dataDir|dataLogDir)([:=]).*$/gm, '$1$2 *')
@@ -139,7 +139,7 @@ it.each(['srvr', 'stat', 'cons', 'conf', 'dirs', 'dump', 'wchs', 'wchc', 'wchp',
     // A read is the last that both clients have done, not a ping of one of them.
     for (const client of clients) expect(await client.ask('read')).toBe('x');
     const [ours, theirs] = await Promise.all(ports.slice(0, 2).map((port) => ask(port, word)));
-    // The order of connections and of sets is nobody's promise, nor who expires together with whom.
+    // The order of connections and sets is unspecified, and so is which sessions expire together.
     const lines = (text: string): string[] =>
       formOf(text)
         .split('\n')

@@ -26,7 +26,7 @@ test('the file that the package ships is accepted unchanged', async () => {
 });
 
 /**
- * Adds a znode and gives the names of all that are there, with what the server tells of its configuration, data and
+ * Adds a znode and returns the names of all that are there, with what the server reports of its configuration, data and
  * Stat.
  */
 async function visit(port: number, path: string): Promise<{ children: string[]; config: string }> {

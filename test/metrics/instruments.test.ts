@@ -17,7 +17,7 @@ it.each([1, 1000, 0.02, 1e6])('quantiles of values up to %d are near the true on
   for (let i = 1; i <= 1000; i++) distribution.add((i / 1000) * scale);
   for (const share of [0.5, 0.9, 0.99, 0.999]) {
     const found = distribution.quantile(share)!;
-    // Below 1/64 ms everything counts as nothing.
+    // Below 1/64 ms everything counts as zero.
     if (share * scale < 1 / 64) expect(found).toBe(0);
     else expect(Math.abs(found / (share * scale) - 1)).toBeLessThan(0.07);
   }

@@ -5,7 +5,7 @@ import { has } from '../prerequisites.ts';
 it('reports how long the event loop was blocked, and nothing after it was stopped', async () => {
   const meter = hostProcessMeter();
   const blocked = new Promise<number>((resolve) => meter.start((ms) => ms > 200 && resolve(ms)));
-  // The first interval is measured from the first look.
+  // The first interval is measured from the first sample.
   await new Promise((resolve) => setTimeout(resolve, 50));
   const until = performance.now() + 300;
   while (performance.now() < until);

@@ -37,7 +37,7 @@ describe('a build', () => {
   it('does not mutate the checkers', { timeout: 2 * MINUTES }, async () => {
     const { file, find, replace } = named('a quorum is half of the votes');
     const faulty = await built({ file, find, replace });
-    // One for those who are judged, one for the judges.
+    // One copy for the code under test, one for the checkers.
     expect(faulty.split('* 2 >= this.#count').length).toBe(2);
     expect(faulty.split('* 2 > this.#count').length).toBe(2);
   });

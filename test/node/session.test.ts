@@ -178,7 +178,7 @@ test('writes: past maxOutstanding are rejected until there is capacity', async (
 });
 
 test('writes: of a resumed session start at a different cxid, which wraps around to 1', async () => {
-  // An answer to a request of the session's earlier life must not be taken for one of now, so it does not begin at 1.
+  // The cxid does not start at 1, so that a response from before the resume cannot match a new request.
   const { node, replica } = await startRig({ random: { below: () => 0x7ffffffe } });
   const id = Long.fromNumber(77, true);
   replica.write(id, 0, { op: Op.createSession, timeout: 5000 });

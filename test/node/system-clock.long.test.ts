@@ -14,7 +14,7 @@ async function fakeLoop() {
   return { clock, turn: () => immediates.shift()?.(), waiting: () => immediates.length };
 }
 
-// That it is a right clock is shown with the conformance suite, in test/testing.
+// The conformance suite in test/testing checks the clock contract.
 describe('system clock', () => {
   it('shows the wall clock of the host', () => {
     expect(Math.abs(systemClock().wall() - Date.now())).toBeLessThan(1000);

@@ -9,7 +9,7 @@ import { transfer } from './bank.ts';
 
 const procedures: Record<string, Procedure> = {
   transfer,
-  /** Gives back what it was given, and who asked. */
+  /** Returns its arguments and the caller. */
   echo: (_tree, args, { session, identities, time }) => ({
     operations: [],
     result: {

@@ -38,7 +38,7 @@ describe.each(['in process', 'over the wire'])('%s', (place) => {
     await sim.run(group.when(sees('b=2')));
     const data = Buffer.from('1');
     const a = group.join('a', data);
-    // The caller may use its memory again at once.
+    // The caller may reuse its buffer immediately.
     data.fill('x');
     await sim.run(group.when(sees('a=1 b=2')));
     await sim.run(b.update('3'));

@@ -23,7 +23,7 @@ async function expire({ id, password }: Session): Promise<void> {
 
 const keep = (): KeptSession => keepSession((signal) => sim.node(1).openSession({ signal }), { clock: options.clock });
 
-/** The states that a registration tells, with the codes of their reasons. */
+/** The states that a registration reports, with the codes of their reasons. */
 function storyOf(registration: Registration): string[] {
   const story: string[] = [];
   registration.on('state', (state, reason) =>

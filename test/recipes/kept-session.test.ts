@@ -77,7 +77,7 @@ it('supports many concurrent waits without a listener leak warning', async () =>
   const waits = Array.from({ length: 20 }, () => kept.ready());
   await sim.run(kept.close());
   const results = await Promise.allSettled(waits);
-  // Node tells of warnings in a later tick.
+  // Node emits warnings in a later tick.
   await new Promise((resolve) => setImmediate(resolve));
   process.off('warning', warned);
   expect(results.map(({ status }) => status)).toEqual(Array(20).fill('rejected'));

@@ -68,7 +68,7 @@ it('passes to the next task of a session without waiting for the ensemble', asyn
   const [second, third] = [lock.acquire(), lock.acquire()];
   await sim.until(() => namesIn('/tasks').length === 3);
   await sim.advance(100);
-  // Simulated time stands still, so no message comes.
+  // Simulated time does not advance, so no message arrives.
   const released = [first.release(), (await second).release(), (await third).release()];
   expect(namesIn('/tasks')).toHaveLength(3);
   await sim.run(Promise.all(released));

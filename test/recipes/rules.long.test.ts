@@ -21,7 +21,7 @@ const rooms = { barriers, common, groups, locks, map, mirror, procedures, queues
 
 describe.each(Object.entries(rooms))('%s', (_room, rules) => {
   it.each(Object.entries(rules))('%s', { timeout: 30_000 * seeds }, async (_name, rule) => {
-    // A rule that nobody got a turn in would prove nothing.
+    // A run in which no client made progress would prove nothing.
     expect(await rule({ seeds })).toBeGreaterThan(4 * seeds);
   });
 });

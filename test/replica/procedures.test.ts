@@ -209,7 +209,7 @@ it('is not called if the leader or the server does not support procedures', () =
   const results = [
     // An older leader, or one of Apache's.
     new Rig().run(procedureRequest('test', 1, undefined, true)).results!,
-    // An older server, or one of Apache's, that hands on what its client has sent.
+    // An older server, or one of Apache's, that forwards what its client has sent.
     rig.run(procedureRequest('test', 1, undefined, false)).results!,
   ];
   for (const result of results) {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ProtocolTime } from '../../src/replica/protocol-time.ts';
 import type { Clock } from '../../src/seams/clock.ts';
 
-/** A clock that stands still unless told; timers run when `go` passes them. */
+/** A manual clock; timers run when `go` passes them. */
 class HandClock implements Clock {
   time = 0;
   readonly timers = new Set<{ at: number; fn: () => void }>();

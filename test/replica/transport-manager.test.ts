@@ -36,7 +36,7 @@ class Rig {
 
   readonly note = (what: string) => () => void this.said.push(what);
 
-  /** What was asked of the transport last is done. */
+  /** Completes the last call to the transport. */
   step(): void {
     this.#steps.shift()?.();
   }

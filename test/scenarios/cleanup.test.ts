@@ -16,7 +16,7 @@ test.each([1, 50, 5000])(
     const last = tree.lastZxid;
     const end = sim.now + ttl;
     await sim.until(() => paths.every((path) => tree.exists(path) === undefined));
-    // Some of a simulated second for the way to the disks and back.
+    // Part of a simulated second is allowed for disk latency.
     expect(sim.now - end).toBeLessThan(containerCheckInterval + 500);
     await level(sim, leader, ...sim.servers.filter((id) => id !== leader));
     expect(tree.lastZxid.sub(last).toNumber()).toBe(paths.length);

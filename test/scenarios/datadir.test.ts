@@ -18,7 +18,7 @@ test('ZOOKEEPER-2846: the gap that a ZooKeeper snapshot sync has left in a log i
   past.create(2, 1, '/new').create(2, 2, '/newer');
   prepareDisk(sim, 1, [past.log(0, 1), ...epochFiles(1, 1)], past);
   prepareDisk(sim, 2, [past.log(0, 3), past.log(3, 5), ...epochFiles(2, 2)], past);
-  // It had 0x100000001, got a snapshot of 0x100000003, and logged on behind that.
+  // It had 0x100000001, got a snapshot of 0x100000003, and continued its log after that.
   prepareDisk(sim, 3, [past.log(0, 1), snapshot, past.log(3, 5), ...epochFiles(2, 2)], past);
   await bring(sim, 2, 3);
   expect(sim.leader).toBe(3);
@@ -128,7 +128,7 @@ test.each(Object.entries(DAMAGES))(
     );
     await bring(sim, 1, 2);
     expect(names(sim, 1)).toEqual(['a', 'b']);
-    // An operator who takes the whole directory away gets it back from the others.
+    // If an operator removes the whole directory, it is restored from the others.
     sim.checks.forgot(3);
     sim.disk(3).remove('/data');
     await bring(sim, 3);
@@ -152,7 +152,7 @@ test('ZOOKEEPER-2325, 3056: a directory that has lost all but its epochs does no
   for (const name of files(sim, 3)) if (!name.endsWith('Epoch')) sim.disk(3).remove(`/data/version-2/${name}`);
   sim.disk(3).remove('/data/version-2/zab-ensemble.watermark');
   expect(files(sim, 3)).toEqual(['acceptedEpoch', 'currentEpoch']);
-  // Server 1 was not in epoch 2: a vote with that epoch is better than its own, whatever stands behind it.
+  // Server 1 was not in epoch 2: a vote with that epoch is better than its own, whatever its zxid.
   const back = seen.lines.length;
   sim.restart(3);
   sim.restart(1);
@@ -169,7 +169,7 @@ test('ZOOKEEPER-2325, 3056: a directory that has lost all but its epochs does no
 });
 
 /**
- * Three servers with acknowledged writes behind their snapshots, and the folder that the next process of each takes for
+ * Three servers with acknowledged writes after their snapshots, and the folder that the next process of each uses for
  * its log.
  */
 async function withFolders(seed: number) {

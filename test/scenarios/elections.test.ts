@@ -11,7 +11,7 @@ import { type Notification, PeerState } from '../../src/zab/messages.ts';
 import { bring, bringLedBy3, create, level, linesOf, names, stage } from './kit.ts';
 import { Held } from './seen.ts';
 
-/** What servers that follow or lead have told of their leader from now on, a line each. */
+/** What servers that follow or lead report about their leader from now on, a line each. */
 function settledVotes(sim: Simulation): string[] {
   const told: string[] = [];
   sim.filterVotes((from, _to, message) => {
@@ -22,7 +22,7 @@ function settledVotes(sim: Simulation): string[] {
   return told;
 }
 
-/** Restarts a server that has crashed, and gives the simulated ms until it serves. */
+/** Restarts a server that has crashed, and returns the simulated ms until it serves. */
 async function timeToJoin(sim: Simulation, id: number): Promise<number> {
   const began = sim.now;
   await bring(sim, id);
@@ -39,8 +39,8 @@ test('ZOOKEEPER-1732, 1818: a server restarted after several elections finds the
     await sim.until(() => sim.leader !== undefined);
     await bring(sim, leader);
   }
-  // Those who were there at the election and those who have come later tell the same of the leader; only then is there
-  // a quorum in what they tell.
+  // Servers that took part in the election and those that joined later report the same vote; only then do their
+  // notifications form a quorum.
   const told = settledVotes(sim);
   const leader = sim.leader!;
   for (const id of sim.servers.filter((server) => server !== leader)) {
@@ -116,7 +116,7 @@ test('ZOOKEEPER-3109: a leader whose only supporter changes its vote at the last
     const send = () => sendAs(from === 1 ? { ...message, extension: undefined } : message);
     if (from === 3) return to === 1 ? better.keep(send) : false;
     if (!linked) return first.keep(send);
-    // Server 1 changes its mind before it learns that server 2 leads.
+    // Server 1 changes its vote before it learns that server 2 leads.
     if (sim.isUp(3) && message.state === PeerState.LEADING) return false;
     votes.push(`${from}>${to} ${describeElection(message)}`);
     send();
@@ -148,7 +148,7 @@ test('ZOOKEEPER-3109: a leader whose only supporter changes its vote at the last
   expect(names(sim, 3)).toEqual(['a']);
 });
 
-/** Where whoever plays server 3 by hand is in the network. */
+/** The network address of the scripted server 3. */
 const STRANGER = 98;
 
 /** Opens a connection to a server's election port from a machine of its own; what it sends is for the scenario. */
@@ -162,7 +162,7 @@ class Stranger {
   }
 
   /**
-   * Sends a header, and the pieces when that has been taken for a server's; resolves to whether the other side still
+   * Sends a header, and the pieces when that has been accepted as a server's; resolves to whether the other side still
    * has the connection some time later.
    */
   async send(to: number, header: Uint8Array, ...pieces: Uint8Array[]): Promise<boolean> {
@@ -226,7 +226,7 @@ const withInt = (at: number, value: number, modest = false): Uint8Array => {
 
 const BODY = frame().length - 4;
 
-/** What is wrong, and whether the connection may go on. */
+/** What is wrong, and whether the connection may stay open. */
 const NONSENSE: readonly (readonly [what: string, bytes: Uint8Array, goesOn: boolean])[] = [
   ['an empty frame', withLength(0), false],
   ['a frame of negative length', withLength(-1), false],
@@ -239,7 +239,7 @@ const NONSENSE: readonly (readonly [what: string, bytes: Uint8Array, goesOn: boo
   ['a version from the far future', withInt(36, 0x7fffffff, true), true],
 ];
 
-/** Servers 1 and 2 hold an election with each other, and server 2 wins. `meanwhile` comes when server 1 looks. */
+/** Servers 1 and 2 hold an election with each other, and server 2 wins. `meanwhile` runs while server 1 is LOOKING. */
 async function stillVotes(sim: Simulation, meanwhile: () => Promise<unknown> = async () => {}): Promise<void> {
   sim.crash(2);
   await sim.until(() => sim.node(1).role === 'looking');
@@ -267,7 +267,7 @@ test.each(NONSENSE)(
 test('ZOOKEEPER-3769: notifications truncated at every length, while the server looks and while it leads, do not stop it from voting', async () => {
   const { sim, seen } = stage({ seed: 37690 });
   const stranger = new Stranger(sim);
-  // Alone it looks, for as long as it takes.
+  // Alone it stays LOOKING indefinitely.
   sim.restart(2);
   await sim.advance(100);
   for (let length = 1; length < BODY; length++) await stranger.send(2, HEADER, cutBody(length));

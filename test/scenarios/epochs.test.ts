@@ -11,8 +11,8 @@ import type { Seen } from './seen.ts';
  */
 
 /**
- * Everybody has /a, of epoch 1. Then server 3 is elected again and again with 1, and promises itself the epochs 2, 3
- * and 4, of which nobody hears but `listeners`; and then it dies. Servers 1 and 2 go on in epoch 2.
+ * Everybody has /a, of epoch 1. Then server 3 is elected repeatedly with 1, and promises itself the epochs 2, 3 and 4,
+ * of which nobody hears but `listeners`; and then it dies. Servers 1 and 2 continue in epoch 2.
  */
 async function falseLeader(sim: Simulation, seen: Seen, listeners: readonly number[] = []): Promise<void> {
   await bring(sim, 2, 3);
@@ -37,10 +37,10 @@ test('ZOOKEEPER-335, 3608: epochs that a false leader promised itself neither le
   const back = seen.lines.length;
   sim.restart(3);
   await sim.until(() => sim.leader !== undefined && sim.serves(3, sim.leader), 10_000);
-  // It has promised more than the leader leads with, and has less: both show at once.
+  // Its accepted epoch is above the leader's, and its history is shorter: both show at once.
   expect(seen.has('3 recovers 0x100000002 epochs 4/1', back)).toBe(true);
   expect(seen.has('2<3 FOLLOWERINFO 0x400000000', back)).toBe(true);
-  // One election later all are in an epoch behind every promise, with the history of those who have more.
+  // One election later all are in an epoch above every promise, with the longer history.
   expect(linesOf(seen, /^\d is leading/, back)).toEqual(['2 is leading 2 epoch 5']);
   expect(names(sim, 3)).toEqual(['a', 'b']);
   await finale(sim);

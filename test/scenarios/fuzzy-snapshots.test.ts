@@ -19,7 +19,7 @@ const FILLER = 150;
 /** More of them than fit into one piece of a snapshot file, which has 256 KB. */
 const DATA = 'x'.repeat(3000);
 
-/** Children of the filler that `between` makes are met behind all others. */
+/** Children of the filler that `between` creates are visited after all others. */
 async function fill(session: Session, between: () => Promise<void>): Promise<void> {
   await create(session, '/late', '/filler', '/early');
   await between();
@@ -115,7 +115,7 @@ test('ZOOKEEPER-3144: sessions that open and close while a snapshot is written, 
       (path) => raw.exists(path) !== undefined,
     ),
   ).toEqual([true, false, false, true]);
-  // The log behind it makes that good.
+  // Replaying the log repairs that.
   expect([found.tree.sessions.has(ending.id), found.tree.sessions.has(beginning.id)]).toEqual([false, true]);
   expect(found.tree.getChildren('/early')).toEqual(['beginning']);
   expect(found.tree.getChildren('/late')).toEqual(['beginning']);
@@ -169,7 +169,7 @@ test('ZOOKEEPER-3145, 3249: replay over a fuzzy snapshot counts no child twice a
   expect(live.exists('/late')!.cversion).toBe(7);
   sim.restart(2);
   await finale(sim);
-  // Names go on behind those that were given, with the restarted server as the leader.
+  // Sequence numbers continue after those already issued, with the restarted server as the leader.
   sim.crash(3);
   await sim.until(() => sim.leader === 2 && sim.serves(1, 2));
   const session = await sim.openSession(2);
@@ -223,7 +223,7 @@ test('ZOOKEEPER-3104: the snapshot for a learner that joins during writes has a 
   expect(stream.ended).toBe(false);
   await sim.until(() => seen.has('1 has installed'));
   sim.crash(1, { power: true, remains: 'nothing' });
-  // Reached: the stream had a part of what was committed behind the zxid of SNAP.
+  // Reached: the stream had a part of what was committed after the zxid of SNAP.
   expect(stream.paths).toEqual(['/late']);
   seen.inOrder(['3>1 SNAP ', '3 applies', '3>1 SNAPSHOT_END', '3>1 PROPOSAL', '3>1 NEWLEADER', '1 has installed']);
 

@@ -56,7 +56,7 @@ test('ZOOKEEPER-3531: a learner that does not read its snapshot blocks neither w
   await sim.advance(1000);
   const sent = seen.count(/^3>1 SNAPSHOT_NODES/);
   expect(sent).toBeGreaterThan(0);
-  // Reached: the tree is being written out to it, and stands in the middle.
+  // Reached: the tree is being written out to it, and has stalled midway.
   await sim.advance(1000);
   expect(seen.count(/^3>1 SNAPSHOT_NODES/)).toBe(sent);
   expect(seen.has('3>1 SNAPSHOT_END')).toBe(false);
@@ -74,7 +74,7 @@ test('ZOOKEEPER-3531: a learner that does not read its snapshot blocks neither w
   await bring(sim, 4);
   expect(sim.now - joins).toBeLessThan(2000);
   expect([seen.has('4<3 SNAP'), seen.has('3>1 SNAPSHOT_END')]).toEqual([true, false]);
-  // Who reads nothing for initLimit is given up, and may try again.
+  // A learner that reads nothing for initLimit is dropped, and may retry.
   await sim.until(() => linesOf(seen, /^3 did quorumLinkLost|^1>3 FOLLOWERINFO/, stream).length > 0, 200_000);
   expect(sim.leader).toBe(3);
   sim.network.slowReader(1, null);
@@ -84,8 +84,8 @@ test('ZOOKEEPER-3531: a learner that does not read its snapshot blocks neither w
 });
 
 test('ZOOKEEPER-3496, 4306: closing a session with more ephemerals than fit into a request is a transaction that every server accepts', async () => {
-  // A request may have 4 KB, and nobody takes more than twice that and 64 KB of another server but a learner of its
-  // leader.
+  // A request may have 4 KB. Packets between servers are limited to twice that plus 64 KB, except from a leader to its
+  // learner.
   const { sim, seen } = stage({ seed: 4306, ensemble: { maxRequestBytes: 4096, commitLogCount: 1 } });
   const sizes = new Sizes(sim);
   await bring(sim, 2, 3);

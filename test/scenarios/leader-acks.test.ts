@@ -52,7 +52,7 @@ test.each([3, 1])(
     const session = await sim.openSession(holder);
     const { id, password } = session;
     const held: (() => void)[] = [];
-    // The question and the ACKs behind it are slow, so the leader answers before it commits.
+    // The REVALIDATE and the ACKs after it are slow, so the leader answers before it commits.
     sim.filterSends((from, to, message, send) => {
       if (from === 2 && isPacket(message, 'ACK')) return false;
       if (

@@ -64,7 +64,7 @@ test('a leaving leader hands over immediately, without an election', async () =>
   expect(sim.node(sim.leader!).epoch).toBe(epoch + 1);
   await other.ready();
   await create(other, '/after');
-  // No time-out was waited for: the shortest is a tick.
+  // No timeout was waited for: the shortest is a tick.
   expect(sim.now - since).toBeLessThan(sim.tickTime);
   await session.ready();
   await create(session, '/still');

@@ -89,7 +89,7 @@ test('ZOOKEEPER-1506: servers that come back at new addresses, one after another
 
 test('strimzi 8675: a server whose name does not resolve is not elected, and joins through its outgoing connections', async () => {
   const { sim, seen } = stage({ seed: 8675, servers: 5 });
-  // Server 5 would be designated. It has found itself when it listened, and is found by nobody from then on.
+  // Server 5 would be designated. Its name resolved when it began to listen, and resolves for no server afterwards.
   sim.restart(5);
   await sim.advance(100);
   failNames(sim, [5]);
@@ -123,7 +123,7 @@ test('strimzi 8675: an elected leader whose name no longer resolves is reached a
 
 test('ZOOKEEPER-3756: peers that do not resolve at startup are found later, without any restart', async () => {
   const { sim, seen } = stage({ seed: 37560 });
-  // Each finds itself by the time that it starts, and nobody else.
+  // At its start each server can resolve only its own name.
   for (const id of sim.servers) {
     sim.heal();
     failNames(

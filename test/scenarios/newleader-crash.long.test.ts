@@ -30,8 +30,8 @@ const CASES: readonly (readonly [plan: Plan, moment: CrashMoment, kept: DiskRema
 ];
 
 /**
- * Runs a script again and again, each time with the crash one disk step of server 1 later, from its DIFF or SNAP on,
- * until it acknowledges NEWLEADER before that. Returns what each crash has left.
+ * Runs a script repeatedly, each time with the crash one disk step of server 1 later, from its DIFF or SNAP on, until
+ * it acknowledges NEWLEADER before that. Returns what each crash has left.
  */
 async function atEachStep(
   seed: number,
@@ -115,13 +115,13 @@ test.each(CASES)(
         sim.crash(1);
         await create(session, '/b', '/c');
         await level(sim, 3, 2);
-        // What is committed is on 2 and 3. Server 3 goes on with 1 alone, in a new epoch.
+        // What is committed is on 2 and 3. Server 3 continues with 1 alone, in a new epoch.
         sim.crash(2);
         sim.crash(3);
         sim.restart(3);
       },
       async (sim, { currentEpoch, names: had }) => {
-        // Whoever claims epoch 2 has all that its leader began with.
+        // A server that claims epoch 2 has all that its leader began with.
         if (currentEpoch === 2) expect(had).toEqual(['a', 'b', 'c']);
         sim.crash(3);
         await bring(sim, 1, 2);

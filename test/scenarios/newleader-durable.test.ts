@@ -31,7 +31,7 @@ test.each(Object.entries(MOMENTS))(
     const seen = new Seen(sim);
     await onlyOnServer3(sim, seen);
     const from = seen.lines.length;
-    // Whoever acknowledges before its disk has it would be far ahead of its disk.
+    // A server that acknowledges before its disk has it would be far ahead of its disk.
     for (const id of [1, 2]) sim.disk(id).latency = { cached: [0.01, 0.05], durable: [200, 300] };
     for (const id of [1, 2, 3]) sim.restart(id);
     await sim.until(() => seen.has(moment, from));
@@ -74,7 +74,7 @@ test('ZOOKEEPER-4646: a follower that is cut off between the write and the flush
   expect(seen.has('1>3 ACK 0x', from)).toBe(false);
   expect(seen.has('3 serves', from)).toBe(false);
 
-  // Nobody was shown it, so it may go; and it goes everywhere, since the others have gone on without it.
+  // No client saw it, so it may be dropped; and it is dropped everywhere, since the others have continued without it.
   sim.crash(3);
   await startOnly(sim, [1, 2]);
   expect(sim.treeOf(2).exists('/seen')).toBeUndefined();

@@ -23,7 +23,7 @@ test('a leaving leader is replaced immediately, and the last participant stays',
   expect([sim.isUp(leader), sim.leader]).toEqual([false, follower]);
   await session.ready();
   await create(session, '/after');
-  // No time-out was waited for.
+  // No timeout was waited for.
   expect(sim.now - since).toBeLessThan(sim.tickTime / 10);
   expect(members(sim, follower)).toEqual([follower]);
   const refused = sim.node(follower).leave();

@@ -7,7 +7,7 @@ import { begin, bring, create, isPacket, level, linesOf, names, onDisk, stage } 
 const VOTERS = 3;
 const OBSERVERS = [4, 5, 6];
 
-/** How far observers bring a leader whose only follower keeps one packet back. */
+/** How far a leader gets with observers when its only follower withholds one packet. */
 const STEPS = [
   { kept: 'FOLLOWERINFO', reached: /^3<4 OBSERVERINFO/, never: /^3 accepted epoch/ },
   { kept: 'ACKEPOCH', reached: /^3<4 ACKEPOCH/, never: /^3 current epoch/ },
@@ -55,7 +55,7 @@ test('ZOOKEEPER-2959: a leader that has only observers left stops, and what it p
   const { events } = sim.kernel.trace;
   await sim.until(() => sim.leader === 2);
   await sim.advance(25 * sim.tickTime);
-  // Nor do they answer each other without end while they look.
+  // Nor do they answer each other endlessly while they are LOOKING.
   expect(sim.kernel.trace.events - events).toBeLessThan(10_000);
   expect(linesOf(seen, /^[3456] serves$/, from)).toEqual([]);
   sim.heal();
@@ -67,7 +67,7 @@ test('ZOOKEEPER-4352: after a leader change, an empty server gets a snapshot fro
   // A snapshot with every transaction, so that a restart begins with one.
   const { sim, seen } = stage({ seed: 4352, ensemble: { snapCount: 2 } });
   const all: string[] = [];
-  /** Writes until neither disk has anything behind its snapshot. */
+  /** Writes until neither disk has anything after its snapshot. */
   const untilSnapshotsHaveAll = async (session: Session, name: string): Promise<void> => {
     do {
       all.push(`${name}${all.length}`);

@@ -6,7 +6,7 @@ import { stage } from './kit.ts';
 
 /* Changes of the members to any others, while servers crash, connections are cut and every server writes. */
 
-/** Writes at a server, over all its lives, and notes what was acknowledged. */
+/** Writes at a server, across restarts, and records what was acknowledged. */
 function write(sim: Simulation, id: number, acknowledged: string[]): void {
   sim.spawn(id, async ({ node, sleep }) => {
     await node.start();

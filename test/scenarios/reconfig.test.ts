@@ -77,7 +77,7 @@ test('ZOOKEEPER-1939: old members that have logged a reconfiguration do nothing 
   const { sim, session } = await begin(1939);
   const joiners = [4, 5].map((id) => sim.addServer({ id }));
   await sim.settled();
-  // The new members may have gone on among themselves, and the old ones cannot know.
+  // The new members may have continued among themselves, and the old ones cannot know.
   sim.filterSends((_from, to, message) => to > 3 || !isPacket(message, 'COMMITANDACTIVATE'));
   await session.reconfigure({ servers: joiners });
   await sim.until(() => [4, 5].includes(sim.leader ?? 0));
@@ -99,7 +99,7 @@ test('ZOOKEEPER-1939: old members that have logged a reconfiguration do nothing 
 test('ZOOKEEPER-2202: an unreachable observer is added, and blocks no server', async () => {
   const { sim, session, seen } = await begin(2202);
   const four = sim.addServer({ id: 4, role: 'observer' });
-  // Its machine is off: a connection to it is not refused, but runs into a time-out.
+  // Its machine is off: a connection to it is not refused, but runs into a timeout.
   sim.crash(4, { power: true });
   const from = seen.lines.length;
   await session.reconfigure({ add: [four] });
@@ -124,7 +124,7 @@ test('ZOOKEEPER-4708: a leader whose name resolves to another address than at it
   sim.crash(3, { power: true });
   sim.network.readdress(3, '10.1.0.3');
   sim.restart(3);
-  // Server 1 learns by a time-out alone that the old address is silent.
+  // Server 1 learns by a timeout alone that the old address is silent.
   await sim.until(
     () => sim.leader === 3 && [1, 2].every((id) => sim.serves(id, 3) && sim.node(id).epoch === sim.node(3).epoch),
   );
@@ -239,7 +239,7 @@ test('ZOOKEEPER-3814: without reconfigEnabled a server with a different list cha
   await sim.advance(10 * sim.tickTime);
   expect(sim.node(4).serving).toBe(false);
   expect(linesOf(seen, /^[123] .*(looking|serves no more)/, from)).toEqual([]);
-  // Whoever looks for a leader hears server 4 as well.
+  // A server that looks for a leader hears server 4 as well.
   sim.crash(3);
   await sim.until(() => sim.leader === 2 && sim.serves(1, 2));
   expect([1, 2].map((id) => membersAt(sim, id))).toEqual([

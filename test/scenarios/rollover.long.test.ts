@@ -91,7 +91,7 @@ test('ZOOKEEPER-4883: with writes in flight on all servers at the rollover, ackn
     }
   };
   await Promise.all(sessions.map((session, at) => write(session, `s${at}`)));
-  // Reached: there were only 15 counters left, and everybody had a write under way when they were used up.
+  // Reached: there were only 15 counters left, and everybody had a write in flight when they were used up.
   expect(acknowledged.length).toBeGreaterThan(10);
   expect(acknowledged.length).toBeLessThanOrEqual(15);
   expect(failed).toEqual(['CONNECTION_LOSS', 'CONNECTION_LOSS', 'CONNECTION_LOSS']);

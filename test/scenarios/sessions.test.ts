@@ -28,7 +28,7 @@ import { Held } from './seen.ts';
 /** ms; the shortest that the ensemble gives. */
 const TIMEOUT = 4000;
 
-/** Goes on with a session by what every server knows of it. */
+/** Resumes a session with the data that every server has about it. */
 const resume = (id: Long): SessionOptions => ({ timeout: TIMEOUT, resume: { id, password: sessionPassword(id) } });
 
 /** The one session that a server shows. */
@@ -45,7 +45,9 @@ const outcomeOf = (promise: Promise<unknown>): Promise<string> =>
     (error: { code: string }) => error.code,
   );
 
-/** Server 3 leads, and a session at server 1 is made, of which server 1 does not know yet: what tells it is held. */
+/**
+ * Server 3 leads, and a session at server 1 is created, of which server 1 does not know yet: the message to it is held.
+ */
 async function openingAt1(sim: Simulation): Promise<{ opening: Promise<Session>; id: Long; held: Held }> {
   await bringLedBy3(sim);
   expect(sim.leader).toBe(3);
@@ -178,7 +180,7 @@ test('ZOOKEEPER-3526: a server without a quorum expires no session and writes no
   const alone = seen.lines.length;
   const zxids = zxidsOnDisk(sim, 1);
   await sim.advance(20 * TIMEOUT);
-  // It shows what it had, refuses writes, and does not even think of an end of its own.
+  // It serves its last state, refuses writes, and does not expire the session itself.
   expect(linesOf(seen, /^1 (logs|applies|truncates|installs)/, alone)).toEqual([]);
   expect(zxidsOnDisk(sim, 1)).toEqual(zxids);
   expect([sim.node(1).role, session.state]).toEqual(['looking', 'suspended']);
@@ -200,7 +202,7 @@ test('ZOOKEEPER-3526: a session close logged by a leader without a quorum is tru
   await create(session, '/data');
   await session.create('/held', null, { mode: 'ephemeral' });
   await level(sim, 3, 1, 2);
-  // Nothing says any more that the session lives: it expires before syncLimit, which is 10 s, is over.
+  // Nothing keeps the session alive any more: it expires before syncLimit, which is 10 s.
   sim.partition([3], [1, 2]);
   await sim.until(() => seen.has('3 has 0x100000004'));
   expect(sim.node(3).role).toBe('leading');
@@ -228,7 +230,7 @@ test.each([
   async (plan, tail) => {
     const { sim, seen } = stage({ seed: 4837 });
     await bringLedBy3(sim);
-    // Who leads has a tail when it comes back, and so gets a snapshot.
+    // The leader has a tail when it rejoins, and so gets a snapshot.
     const away = plan === 'SNAP' ? 3 : 1;
     const rest = sim.servers.filter((id) => id !== away);
     const session = await sim.openSession(away, { timeout: TIMEOUT });

@@ -4,8 +4,8 @@ import { createSimulation } from '../../src/testing/simulation.ts';
 import { Packet } from '../../src/zab/messages.ts';
 
 /**
- * Found by the exploration of examples/simulation: the protocol's time stood still for as long as the event loop had,
- * if anything came in before the timer that told of it.
+ * Found by the exploration of examples/simulation: the protocol's time stopped for as long as the event loop had, if
+ * anything came in before the timer that detected the stall.
  */
 test('a leader whose event loop has stalled soon detects that it has been replaced', async () => {
   const sim = createSimulation({ seed: 77, ensemble: { tickTime: 200 } });
@@ -23,7 +23,7 @@ test('a leader whose event loop has stalled soon detects that it has been replac
     await sim.until(() => pinged === old);
     sim.pause(old, 6000);
     await sim.advance(6000);
-    // Reached: the others have gone on without it.
+    // Reached: the others have continued without it.
     expect(sim.leader).not.toBe(old);
     expect(sim.node(old).role).toBe('leading');
     await sim.until(() => sim.serves(old, sim.leader!), 2000);

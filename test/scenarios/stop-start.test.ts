@@ -22,7 +22,7 @@ test('ZOOKEEPER-4712, 4502: a node that is stopped with appends in flight and re
   const stopped = seen.lines.length;
   const forget = sim.disk(1).onStep((line) => void steps.push(line));
   await sim.advance(1000);
-  // Nothing is left that acts: no step on disk, no word of durability, nothing sent.
+  // No activity remains: no disk operation, no durability callback, no message.
   expect(steps).toEqual([]);
   expect(linesOf(seen, /^1(>\d| )/, stopped)).toEqual([]);
   forget();
@@ -77,7 +77,7 @@ test('ZOOKEEPER-4541: a deposed leader’s last writes are on disk before the ne
   await create(await sim.openSession(2), '/new');
   sim.heal();
   await sim.until(() => seen.has('3<2 LEADERINFO 0x200000000'));
-  // Reached: the next incarnation of the role has begun, and the write of the last one is still under way.
+  // Reached: the next incarnation of the role has begun, and the write of the last one is still in flight.
   expect(seen.has('3 has 0x100000003')).toBe(false);
   await sim.until(() => sim.serves(3, 2));
   seen.inOrder(['3<2 LEADERINFO', '3 has 0x100000003', '3 accepted epoch 2', '3>2 ACKEPOCH 0x100000003', '3 serves']);

@@ -18,7 +18,7 @@ import { Held, Seen, startOnly } from './seen.ts';
 interface Late {
   readonly sim: Simulation;
   readonly seen: Seen;
-  /** ACKs of server 2 that are kept back. */
+  /** ACKs of server 2 that are withheld. */
   readonly acks: Held;
   /** Index of the first line of the late join. */
   readonly from: number;
@@ -53,20 +53,22 @@ async function beforeLateJoin(seed: number): Promise<Late> {
   };
 }
 
-/** Keeps server 2's ACKs; `also` decides over the rest. */
+/** Withholds server 2's ACKs; `also` filters the rest. */
 const keepAcks =
   (acks: Held, also: SendFilter = () => true): SendFilter =>
   (from, to, message, send) =>
     from === 2 && message.type === Packet.ACK ? acks.keep(send) : also(from, to, message, send);
 
-/** What a server has got of the leader from a line on, PINGs aside: `DIFF 4 PROPOSAL 5 NEWLEADER`. */
+/** What a server has received from the leader from a line on, PINGs aside: `DIFF 4 PROPOSAL 5 NEWLEADER`. */
 function packets(seen: Seen, learner: number, from: number): string[] {
   const prefix = `${learner}<3 `;
   const got = seen.lines.slice(from).filter((line) => line.startsWith(prefix) && !line.includes('PING'));
   return got.map((line) => line.slice(prefix.length));
 }
 
-/** Fails if server 1 was not brought up in one go: then it has left the leader, or was dropped, and came again. */
+/**
+ * Fails if server 1 was not synchronised in one attempt: then it has left the leader, or was dropped, and reconnected.
+ */
 function expectOneSynchronisation(seen: Seen, from: number): void {
   expect(packets(seen, 1, from).filter((packet) => /^(LEADERINFO|DIFF|SNAP|TRUNC) /.test(packet)).length).toBe(2);
 }
@@ -90,7 +92,7 @@ test('ZOOKEEPER-4685: a proposal between the synchronisation and NEWLEADER is ac
   );
   seen.inOrder(['1<3 NEWLEADER', '1 has 0x100000005', '1 current epoch 1', '1>3 ACK 0x100000000'], from);
   expect(linesOf(seen, /^1>3 ACK 0x/, from)[0]).toBe('1>3 ACK 0x100000000');
-  // 2 has not said a word yet: it is 1's acknowledgement that commits.
+  // 2 has not acknowledged yet: it is 1's acknowledgement that commits.
   await sim.until(() => sim.treeOf(3).exists('/d') !== undefined);
   expect(seen.has(/[23] is looking/, from)).toBe(false);
   acks.release();
@@ -129,7 +131,7 @@ test('ZOOKEEPER-4685: a leader that gets a proposal’s ACK before that of NEWLE
 test('ZOOKEEPER-4394: PROPOSAL, NEWLEADER, COMMIT, UPTODATE in this order do not make a follower leave', async () => {
   const { sim, seen, acks, from, outstanding } = await beforeLateJoin(4394);
   await outstanding('/d');
-  // The leader of this project sends COMMITs behind UPTODATE. ZooKeeper's does not, so UPTODATE is held up here.
+  // The leader of this project sends COMMITs after UPTODATE. ZooKeeper's does not, so UPTODATE is delayed here.
   const upToDate = new Held();
   sim.filterSends(
     keepAcks(acks, (_from, to, message, send) =>
@@ -184,7 +186,7 @@ test('Zab.tla issue 1: a proposal made between NEWLEADER and its ACK goes to the
     from,
   );
   sim.filterSends(null);
-  // Nothing else is written: what brings it level is that COMMIT.
+  // Nothing else is written: only that COMMIT lets it catch up.
   await finale(sim);
   expectOneSynchronisation(seen, from);
   expect(sim.treeOf(1).exists('/d')).toBeDefined();
@@ -262,7 +264,7 @@ test('ZOOKEEPER-4925: the next leader forwards the entries from its synchronisat
   const paths = ['/b', '/c', '/d', '/e'];
   await session.create('/b');
   await session.create('/c');
-  // /d is outstanding while 2 joins: its PROPOSAL comes in the synchronisation, its COMMIT behind it.
+  // /d is outstanding while 2 joins: its PROPOSAL comes in the synchronisation, its COMMIT after it.
   const acks = new Held();
   sim.filterSends((sender, to, message, send) =>
     to === 5 && sender !== 2 && message.type === Packet.ACK ? acks.keep(send) : true,

@@ -75,7 +75,7 @@ async function holeIn5(sim: Simulation): Promise<void> {
 test('ZOOKEEPER-2846: a leader that was itself synchronised by a snapshot does not serve the gap before it', async () => {
   const { sim, seen } = stage({ seed: 2846, servers: 5, ensemble: { commitLogCount: 1 } });
   await holeIn5(sim);
-  // The entry of epoch 3 may follow the one of epoch 1 by its zxid: nothing but the log itself can tell of the hole.
+  // The entry of epoch 3 may follow the one of epoch 1 by its zxid: nothing but the log itself can reveal the gap.
   expect(seen.has('5 has installed 0x200000003')).toBe(true);
   expect(zxidsOnDisk(sim, 5)[0]).toBe('0x300000001');
   const back = seen.lines.length;
@@ -89,7 +89,7 @@ test('ZOOKEEPER-2846: a leader that was itself synchronised by a snapshot does n
   await finale(sim);
 });
 
-/** Server 1 has nothing, 2 and 3 have /a; 3 leads, and what comes behind its snapshot never gets to 1. */
+/** Server 1 has nothing, 2 and 3 have /a; 3 leads, and what follows its snapshot never gets to 1. */
 async function snapshotWithoutNewLeader(sim: Simulation): Promise<void> {
   await bring(sim, 2, 3);
   await create(await sim.openSession(3), '/a', '/b');

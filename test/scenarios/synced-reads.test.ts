@@ -13,8 +13,8 @@ import type { Seen } from './seen.ts';
 const text = async (session: Session): Promise<string> => (await session.getData('/value')).text();
 
 /**
- * Server 5 of five leads, with 4, in its own eyes; the others follow 3 and have written 'new'. Gives a session at the
- * server `at`.
+ * Server 5 of five believes that it still leads, with 4; the others follow 3 and have written 'new'. Returns a session
+ * at the server `at`.
  */
 async function deposed(at: number): Promise<{ sim: Simulation; seen: Seen; session: Session }> {
   const { sim, seen } = stage({ seed: 1675, servers: 5 });
@@ -29,13 +29,13 @@ async function deposed(at: number): Promise<{ sim: Simulation; seen: Seen; sessi
   await sim.until(() => sim.leader === 3 && sim.serves(1, 3));
   const other = await sim.openSession(1);
   await other.setData('/value', 'new');
-  // Reached: two leaders, and who asks the old one without a sync gets the old value.
+  // Reached: two leaders, and a read from the old one without a sync gets the old value.
   expect([sim.node(5).role, sim.node(5).serving, sim.node(3).role]).toEqual(['leading', true, 'leading']);
   expect([sim.node(at).leaderId, session.state, await text(session)]).toEqual([5, 'connected', 'old']);
   return { sim, seen, session };
 }
 
-/** What a sync and a read behind it give: the value, or the error's code. */
+/** The result of a sync followed by a read: the value, or the error's code. */
 const syncedRead = (session: Session): Promise<string> =>
   session.sync('/value').then(
     () => text(session),

@@ -22,8 +22,8 @@ import {
 const EPOCH_1 = ['0x100000001', '0x100000002', '0x100000003'];
 
 /**
- * Server 3 leads epoch 1: a session and /a, /b are everywhere, and then it logs /lost as 0x100000004 (and more) with
- * nobody to hear of it.
+ * Server 3 leads epoch 1: a session and /a, /b are everywhere, and then it logs /lost as 0x100000004 (and more) that no
+ * follower receives.
  */
 async function tailOn3(sim: Simulation, lost: readonly string[] = ['/lost']): Promise<void> {
   await bring(sim, 2, 3);
@@ -76,7 +76,7 @@ test('ZOOKEEPER-1154, 1156: TRUNC removes the tail and nothing before it, across
   expect(seen.has('3 has truncated 0x100000003')).toBe(true);
   expect(zxidsOnDisk(sim, 3)).toEqual(EPOCH_1);
   expect(names(sim, 3)).toEqual(['a', 'b']);
-  // The log goes on right behind the cut, and a restart reads over it.
+  // The log continues right after the truncation point, and a restart reads past it.
   await create(await sim.openSession(3), '/c');
   await level(sim, 2, 1, 3);
   expect(zxidsOnDisk(sim, 3)).toEqual([...EPOCH_1, '0x200000001', '0x200000002']);
@@ -119,7 +119,7 @@ test('ZOOKEEPER-2845: a tail that was logged before an in-process election is al
   sim.heal();
   const back = seen.lines.length;
   await sim.settled();
-  // What it says of its history is what it has on disk, not what it shows.
+  // It reports the history on its disk, not that of its tree.
   expect(linesOf(seen, /^3 (boots|dies)/)).toEqual(['3 boots']);
   expect(linesOf(seen, /^3>\d ACKEPOCH/, back)[0]).toBe('3>2 ACKEPOCH 0x100000004');
   expect(linesOf(seen, /^3<\d (DIFF|TRUNC|SNAP)/, back)[0]).toBe('3<2 TRUNC 0x100000003');

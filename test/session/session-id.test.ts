@@ -59,7 +59,7 @@ describe('session ids', () => {
   test('carry the server’s id and the time, and increase', () => {
     const ids = new SessionIds(3, clockAt(0x123456789ab), { below: () => 0xfffe });
     const made = [ids.next(never), ids.next(never), ids.next(never)].map((id) => id.toString(16));
-    // 0x123456789ab has 41 bits, of which 40 stay; the counter runs over into the milliseconds.
+    // 0x123456789ab has 41 bits, of which 40 stay; the counter overflows into the milliseconds.
     expect(made).toEqual(['323456789abfffe', '323456789abffff', '323456789ac0000']);
   });
 

@@ -64,7 +64,7 @@ class Driver {
     );
   }
 
-  /** Every state on the way must be a shorter history that is whole. */
+  /** Every intermediate state must be an intact prefix of the history. */
   async truncate(zxid: Long): Promise<void> {
     const { base, entries } = this.#now;
     const kept = entries.filter((entry) => compareZxid(entry.zxid, zxid) <= 0).length;
@@ -121,9 +121,7 @@ function verify(found: RecoveredHistory, { histories, accepted, current }: Allow
   return fitting;
 }
 
-/**
- * A reader of the log gets what belongs behind an entry, or an error, but never a part with a hole (ZOOKEEPER-2846).
- */
+/** A reader of the log gets the successors of an entry, or an error, but never a range with a gap (ZOOKEEPER-2846). */
 async function verifyReads(calls: StorageCalls, entries: readonly LogEntry[], what: string): Promise<void> {
   const last = entries.at(-1)?.zxid ?? ZXID_NONE;
   // Not every entry each time: which ones changes with where the crash came.
@@ -273,7 +271,7 @@ async function play(
 const afterPowerLoss = (disk: LabDisk, remains: Remains, seed: number): LabDisk =>
   new LabDisk(seed, disk.image(remains, new Chance(seed, 'remains')));
 
-/** The store must open on this disk, have what it must have, and go on. */
+/** The store must open on this disk, have what it must have, and continue. */
 async function revive(disk: LabDisk, allowed: Allowed, what: string): Promise<void> {
   const driver = new Driver(storageOn(disk));
   let found: RecoveredHistory;
@@ -297,8 +295,8 @@ async function revive(disk: LabDisk, allowed: Allowed, what: string): Promise<vo
 }
 
 /**
- * The process starts again after a kill, on a system that still has in its cache what the disk has not: what it has
- * then read counts as durable, for it tells others of it, and so must be there after a power loss as well.
+ * The process restarts after a kill, with unsynced data still in the page cache. It reports what it reads to its peers
+ * as durable, so that data must survive a power loss as well.
  */
 async function restartThenLosePower(disk: LabDisk, what: string): Promise<void> {
   disk.machine.boot();
@@ -373,7 +371,7 @@ describe.each(Object.keys(SCRIPTS))('%s', (name) => {
   );
 });
 
-/** One more epoch and entry; what may be there after that, and the error if it did not go. */
+/** One more epoch and entry; what may be there after that, and the error if it failed. */
 async function goOn(driver: Driver): Promise<{ allowed: Allowed; later: Error | null }> {
   const { allowed } = driver;
   const entry = sampleEntries(9, 1, 1);

@@ -185,7 +185,7 @@ describe('a history without its snapshot', () => {
   });
 
   it('does not skip a gap between epochs that only a corrupt snapshot covered', async () => {
-    // As a ZooKeeper 3.8 follower leaves it after SNAP: the old log stays, ends at 1.5, and goes on at 2.1; the
+    // As a ZooKeeper 3.8 follower leaves it after SNAP: the old log stays, ends at 1.5, and continues at 2.1; the
     // snapshot stood at 1.9 (ZOOKEEPER-2846).
     const disk = await worked((calls) => calls.saveSnapshot(new SampleSource(z(1, 9))));
     disk.put(`${V2}/log.100000001`, logFile(sampleEntries(1, 1, 5)));
@@ -366,7 +366,7 @@ describe('preallocated zeros', () => {
 
   const entries = [...small, ...large, sampleEntry(1, 15)];
 
-  /** How many bytes each entry's write has. Nothing but zeros may stand behind the last one. */
+  /** How many bytes each entry's write has. Nothing but zeros may follow the last one. */
   async function bytesOfEach(options: Partial<FileStorageOptions>): Promise<number[]> {
     const disk = new LabDisk();
     const calls = on(disk, options);

@@ -47,7 +47,7 @@ async function start(disk: LabDisk, homes: Homes): Promise<{ calls: StorageCalls
   }
 }
 
-/** One start that does `work`; gives what it found. */
+/** One start that does `work`; returns what it found. */
 async function visit(
   disk: LabDisk,
   homes: Homes,
@@ -60,7 +60,7 @@ async function visit(
 }
 
 const FIRST = [...sampleEntries(1, 1, 9), ...sampleEntries(2, 1, 9)];
-/** Behind the snapshot that {@link lived} has taken. */
+/** After the snapshot that {@link lived} has taken. */
 const BEHIND = FIRST.slice(4);
 
 /** Several log files, a snapshot early in them, and epochs. */

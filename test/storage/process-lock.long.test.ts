@@ -25,9 +25,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-/**
- * Takes the lock; resolves with what gives it back. By default nothing may have to be waited for.
- */
+/** Takes the lock; resolves with the function that releases it. By default nothing may have to be waited for. */
 function take(notes: Partial<LockNotes> = {}, times?: LockTimes): Promise<() => Promise<void>> {
   const all: LockNotes = {
     waiting: (reason) => {
@@ -49,8 +47,7 @@ function take(notes: Partial<LockNotes> = {}, times?: LockTimes): Promise<() => 
 }
 
 /**
- * A holder in a process of its own, with process numbers of its own if wanted, as in a container.
- * Resolves with what it says.
+ * A holder in a process of its own, in its own PID namespace if wanted, as in a container. Resolves with its output.
  */
 async function hold(inContainer: boolean): Promise<{ child: ChildProcess; says: string }> {
   const command = [process.execPath, '--import', 'tsx', HOLDER, path];

@@ -24,7 +24,7 @@ class CountingDisk extends LabDisk {
   }
 }
 
-/** One life of a server that is killed when it has written an entry; gives the bytes that its start has read. */
+/** One run of a server that is killed when it has written an entry; returns the bytes that its start has read. */
 async function live(image: DiskImage | undefined, epoch: number): Promise<{ bytes: number; image: DiskImage }> {
   const disk = new CountingDisk(epoch, image);
   const calls = disk.storage({ dataDir: '/d' });

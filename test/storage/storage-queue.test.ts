@@ -53,7 +53,7 @@ it('only an accepted epoch is written concurrently with a configuration', async 
   const calls = new StorageQueue(clock, { ...log, append }, () => false);
   calls.isRecovered = true;
   let finish = (): void => {};
-  // Time enough for the call behind to begin, if nothing keeps it from that.
+  // Enough time for the next call to start, unless it is blocked.
   const finishLater = (turns: number): void =>
     void setImmediate(() => (turns === 0 ? finish() : finishLater(turns - 1)));
   const slow = (): Steps<void> =>

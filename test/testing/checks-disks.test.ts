@@ -151,7 +151,7 @@ describe('LogBeforeSnapshot', () => {
 });
 
 describe('a corrupt log', () => {
-  /** Server 3, which had three entries and one bit of damage, finds a log that ends so. */
+  /** Server 3, which had three entries and one flipped bit, finds a log that ends as given. */
   const rulesOf = (last: LogEntry, tell: (s: Story) => void = () => {}): string[] =>
     broken((s) => {
       s.reign(1, 1, 2, 3);
@@ -486,7 +486,7 @@ describe('DurableBeforeAck and EpochsNeverGoBack of an epoch', () => {
         s.checks.epoch(1, 'accepted', 4);
         s.send(1, 2, newLeader(epoch), 2);
       });
-    // That nobody follows is told in any case.
+    // That nobody follows is reported in any case.
     expect(tell(4)).not.toContain('DurableBeforeAck');
     expect(tell(5)).toContain('DurableBeforeAck');
   });

@@ -47,7 +47,7 @@ interface Fault {
   readonly cluster?: (cluster: Cluster) => void;
 }
 
-/** How a crash spoils the disk of a server. */
+/** How a crash corrupts the disk of a server. */
 const atCrash = (spoil: (server: Server) => void) => (cluster: Cluster) => {
   for (const server of cluster.servers) {
     const crash = server.crash.bind(server);

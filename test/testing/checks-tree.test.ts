@@ -94,7 +94,7 @@ describe('EphemeralsGone and TreeComplete when a transaction is applied', () => 
     expect(rules).toEqual([]);
   });
 
-  /** Tells that server 1 has applied `entry`, with a tree that `spoil` was at. */
+  /** Reports that server 1 has applied `entry`, with a tree that `spoil` has modified. */
   function applied(entry: LogEntry, spoil: (tree: ZnodeTree) => void): string[] {
     return broken((s) => {
       withSession(s);
@@ -127,7 +127,7 @@ describe('EphemeralsGone and TreeComplete when a transaction is applied', () => 
   });
 
   it('an ephemeral disappears without a delete while its session is open', () => {
-    // One ephemeral is looked at with each transaction, so the second one tells at the latest.
+    // One ephemeral is checked with each transaction, so the second one reveals it at the latest.
     const rules = broken((s) => {
       withSession(s);
       apply(s.tree(1), remove('/f'));
@@ -153,7 +153,7 @@ describe('EphemeralsGone and TreeComplete when a transaction is applied', () => 
 });
 
 describe('TreeComplete when a tree is served', () => {
-  /** Tells that server 3 shows the tree after `created2`, but with `entries` in it. */
+  /** Reports that server 3 serves the tree after `created2`, but with `entries` in it. */
   function shown(...entries: LogEntry[]): string[] {
     return broken((s) => {
       withSession(s);

@@ -16,10 +16,10 @@ import { type ClientRunOptions, clientRun, conclude, overlay, withSessions } fro
  * each, and the checker of that promise must say so.
  */
 
-/** Runs clients until a rule is broken; its name and what it says. */
+/** Runs clients until a rule is violated; returns its name and message. */
 async function broken(options: ClientRunOptions, seed = 5): Promise<{ rule: string; what: string }> {
-  // One call at a time, unless a test wants otherwise: what stands between takes its time, and answers out of turn
-  // would be found first.
+  // One call at a time, unless a test wants otherwise: the wrapper adds latency, and reordered responses would be
+  // detected first.
   const run = clientRun(seed, { ...options, plan: { pipelined: 0, ...options.plan } });
   const { sim, violations } = run;
   try {
@@ -89,7 +89,7 @@ describe('writes', () => {
         },
       })),
     );
-    // Or it is taken for the next write.
+    // Or it is mistaken for the next write.
     expect(['AcknowledgedWrites', 'SessionOrder'], what).toContain(rule);
   });
 

@@ -62,11 +62,11 @@ test('clients see no violation over the wire, whatever happens to servers and co
   expect(linearizability.operations).toBeGreaterThan(300);
   expect(statistics.watchEvents).toBeGreaterThan(300);
   expect(statistics.expired).toBeGreaterThan(0);
-  // The wire tells the number of every request.
+  // The wire protocol exposes the xid of every request.
   expect(untold).toBe(0);
 });
 
-/** Runs clients until a rule is broken; its name and what it says. Not every run has a chance to break it. */
+/** Runs clients until a rule is violated; returns its name and message. Not every run has a chance to violate it. */
 async function broken(
   betweenWire: ClientRunOptions['betweenWire'],
   options: ClientRunOptions = {},
@@ -113,7 +113,7 @@ describe('calls', () => {
           );
         }),
     }));
-    // Or it is taken for the next write.
+    // Or it is mistaken for the next write.
     expect(['OneAttempt', 'SessionOrder']).toContain(rule);
   });
 
@@ -136,7 +136,7 @@ describe('calls', () => {
           throw new ZabError(error.code, error.message, 'not-done');
         }),
     }));
-    // Or it is taken for the next write.
+    // Or it is mistaken for the next write.
     expect(['AcknowledgedWrites', 'SessionOrder']).toContain(rule);
   });
 
@@ -147,7 +147,7 @@ describe('calls', () => {
   });
 });
 
-/** Puts itself between a session and the listeners of its persistent watches. */
+/** Intercepts events between a session and the listeners of its persistent watches. */
 const onEvents =
   (change: (event: WatchEvent, listener: Watcher) => void) =>
   (inner: Session): Partial<Session> => ({

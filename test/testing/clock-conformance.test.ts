@@ -5,7 +5,7 @@ import { Kernel } from '../../src/testing/time/kernel.ts';
 import { Machine } from '../../src/testing/time/machine.ts';
 import { Trace } from '../../src/testing/time/trace.ts';
 
-/** A machine that has been up for a while, so that its time is no round number. */
+/** A machine that has been up for a while, so that its time is not a round number. */
 function machine(base: number, rate: number, began: number): () => ClockHarness {
   return () => {
     const kernel = new Kernel(new Trace(0), 100_000);

@@ -7,7 +7,7 @@ import { Trace } from '../../src/testing/time/trace.ts';
 
 /* Clocks with one small fault each: the suite must find every one, or it checks nothing. */
 
-/** A right clock that is then spoilt. */
+/** A correct clock into which a fault is injected. */
 const machineClock = (kernel: Kernel): Clock => {
   const machine = new Machine(kernel, 1, 1000.25);
   machine.boot();

@@ -19,7 +19,7 @@ import {
 /** Small and quick: three servers, a short time of faults. */
 const QUICK = { simulation: { ensemble: { tickTime: 100 } }, duration: 2000 } as const;
 
-/** The planted bug: whoever loses its ensemble goes wrong. */
+/** The planted bug: a server that loses its ensemble fails. */
 const fragile: RunOptions = {
   ...QUICK,
   faults: { kinds: ['isolate', 'pause', 'slowDisk', 'clockJump'], density: 30 },
@@ -78,7 +78,7 @@ test('explore finds the failing seed, prints how to reproduce it and what happen
   expect(failed.message).toMatch(new RegExp(`^seed ${result.seed} fails, with 1 fault: .*server \\d went wrong`));
   expect(failed.cause).toBeInstanceOf(RangeError);
   expect(printed).toMatch(new RegExp(`^seed ${result.seed} failed after`));
-  // Where the error comes from, the fault, and the story up to the end.
+  // Where the error comes from, the fault, and the event log up to the end.
   expect(printed).toMatch(/explore\.test\.ts:\d+/);
   expect(printed).toMatch(/faults needed to reproduce it: 1\n +\d\.\d+ s: (isolate|pause) \d for \d+ ms\n/);
   expect(printed).toMatch(/server \d {2}has lost its ensemble\n.*a program throws\n.*FAILED: .*went wrong/);

@@ -165,7 +165,7 @@ describe('machine', () => {
 describe('randomness', () => {
   test('is the same on every machine', () => {
     const chance = new Chance(42, 'name');
-    // Written down once: another engine or another version must draw these.
+    // Recorded once: another engine or another version must draw these.
     expect(Array.from({ length: 6 }, () => chance.below(1000))).toEqual([297, 177, 276, 453, 364, 326]);
   });
 

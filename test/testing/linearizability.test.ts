@@ -70,7 +70,7 @@ test('a violation names the operation that cannot be linearized', () => {
   expect(verdict).toEqual({ kind: 'violated', at: 'read 7', state: '1' });
 });
 
-// Without a memory of what was tried, n writes at once that no order explains cost n! attempts.
+// Without memoisation, n concurrent writes that cannot be linearized cost n! attempts.
 test('many concurrent operations, linearizable and not', () => {
   const writes = Array.from({ length: 12 }, (_, i) => write(i + 1, 0, 100));
   expect(checkLinearizable(register, [...writes, read(7, 101, 102)], 100_000).kind).toBe('linearizable');

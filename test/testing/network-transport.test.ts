@@ -22,7 +22,7 @@ function harness(rig: Rig): TransportHarness {
     addresses: async (ids) => serversOf(ids),
     transport: (id) => tcpTransport({ sockets: rig.sockets[id] }),
     until: (condition, what) => rig.until(condition, what, 10_000),
-    // A cut that is never healed in time: patience breaks what stands.
+    // A partition that is never healed in time: established connections time out.
     cut: (a, b) => rig.network.partition([a], [b]),
     stall: (a, b) => rig.network.partition([a], [b]),
     heal: () => rig.network.heal(),
@@ -49,7 +49,7 @@ describe('the TCP transport over simulated sockets satisfies the transport contr
 const numbersOf = (message: QuorumMessage): [number, number] =>
   'zxid' in message ? [message.zxid.high, message.zxid.low] : [0, 0];
 
-/** Transports of four servers that dial, send and close by chance, while the network has every fault there is. */
+/** Transports of four servers that dial, send and close at random, while the network has every kind of fault. */
 class Storm {
   readonly rig: Rig;
   readonly chance: Chance;
@@ -125,7 +125,7 @@ class Storm {
       .find(({ got }) => got.length > 0 && numbersOf(got[0])[0] === link + 1);
   }
 
-  /** What a side has got must be the beginning of what the other side has sent. */
+  /** What one side has received must be a prefix of what the other has sent. */
   check(): number {
     let messages = 0;
     const prefix = ({ got }: LinkLog, link: number, sent: number): void => {

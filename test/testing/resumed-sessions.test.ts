@@ -8,8 +8,8 @@ import { createSimulation } from '../../src/testing/simulation.ts';
  */
 
 /**
- * An ensemble whose leader stood still while the others elected another one; `session` is open at one of them. What
- * `resume` does at the old leader comes first when it goes on.
+ * An ensemble whose leader was paused while the others elected another one; `session` is open at one of them. What
+ * `resume` does at the old leader comes first when it resumes.
  */
 async function deposed(
   opened: 'before' | 'after',

@@ -187,7 +187,7 @@ test('events of network sessions are counted', async () => {
   await session.getData('/a', { watch: () => {} });
   await Promise.all([session.setData('/a', '1'), session.setData('/a', '2'), session.sync()]);
   await session.getData('/a', { watch: () => {} });
-  // It goes on elsewhere, where it is told what it has missed.
+  // It fails over, and is notified of what it has missed.
   const away = await sim.openSession(sim.leader!);
   sim.network.reset(worker.id, 1);
   sim.network.reset(worker.id, 2);
@@ -206,7 +206,7 @@ test('events of network sessions are counted', async () => {
   await sim.until(() => session.state === 'connected' && !session.readOnly, 20_000);
   await sim.until(() => there.state === 'connected');
   await session.sync();
-  // Another handle ends the session of a connection that stands.
+  // Another handle ends the session of an open connection.
   const { id: takenId, password: takenPassword } = await worker.connect({ servers: [left] });
   const taken = await sim.openSession(others[0], { resume: { id: takenId, password: takenPassword } });
   await taken.close();

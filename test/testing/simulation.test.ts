@@ -221,7 +221,7 @@ test('only pending and later calls on a dead process reject with ProcessDied', a
   await expect(write).rejects.toMatchObject({ code: 'PROCESS_DIED', outcome: 'unknown', server: id });
   sim.restart(id);
   await sim.settled();
-  // A handle of the life before is none of this one. What the dead node itself answers ends nothing, such as the host.
+  // A handle from before the restart stays dead. Errors from the dead node do not crash the host.
   await expect(session.create('/b')).rejects.toBeInstanceOf(ProcessDied);
   await expect(node.sync()).rejects.toBeInstanceOf(ProcessDied);
   expect(await outcomeOf(sim.node(id).sync())).toBe('done');
@@ -296,7 +296,7 @@ test('a one-way partition blocks only that direction', async () => {
   await other.create('/theirs');
   await sim.until(() => sim.treeOf(id).exists('/theirs') !== undefined);
   expect(sim.treeOf(sim.leader!).exists('/mine')).toBeUndefined();
-  // Nothing is lost: it was on its way.
+  // Nothing is lost: it was in flight.
   sim.heal();
   await write;
   await finale(sim);
@@ -351,7 +351,7 @@ test('a program that throws ends the simulation with its error, for pending and 
   expect(sim.failure).toBeInstanceOf(RangeError);
   await expect(sim.advance(1)).rejects.toThrow('the application is wrong');
   await expect(sim.openSession(1)).rejects.toThrow('the application is wrong');
-  // What goes wrong behind it is heard, and told to nobody.
+  // Later errors are caught and not reported.
   await expect(sim.run(Promise.reject(new Error('late')))).rejects.toThrow('the application is wrong');
 });
 
@@ -388,7 +388,7 @@ test('a violated rule ends the simulation, and all waits reject with a Violation
   const sim = await started(22);
   const session = await sim.openSession(1);
   const waits = [sim.advance(5000), session.create('/a').then(() => sim.advance(5000))];
-  // What is shown is not what was agreed on.
+  // The served state differs from the agreed one.
   sim.treeOf(2).sum.add(1);
   const outcomes = await Promise.allSettled(waits);
   for (const outcome of outcomes) expect(outcome).toMatchObject({ status: 'rejected', reason: expect.any(Violation) });

@@ -71,7 +71,7 @@ it('includes transactions applied during the pauses, and its digest has the last
   const { tree, applied, timers, got, errors, closed } = begin(5);
   timers.run();
   timers.run();
-  // The walk meets no newcomer of a list that it has begun with, but what is below a znode that it has not met.
+  // The walk skips new children of a list that it has started, but visits those of a znode that it has not reached yet.
   applied(21, '/1/late');
   while (timers.count > 0) timers.run();
   expect(errors).toEqual([]);

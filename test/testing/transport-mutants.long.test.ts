@@ -18,7 +18,7 @@ import { Packet } from '../../src/zab/messages.ts';
 
 /* Transports with one small fault each: the suite must find every one, or it checks nothing. */
 
-/** Where a right transport is spoilt. Each gets the right call as `next`, and what it is about. */
+/** Hooks that inject faults into a correct transport. Each gets the original call as `next`, and its arguments. */
 interface Spoil {
   open?(next: () => void, done: (error: Error | null, open?: OpenTransport) => void, open: OpenTransport): void;
   failedOpen?(next: () => void, done: (error: Error | null, open?: OpenTransport) => void): void;
@@ -176,7 +176,7 @@ const deafTransport: OpenTransport = {
 const notification = (message: ElectionMessage, change: object): ElectionMessage =>
   message.kind === 'notification' ? { ...message, ...change } : message;
 
-/** Faults that need a state of their own are made anew for each test. */
+/** Faults that need a state of their own are recreated for each test. */
 const mutants: Record<string, () => Spoil> = {
   'open that calls back twice': () => ({ open: twice }),
   'open that never reports a failure': () => ({ failedOpen: never }),
@@ -397,7 +397,7 @@ const mutants: Record<string, () => Spoil> = {
   },
 };
 
-/** Right transports, but for the fault; each transport of a test has its own. */
+/** Correct transports, except for the fault; each transport of a test has its own. */
 const harness = (makeSpoil: () => Spoil) => async (): Promise<TransportHarness> => {
   const kernel = new Kernel(new Trace(0), 1_000_000);
   const machine = new Machine(kernel, 1);

@@ -100,7 +100,7 @@ test('a large tree is transferred in slices, with concurrent changes', async () 
   await eventually('the replica is there', () => threads.replica !== undefined);
   const { replica } = threads;
   for (let i = 0; i < 5000; i++) replica.elsewhere(create(`/${i}`, 'x'.repeat(500)));
-  // The first slices are on their way when these follow.
+  // The first slices are in flight when these follow.
   await eventually('the snapshot has begun', () => replica.serving);
   for (let i = 0; i < 10; i++) {
     replica.elsewhere({ op: Op.delete, path: `/${i}`, version: -1 });

@@ -43,7 +43,7 @@ async function start(options: Partial<EnsembleNodeOptions> = {}, count = 1): Pro
 const block = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
 test('an application that blocks for longer than all limits loses neither leader nor session', async () => {
-  // Without their threads the other members would stand still as well, and not notice.
+  // Without their threads the other members would be blocked as well, and not notice.
   const [first] = await start({ syncLimit: 5 }, 3);
   const { epoch, leaderId } = first;
   const roles: string[] = [];

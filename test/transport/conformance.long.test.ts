@@ -69,7 +69,7 @@ for (const [kind, make, abilities] of kinds) {
   });
 }
 
-// No promise of the seam, but what makes both fast.
+// Not part of the transport contract, but both implementations rely on it for speed.
 describe.each(kinds)('%s', (_kind, make) => {
   it('delivers the messages of one turn in few batches', async () => {
     const bench = new TransportBench(await make());

@@ -70,7 +70,7 @@ afterEach(() => {
   for (const station of [one, two, three]) station.referee.check();
 });
 
-/** A link from `a` to `b` that stands. */
+/** An established link from `a` to `b`. */
 function linked(a: Station, b: Station): [LinkLog, LinkLog] {
   const out = a.dial(b.self.id);
   clock.run(1000);

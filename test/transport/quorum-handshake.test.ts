@@ -54,7 +54,7 @@ const steps = {
   requiring: sasl(),
 };
 
-/** The steps of a running ensemble that begins to log in, and those that it must not skip. */
+/** The steps of a running ensemble that enables SASL, and those that it must not skip. */
 test.each<[one: keyof typeof steps, two: keyof typeof steps, oneToTwo: boolean, twoToOne: boolean]>([
   ['without SASL', 'enabled', true, true],
   ['enabled', 'enabled', true, true],

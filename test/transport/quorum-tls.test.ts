@@ -54,7 +54,7 @@ const changing: QuorumSecurity = { quorumTls: good, portUnification: true };
 const secure: QuorumSecurity = { quorumTls: good };
 const steps = { plain, prepared, changing, secure };
 
-/** Who can dial whom, while the servers of an ensemble go over to TLS one by one. */
+/** Who can dial whom, while the servers of an ensemble migrate to TLS one by one. */
 test.each<[from: keyof typeof steps, to: keyof typeof steps, reached: boolean]>([
   ['plain', 'plain', true],
   ['plain', 'prepared', true],

@@ -44,7 +44,7 @@ function logOf(): { lines: string[]; logger: TransportOptions['logger'] } {
   return { lines, logger };
 }
 
-/** Every name leads to this address. */
+/** Every name resolves to this address. */
 const leadingTo =
   (address: () => string): LookupFunction =>
   (_host, options, callback) =>

@@ -4,7 +4,7 @@ import * as hashes from '../../src/util/text-hash.ts';
 
 vi.mock('../../src/util/text-hash.ts', { spy: true });
 
-/** An index beside a `Map`, which knows what is right. */
+/** An index beside a `Map`, which serves as the reference. */
 function pair(mapped: number) {
   const paths = [''];
   const index = new PathIndex((slot, path) => paths[slot] === path, mapped);
@@ -35,7 +35,7 @@ it.each([
   const { index, known, add, remove } = pair(5000);
   for (let i = 0; i < 20_000; i++) {
     add(pathOf(i));
-    // Some go again, near and far.
+    // Some are removed again, near and far.
     if (i % 3 === 0) remove(pathOf(i));
     if (i % 1000 === 999) for (let k = i - 999; k < i - 500; k++) if (k % 3 === 1) remove(pathOf(k));
   }

@@ -368,7 +368,7 @@ describe('cleaning', () => {
     expect(rig.err({ op: 20, path: '/used' }, owner)).toBe(Err.badArguments);
     expect(rig.err({ op: 20, path: '/used' })).toBe(0);
     expect(rig.log.at(-1)?.header.type).toBe(20);
-    // Written since it was chosen: its time starts anew.
+    // Written since it was chosen: its TTL restarts.
     rig.propose(set('/short', 'x'));
     rig.propose({ op: 20, path: '/short' });
     rig.propose({ op: 20, path: '/fresh' });

@@ -11,7 +11,7 @@ import { create, del, dump, Rig, set, setAcl } from './support.ts';
 // Few znodes have strings, so that the form of a large tree takes part.
 THRESHOLDS.largeTree = 7;
 
-/** A snapshot under way, taken slice by slice into a loader. */
+/** A snapshot in flight, taken slice by slice into a loader. */
 class Copy {
   readonly source: SnapshotSource;
   readonly #loader: TreeLoader;

@@ -218,7 +218,7 @@ describe('apply', () => {
       'deleted /a/e true false',
       'children /a true true',
     ]);
-    // The list of the ephemeral that went, and of its parent.
+    // The list of the ephemeral that was deleted, and of its parent.
     expect([...perms]).toEqual([31, 1]);
   });
 

@@ -66,7 +66,7 @@ describe('transactions of a real ensemble', () => {
       const { clientId, cxid, zxid, time } = txn.header;
       expect(preparer.prepare(clientId, cxid, [], requestOf(txn.body), zxid, time)).toEqual(txn);
     }
-    // Everything was outstanding until here: what was foreseen must come true.
+    // Everything was outstanding until here: the predictions must hold.
     for (const txn of byZxid.values()) tree.apply(txn, false);
     expect(tree.digestMismatches).toBe(0);
     expect(tree.recomputeDigest().equals(tree.digest())).toBe(true);
@@ -257,7 +257,7 @@ class Replay {
     if (type === 6) {
       const acl = tree.getAcl(path)?.acl ?? [];
       const shown = checkAcl(acl, 16, this.#idsOf(id)) ? acl : hideDigests(acl);
-      // The recorded server keeps a connection's identities in a hash set: their order is by chance.
+      // The recorded server keeps a connection's identities in a hash set: their order is arbitrary.
       expect([...shown].sort(byId), what).toEqual((rowAcl(reply.body.acl) ?? []).sort(byId));
     }
   }

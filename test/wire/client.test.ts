@@ -182,8 +182,8 @@ describe.each(['client-session.jsonl', 'edge-cversion-overflow.jsonl'])('%s', (f
       // The leader's own request (docs/internals/protocol/versions.md): its body is the bytes of a path, whatever a
       // client puts there.
       if ('refused' in result || row.decoded.op === 'deleteContainer') continue;
-      // What stands behind a complete body is not kept (docs/internals/protocol/encoding.md); an ErrorResponse of
-      // addWatch is known here and not to the capture's reader.
+      // Data after a complete body is not kept (docs/internals/protocol/encoding.md); an ErrorResponse of addWatch is
+      // known here and not to the capture's reader.
       const ignored = row.step === 'raw: trailing bytes after body' ? fromHex(row.decoded.trailing ?? '') : fromHex('');
       expect(`${row.seq} ${toHex(result.bytes)}`).toBe(
         `${row.seq} ${toHex(body.subarray(0, body.length - ignored.length))}`,
@@ -201,9 +201,9 @@ describe.each(['client-session.jsonl', 'edge-cversion-overflow.jsonl'])('%s', (f
       if (row.decoded.kind !== 'Request') return [];
       const err = errs.get(`${row.conn} ${row.decoded.header.xid}`);
       if (err === Err.marshallingError) return [[row.seq, row.step, err]];
-      // Operations that nobody has, which close the connection.
+      // Unknown operations, which close the connection.
       if (row.decoded.op === '?') return [[row.seq, row.step, Err.marshallingError]];
-      // 3.8.0 never answers a check outside a multi and spoils its log with it
+      // 3.8.0 never answers a check outside a multi and corrupts its log with it
       // (docs/internals/protocol/transactions.md).
       return row.decoded.op === 'check' ? [[row.seq, row.step, Err.unimplemented]] : [];
     });

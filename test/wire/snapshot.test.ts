@@ -13,7 +13,7 @@ import { octetsToBytes } from '../../src/util/bytes.ts';
 import { SnapshotError, SnapshotFileReader, SnapshotFileWriter } from '../../src/wire/snapshot.ts';
 import { type DecodedNode, DIRECTORIES, decodedSnapshots, unpack } from '../storage/datadirs.ts';
 
-/** Keeps what it is given, and gives it out again. */
+/** Stores its input, and replays it. */
 class Kept implements SnapshotSink, SnapshotSource {
   zxid = Long.UZERO;
   head: SnapshotHead = { sessions: [], acls: [] };
@@ -147,7 +147,7 @@ describe('a snapshot file', () => {
     for (let size = 0; size < file.length; size += size > file.length - 300 ? 1 : 97) {
       const cut = file.subarray(0, size);
       const looksSealed = size >= 5 && cut.subarray(-5).equals(Buffer.from([0, 0, 0, 1, 0x2f]));
-      // Behind the first seal it is a whole file without digest.
+      // After the first seal it is a complete file without digest.
       if (size === file.length - 33) expect(read(cut).ended).toBe(null);
       else if (size > file.length - 33) expect(read(cut).all.length).toBe(300);
       else expect([size, fault(cut).incomplete]).toEqual([size, !looksSealed]);

@@ -100,7 +100,7 @@ describe('the end of a log', () => {
         for (const chunk of [1 << 20, 37]) {
           const { zxids, end } = read(file, chunk);
           expect(zxids.length, `cut at ${size}`).toBe(2);
-          // A cut inside the zeros that a record begins with leaves nothing but padding.
+          // A truncation inside the zeros that a record begins with leaves nothing but padding.
           const nothing = file.subarray(starts[2]).every((byte) => byte === 0);
           expect([size, end.kind, end.offset]).toEqual([size, nothing ? 'padding' : 'torn', starts[2]]);
         }
@@ -112,7 +112,7 @@ describe('the end of a log', () => {
     const { bytes } = sampleLog(1);
     for (let size = 0; size < LOG_HEADER_BYTES; size++) {
       expect(read(bytes.subarray(0, size)).end).toMatchObject({ kind: 'torn', offset: 0 });
-      // Behind the version a header holds zeros only.
+      // After the version a header holds zeros only.
       const whole = size >= 8;
       expect(read(padded(bytes.subarray(0, size))).end).toMatchObject(
         whole ? { kind: 'padding', offset: 16 } : { kind: 'torn', offset: 0 },
@@ -185,7 +185,7 @@ describe('a log with zeros in place of data', () => {
         (start, i) => (starts[i + 1] ?? bytes.length) > sector * 512 && start < (sector + 1) * 512,
       );
       expect(read(damaged).end).toMatchObject({ kind: 'torn', offset: starts[firstLost] });
-      // Less than a sector of zeros is no lost sector.
+      // Less than a sector of zeros is not a lost sector.
       const partly = padded(bytes);
       partly.fill(0, sector * 512 + 1, sector * 512 + 511);
       expect(read(partly).end).toMatchObject({ kind: 'corrupt' });

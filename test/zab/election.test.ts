@@ -15,7 +15,7 @@ import { FakeContext, type Shape, z } from './fake.ts';
 
 const { LOOKING, FOLLOWING, LEADING, OBSERVING } = PeerState;
 
-/** A notification that votes for `leader`; round 1, epoch 1 and a last zxid of 1.1 if nothing else is said. */
+/** A notification that votes for `leader`; round 1, epoch 1 and a last zxid of 1.1 by default. */
 function vote(state: PeerStateCode, leader: number, more: Partial<Notification> = {}): Notification {
   return {
     kind: 'notification',
@@ -298,7 +298,7 @@ class Basic {
     this.election = new BasicElection(this.ctx, 77);
     this.decision = this.election.start();
   }
-  /** The answer of a voter to the question that is open. */
+  /** A voter's response to the current request. */
   answer(id: number, leader: number, zxid = z(1, 1), xid = this.xid): this {
     this.decision ??= this.election.message(id, { kind: 'voteResponse', xid, id, leader, zxid });
     return this;
@@ -310,7 +310,7 @@ class Basic {
     return this.#xid;
   }
   #xid = 0;
-  /** Time passes until the next question is asked. */
+  /** Time passes until the next request is sent. */
   nextRound(): this {
     const before = this.xid;
     for (let i = 0; i < 10 && this.xid === before && this.decision === undefined; i++) {

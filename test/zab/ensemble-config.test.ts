@@ -21,7 +21,7 @@ const theirs = (version: string, third = '127.0.0.1:13:23:participant'): string 
     `version=${version}`,
   ].join('\n');
 
-/** Who belongs to it, and where. */
+/** Its members and their addresses. */
 const places = ({ servers }: EnsembleConfig): string[] =>
   servers.map(
     ({ id, host, quorumPort, electionPort, role }) =>
@@ -36,7 +36,7 @@ describe('the configuration that a server knows', () => {
     const agreed = new EnsembleConfig(1, servers, z(1, 0x12));
     expect(agreed.text).toMatch(/\nversion=100000012$/);
     expect(agreed.compare(theirs('100000012'))).toBe('old');
-    // What the ensemble has agreed on are addresses too.
+    // The agreed configuration includes the addresses.
     expect(agreed.compare(theirs('100000013'))).toBe('changed');
   });
 

@@ -378,11 +378,11 @@ describe('TRUNC', () => {
     next.dialled(link);
     rig.ctx.effects();
     next.message(link, leaderInfo(6));
-    // No leader has the start of its own new epoch in its history, so it cannot but send a snapshot.
+    // No leader has the start of its own new epoch in its history, so it must send a snapshot.
     expect(rig.ctx.effects()).toEqual(['acceptedEpoch 6', 'N <- durable ACKEPOCH 6.0 epoch 2']);
     next.message(link, diff(z(6, 0)));
     expect(rig.ctx.effects()).toEqual(['close N']);
-    // It asks once: whoever comes next hears the truth.
+    // It asks only once: the next leader gets its real zxid.
     const third = new Follower(rig.ctx, 2);
     third.dialled(link);
     rig.ctx.effects();

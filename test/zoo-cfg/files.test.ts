@@ -112,7 +112,7 @@ describe('files as Windows saves them', () => {
       `${name} is ${form}: this server reads it, but ZooKeeper does not. Save it as ASCII`;
     expect(warnings).toEqual(form === null ? [] : ['this file', 'myid', 'the dynamic file'].map(warning));
 
-    // The data directory reads its number in the same way.
+    // The data directory reads its id in the same way.
     const node = createEnsembleNode({ id: 2, standalone: true, servers: [options.servers[1]], dataDir: folder });
     await node.start();
     await node.stop();

@@ -7,7 +7,7 @@ import { parseZooCfg } from '../../src/zoo-cfg/zoo-cfg.ts';
  * A key that the guide calls otherwise than the property stands under both names.
  */
 
-/** Taken without a word. */
+/** Accepted silently. */
 const TAKEN = `admin.enableServer=true admin.serverAddress=127.0.0.1 admin.serverPort=8081
   admin.idleTimeout=100 admin.commandURL=/c metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
   metricsProvider.httpHost=0.0.0.0 metricsProvider.httpPort=7000 metricsProvider.exportJvmInfo=true
@@ -34,7 +34,7 @@ const TAKEN = `admin.enableServer=true admin.serverAddress=127.0.0.1 admin.serve
   authProvider.2=org.apache.zookeeper.server.auth.SASLAuthenticationProvider SASLAuthenticationProvider.superPassword=x
   allowSaslFailedClients=true`;
 
-/** Something else happens than in ZooKeeper, or nothing: said in a warning. */
+/** These behave differently than in ZooKeeper, or have no effect, and cause a warning. */
 const WARNED = `observerMasterPort=2191 txnLogSizeLimitInKb=1000 maxResponseCacheSize=100
   maxGetChildrenResponseCacheSize=100 syncEnabled=false observer.syncEnabled=false
   watchManagerName=org.apache.zookeeper.server.watch.WatchManagerOptimized watcherCleanThreadsNum=3 watcherCleanThreshold=100
@@ -72,7 +72,7 @@ const WARNED = `observerMasterPort=2191 txnLogSizeLimitInKb=1000 maxResponseCach
   metricsProvider.httpsPort=7001 kerberos.minReLoginTimeMs=60000 snapshotSizeFactor=0.5
   pathStats.enabled=true`;
 
-/** Warned of in the same way, but what they say is nobody's business. */
+/** These cause a warning too, but their values are secret. */
 const SECRET = `metricsProvider.ssl.keyStore.password=x`;
 
 /** The server would be weaker than the file says. */
@@ -85,7 +85,7 @@ const REFUSED = `secureClientPortAddress=127.0.0.1 emulate353TTLNodes=true elect
 const words = (text: string): string[] => text.split(/\s+/);
 const SERVERS = 'server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n';
 
-/** A file that is in order and without warnings but for what `line` does. */
+/** A valid file that causes no warnings except those for `line`. */
 const file = (line: string): string => {
   const key = line.slice(0, line.indexOf('='));
   const others = ['dataDir=/d', 'clientPort=2181', 'autopurge.purgeInterval=1'].filter(

@@ -30,7 +30,7 @@ test.each<[string, object, string | null]>([
     'is treated as false: only the unquoted value true enables it',
   ],
   ['digest.enabled=1', { digest: false }, 'is treated as false: only the unquoted value true enables it'],
-  // Numbers as Java's Integer.decode has them. What is none leaves the default.
+  // Numbers as Java's Integer.decode parses them. An invalid one leaves the default.
   ['snapCount=0x1000', { snapCount: 4096 }, null],
   ['snapSizeLimitInKb=8192', { snapSizeLimitInKb: 8192 }, null],
   ['snapSizeLimitInKb=-1', { snapSizeLimitInKb: 0 }, null],
@@ -53,7 +53,7 @@ test.each<[string, object, string | null]>([
     { admin: { port: 8080 } },
     'opens the admin port, as in ZooKeeper: only the value false disables it',
   ],
-  // Words that ZooKeeper does not know are passed over.
+  // Words that ZooKeeper does not know are ignored.
   [
     '4lw.commands.whitelist=stat ruok, mntr,RUOK',
     { fourLetterWords: ['mntr'] },

@@ -45,7 +45,7 @@ afterAll(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** The steps of a play that came to its end. */
+/** The steps of a completed run. */
 function stepsOf(client: string, servers: string): Play['steps'] {
   const play = plays.get(playKey(client, servers));
   if (play === undefined) throw new Error(`${client} was not played at ${servers}`);

@@ -81,7 +81,7 @@ async function stepsAt(start: typeof ourThree, name: string): Promise<Map<string
   }
 }
 
-/** Apache's sessions are local ones here, which need no transactions, so that its zxids are others. */
+/** Apache's sessions are local ones here, which need no transactions, so that its zxids differ. */
 function withoutZxids(steps: readonly Step[]): string[] {
   return steps.map(({ command, answer }) => `${command}: ${answer.replaceAll(/("[cmp]zxid":)\d+/g, '$1 a zxid')}`);
 }

@@ -18,7 +18,7 @@ const programs: Program[] = [];
 
 const hostsOf = ({ ports }: RunningEnsemble): string => ports.map((port) => `127.0.0.1:${port}`).join(',');
 
-/** Holds this process up while it compiles: sessions of this process are opened after it. */
+/** Blocks this process while it compiles: sessions of this process are opened after it. */
 function runCurator(ensemble: RunningEnsemble): Program {
   const program = Program.java(dir, 'Groups', hostsOf(ensemble));
   programs.push(program);

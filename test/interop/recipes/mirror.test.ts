@@ -34,7 +34,7 @@ async function write(session: Session, round: number): Promise<void> {
   await session.multi(['/pairs/c', '/pairs/c/d'].map((path) => ({ type: 'create', path, data })));
 }
 
-/** What the mirror shows, with the number of children that each Stat tells. */
+/** What the mirror shows, with the number of children that each Stat reports. */
 const shownBy = (mirror: TreeMirror): unknown[] =>
   [...mirror.walk('/pairs')]
     .map(([path, { stat, data }]) => [path, { ...stat }, data])

@@ -36,7 +36,7 @@ class KazooClient {
     clients.push(this);
   }
 
-  /** Lets it come to its end. */
+  /** Lets it finish. */
   async finish(): Promise<void> {
     const closed = once(this.child, 'close');
     this.child.stdin?.end();

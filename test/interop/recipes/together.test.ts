@@ -70,7 +70,7 @@ describe.each([
     const hosts = `127.0.0.1:${ensemble.ports[0]}`;
     programs.curator = Program.java(dir, 'Together', hosts);
     programs.kazoo = Program.python('kazoo_together.py', hosts);
-    // The compiler has held up this process until now.
+    // The compiler has blocked this process until now.
     session = await connect(hosts, { timeout: 10_000 });
   });
 
