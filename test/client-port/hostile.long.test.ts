@@ -67,7 +67,7 @@ async function wrong(foe: Foe, cases: readonly Case[]): Promise<string[]> {
 const at = test.each<Role>(['leader', 'follower']);
 
 at(
-  'a %s answers every operation with a field out of rule, cut, or with bytes behind it, by itself and in a multi',
+  'a %s answers every operation that has an invalid field, is truncated or has trailing bytes, alone and in a multi',
   async (role) => {
     const cases = requestCases();
     expect(cases.length).toBeGreaterThan(3000);
@@ -77,21 +77,21 @@ at(
 );
 
 at(
-  'a %s closes the connection behind operations that are none and identities that prove nothing',
+  'a %s closes the connection after unknown operations and invalid credentials',
   async (role) => {
     expect(await wrong(foeAt(serverOf(role)), fatalCases())).toEqual([]);
   },
   60_000,
 );
 
-at('a %s refuses a check outside a multi, with which Apache ZooKeeper spoils its log', async (role) => {
+at('a %s refuses a check outside a multi, with which Apache ZooKeeper corrupts its log', async (role) => {
   const client = await rig.client(serverOf(role));
   const good = bodyOf({ op: 13, path: '/', version: -1 });
   for (const body of [good, good.subarray(0, 6), new Uint8Array(0)])
     expect(await client.send(13, body)).toMatchObject({ err: -6 });
 });
 
-at('a %s counts on with quotas that are none, which end Apache ZooKeeper', async (role) => {
+at('a %s tolerates malformed quotas, which crash Apache ZooKeeper', async (role) => {
   const client = await rig.client(serverOf(role));
   const place = '/zookeeper/quota/q';
   const create = (path: string, text: string): AnyRequest => ({ ...NEW, path, data: octetsFromText(text) });
@@ -120,7 +120,7 @@ at('a %s counts on with quotas that are none, which end Apache ZooKeeper', async
   }
 });
 
-at('a %s gives a session to nothing but a first frame in order', async (role) => {
+at('a %s grants a session only for a valid handshake', async (role) => {
   const victim = await rig.client(serverOf(role));
   for (const handshake of handshakes(victim)) {
     expect(await outcomeOf(rig.port(serverOf(role)), handshake), handshake.name).toBe(handshake.expected);
@@ -128,7 +128,7 @@ at('a %s gives a session to nothing but a first frame in order', async (role) =>
   ok(await victim.ping());
 });
 
-at('a %s takes a second first frame, and what comes behind the end of a session, for what they are', async (role) => {
+at('a %s rejects a second handshake, and drops requests after closeSession', async (role) => {
   const id = serverOf(role);
   const twice = await rig.client(id);
   twice.write(frameOf(new Uint8Array(45)));
@@ -151,7 +151,7 @@ at('a %s takes a second first frame, and what comes behind the end of a session,
   ]);
 });
 
-at('a %s waits for the rest of a frame, however slowly it comes, and for nobody else', async (role) => {
+at('a %s waits for the rest of a slow frame without blocking other clients', async (role) => {
   const id = serverOf(role);
   const [slow, silent] = [await rig.client(id), await rig.client(id)];
   const request = frameOf(requestOf(7, 4, bodyOf({ op: 4, path: '/', watch: false })));
@@ -166,7 +166,7 @@ at('a %s waits for the rest of a frame, however slowly it comes, and for nobody 
   await silent.seen('the answer', (frame) => frame.kind === 'reply' && frame.xid === 7);
 });
 
-at('a %s answers thousands of requests at once, good ones and bad ones, in their order', async (role) => {
+at('a %s answers thousands of pipelined requests, valid and invalid, in order', async (role) => {
   const client = await rig.client(serverOf(role));
   const bad = bytesOf((w) => w.int(-2));
   const requests = Array.from({ length: 5000 }, (_, i): [op: number, body: Uint8Array, err: number] => {

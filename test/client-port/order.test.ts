@@ -33,7 +33,7 @@ async function serverOf(role: Role): Promise<number> {
 
 const at = it.each<Role>(['leader', 'follower']);
 at(
-  'at a %s: answers in the order asked, reads, writes, syncs and pings mixed, and a read sees the writes before it',
+  'at a %s: answers mixed reads, writes, syncs and pings in request order, and a read sees the writes before it',
   async (role) => {
     const client = await rig.client(await serverOf(role));
     const path = `/order-${role}`;
@@ -59,7 +59,7 @@ at(
   },
 );
 
-at('at a %s: shows nobody his own later write, behind a sync too', async (role) => {
+at('at a %s: a read never sees a later write of its session, even after a sync', async (role) => {
   const client = await rig.client(await serverOf(role));
   const path = `/later-${role}`;
   ok(await client.call(create(path)));
@@ -78,7 +78,7 @@ at('at a %s: shows nobody his own later write, behind a sync too', async (role) 
   }
 });
 
-at('at a %s: tells of a change before it shows the change', async (role) => {
+at('at a %s: sends the watch event before a response that shows the change', async (role) => {
   const client = await rig.client(await serverOf(role));
   const path = `/watched-${role}`;
   ok(await client.call(create(path)));
@@ -101,7 +101,7 @@ at('at a %s: tells of a change before it shows the change', async (role) => {
   ]);
 });
 
-at('at a %s: tells somebody else of a change before it shows it to him', async (role) => {
+at('at a %s: sends another client the watch event before a response that shows the change', async (role) => {
   const id = await serverOf(role);
   const [watcher, writer] = [await rig.client(id), await rig.client(id)];
   const path = `/others-${role}`;
@@ -117,7 +117,7 @@ at('at a %s: tells somebody else of a change before it shows it to him', async (
   await writing;
 });
 
-at('at a %s: answers a multi part by part, and applies all of it or nothing', async (role) => {
+at('at a %s: returns a result for each operation of a multi, and applies it atomically', async (role) => {
   const client = await rig.client(await serverOf(role));
   const path = `/multi-${role}`;
   const good: MultiOp[] = [
@@ -165,7 +165,7 @@ at('at a %s: answers a sync with its path, after what was committed elsewhere', 
   }
 });
 
-at('at a %s: replies to closeSession, then closes, and drops what was asked behind it', async (role) => {
+at('at a %s: replies to closeSession, then closes, and drops later requests', async (role) => {
   const client = await rig.client(await serverOf(role));
   const path = `/gone-${role}`;
   ok(await client.call(create(path, 1)));

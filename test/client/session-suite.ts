@@ -48,7 +48,7 @@ const refusal = async (call: () => unknown): Promise<string> => {
 };
 
 const WRITES: Record<string, Case> = {
-  'create gives the path and the Stat': async ({ session, base }) => {
+  'create returns the path and the Stat': async ({ session, base }) => {
     const { path, stat } = await session.create(`${base}/a`, 'one');
     expect(path).toBe(`${base}/a`);
     expect([stat.version, stat.cversion, stat.aversion, stat.dataLength, stat.numChildren]).toEqual([0, 0, 0, 3, 0]);
@@ -88,7 +88,7 @@ const WRITES: Record<string, Case> = {
     );
     expect(data.map((d) => (d.data === null ? null : [...d.data]))).toEqual([null, [], [0, 255]]);
   },
-  'the default ACL is that of every znode without its own': async ({ other, base, open }) => {
+  'the default ACL applies to every znode without its own': async ({ other, base, open }) => {
     const defaultAcl = [{ perms: 15, scheme: 'world', id: 'anyone' }];
     const first = await open({ defaultAcl });
     await first.create(`${base}/a`);
@@ -139,7 +139,7 @@ const WRITES: Record<string, Case> = {
     expect(await session.delete(`${base}/a`, { version: 1 })).toBeUndefined();
     expect(await session.exists(`${base}/a`)).toBeNull();
   },
-  'errors by their names, with the path as it was given': async ({ session, base }) => {
+  'errors have named codes, and the path as it was given': async ({ session, base }) => {
     await session.create(`${base}/a`);
     await session.create(`${base}/a/b`);
     const error = async (call: Promise<unknown>) => {
@@ -186,7 +186,7 @@ const WRITES: Record<string, Case> = {
       expect(stack).toContain('session-suite.ts');
     }
   },
-  'what can’t travel is refused here': async ({ session, base }) => {
+  'arguments that cannot be sent are rejected locally': async ({ session, base }) => {
     const calls = [
       session.create(5 as never),
       session.setData(base, 5 as never),
@@ -230,7 +230,7 @@ const WRITES: Record<string, Case> = {
       'exists null',
     ]);
   },
-  'multi: all of it': async ({ session, base }) => {
+  'multi: applies all operations': async ({ session, base }) => {
     const results = await session.multi([
       { type: 'create', path: `${base}/m`, data: 'x' },
       { type: 'create', path: `${base}/m/s-`, mode: 'persistentSequential' },
@@ -255,7 +255,7 @@ const WRITES: Record<string, Case> = {
     ]);
     expect((await session.getChildren(`${base}/m`)).children).toEqual(['s-0000000000']);
   },
-  'multi: or nothing': async ({ session, base }) => {
+  'multi: applies nothing if an operation fails': async ({ session, base }) => {
     const error = (await session
       .multi([
         { type: 'create', path: `${base}/m` },
@@ -270,7 +270,7 @@ const WRITES: Record<string, Case> = {
 };
 
 const READS: Record<string, Case> = {
-  'getData, exists and getChildren give one Stat': async ({ session, base }) => {
+  'getData, exists and getChildren return the same Stat': async ({ session, base }) => {
     await session.create(`${base}/a`, '{"x":[1]}');
     await session.create(`${base}/a/b`);
     await session.create(`${base}/a/c`);
@@ -284,7 +284,7 @@ const READS: Record<string, Case> = {
     expect((await session.getData(`${base}/a`)).json()).toEqual({ x: [1] });
     expect(Math.abs(stat.mtime - Date.now())).toBeLessThan(60_000);
   },
-  'multiRead answers part by part': async ({ session, base }) => {
+  'multiRead returns a result for each operation': async ({ session, base }) => {
     await session.create(`${base}/a`, 'x');
     const results = await session.multiRead([
       { type: 'getData', path: `${base}/a` },
@@ -306,7 +306,7 @@ const READS: Record<string, Case> = {
     expect(await session.getEphemerals()).toContain(path);
     await session.delete(path);
   },
-  'identities and what they may do': async ({ session, other, base }) => {
+  'identities and their permissions': async ({ session, other, base }) => {
     expect((await session.whoAmI()).map(({ scheme }) => scheme)).toEqual(['ip']);
     await session.addAuth('digest', 'alice:secret');
     expect((await session.whoAmI()).find(({ scheme }) => scheme === 'digest')).toEqual({
@@ -330,7 +330,7 @@ const READS: Record<string, Case> = {
     expect((await other.setData(`${base}/mine`, 'y')).version).toBe(1);
     await session.setAcl(`${base}/mine`, OPEN_ACL);
   },
-  'an identity that is refused is no identity, and the session goes on': async ({ open }) => {
+  'a rejected credential adds no identity, and the session continues': async ({ open }) => {
     const session = await open();
     expect((await failureOf(session.addAuth('bogus', 'x'))).code).toBe('AUTH_FAILED');
     await eventually('connected again', () => session.state === 'connected');
@@ -380,7 +380,7 @@ const IMPOSSIBLE: Readonly<Record<string, string>> = {
 };
 
 const ARGUMENTS: Record<string, Case> = {
-  'options of a wrong kind are refused, and the refusal shows the right form': async ({ session, base, open }) => {
+  'options of the wrong type are rejected, and the error shows the expected form': async ({ session, base, open }) => {
     for (const [call, right] of FOREIGN_CALLS) {
       const said = await refusal(() => call(session, base));
       expect(said, String(call)).toMatch(/^BAD_ARGUMENTS not-done /);
@@ -399,7 +399,7 @@ const ARGUMENTS: Record<string, Case> = {
     expect(await session.getEphemerals(base, null as never)).toEqual([`${base}/e`]);
     await session.delete(`${base}/p`, null as never);
   },
-  'paths that no znode can have are refused with the reason': async ({ session, base }) => {
+  'invalid paths are rejected with the reason': async ({ session, base }) => {
     const calls: ((path: string) => unknown)[] = [
       (path) => session.create(path, 'x'),
       (path) => session.delete(path),
@@ -444,7 +444,10 @@ const ARGUMENTS: Record<string, Case> = {
 };
 
 const WATCHES: Record<string, Case> = {
-  'a listener that throws or rejects is told to listenerError, and harms no other': async ({ session, base }) => {
+  'a listener that throws or rejects is reported to listenerError, and does not affect the others': async ({
+    session,
+    base,
+  }) => {
     const told: string[] = [];
     session.on('listenerError', (error, listener) => void told.push(`${(error as Error).message}: ${listener}`));
     const fail = (message: string) => (): never => {
@@ -499,14 +502,14 @@ const WATCHES: Record<string, Case> = {
     await session.create(`${base}/b`);
     expect([all.seen, failed.seen]).toEqual([[`deleted ${base}/a`], []]);
   },
-  'events come before the answer that shows the change': async ({ session, base }) => {
+  'events arrive before the response that shows the change': async ({ session, base }) => {
     await session.create(`${base}/a`);
     const watch = notes();
     await session.getData(`${base}/a`, { watch });
     const seen = await session.setData(`${base}/a`, 'x').then(() => watch.seen.length);
     expect(seen).toBe(1);
   },
-  'a watch that stays, on one znode': async ({ session, other, base }) => {
+  'a persistent watch on one znode': async ({ session, other, base }) => {
     const watch = notes();
     const end = session.watch(`${base}/a`, watch);
     await session.sync(base);
@@ -524,7 +527,7 @@ const WATCHES: Record<string, Case> = {
     await session.sync(base);
     expect(watch.seen).toHaveLength(5);
   },
-  'a watch that stays, on a subtree': async ({ session, other, base }) => {
+  'a persistent watch on a subtree': async ({ session, other, base }) => {
     const watch = notes();
     session.watch(base, watch, { recursive: true });
     await session.sync(base);
@@ -544,7 +547,7 @@ const WATCHES: Record<string, Case> = {
       `deleted ${base}/a/b`,
     ]);
   },
-  'watches of all kinds on one path leave nobody out': async ({ session, other, base }) => {
+  'watches of all kinds on one path all fire': async ({ session, other, base }) => {
     const [plain, recursive, data, child, later] = [notes(), notes(), notes(), notes(), notes()];
     await session.getData(base, { watch: data });
     const endPlain = session.watch(base, plain);
@@ -629,7 +632,7 @@ const SUBTREES: Record<string, Case> = {
     expect((await failureOf(session.createPath(`${base}/new/x`, '', { acl: [] }))).code).toBe('INVALID_ACL');
     expect(await session.exists(`${base}/new`)).toBeNull();
   },
-  'createPath by several at once': async ({ session, other, base }) => {
+  'concurrent calls of createPath': async ({ session, other, base }) => {
     const names = Array.from({ length: 20 }, (_, k) => `${base}/p/q/${k}`);
     const made = await Promise.all(names.map((path, k) => (k % 2 === 0 ? session : other).createPath(path)));
     expect(made.map(({ path }) => path)).toEqual(names);
@@ -640,7 +643,7 @@ const SUBTREES: Record<string, Case> = {
       'created',
     ]);
   },
-  'deleteTree deletes all below, and nothing is no error': async ({ session, other, base }) => {
+  'deleteTree deletes the whole subtree, and is idempotent': async ({ session, other, base }) => {
     await Promise.all(Array.from({ length: 30 }, (_, k) => session.createPath(`${base}/t/${k % 5}/${k}/x`)));
     await session.create(`${base}/tt`);
     let deletions = 0;
@@ -808,7 +811,7 @@ const SESSIONS: Record<string, Case> = {
     expect(await failureOf(session.getData(base))).toEqual({ code: 'SESSION_EXPIRED', outcome: 'not-done' });
     expect(() => session.watch(base)).toThrow(/SESSION_EXPIRED/);
   },
-  'a session can be taken up by its id and password': async ({ open, base }) => {
+  'a session can be resumed by its id and password': async ({ open, base }) => {
     const first = await open();
     await first.create(`${base}/e`, null, { mode: 'ephemeral' });
     const second = await open({ resume: { id: first.id, password: first.password } });
@@ -821,7 +824,7 @@ const SESSIONS: Record<string, Case> = {
     expect(await owned()).toEqual([`${base}/e`]);
     await Promise.all([second.close(), first.close()]);
   },
-  'a session that was left goes on with its ephemeral znodes, from whatever its id and password were kept in': async ({
+  'a detached session resumes with its ephemeral znodes, from any stored form of its id and password': async ({
     open,
     other,
     base,
@@ -860,7 +863,7 @@ const SESSIONS: Record<string, Case> = {
     expect((await other.exists(`${base}/e`))?.ephemeralOwner.eq(id)).toBe(true);
     await (await open({ resume: saved })).close();
   },
-  'a session that was kept in pieces is refused': async ({ session, open }) => {
+  'resume rejects a malformed id or password': async ({ session, open }) => {
     const { id, password } = session;
     const none = [
       { id: Number(id.toString()), password },
@@ -881,14 +884,14 @@ const SESSIONS: Record<string, Case> = {
     expect(JSON.parse(JSON.stringify(session))).toEqual(shown);
     expect(inspect(session)).toBe(inspect(shown));
   },
-  'a session that is not there can’t be taken up': async ({ session, open }) => {
+  'a nonexistent session cannot be resumed': async ({ session, open }) => {
     const wrong = { id: session.id.add(1), password: session.password };
     expect(await failureOf(open({ resume: wrong }))).toEqual({ code: 'SESSION_EXPIRED', outcome: 'not-done' });
     const gone = await open();
     await gone.close();
     expect((await failureOf(open({ resume: { id: gone.id, password: gone.password } }))).code).toBe('SESSION_EXPIRED');
   },
-  'lastZxid covers what the session has read, written and heard of': async ({ session, other, base }) => {
+  'lastZxid covers what the session has read, written and been notified of': async ({ session, other, base }) => {
     const heard = notes();
     session.watch(base, heard);
     // The server has the watch before it answers what follows.
@@ -927,7 +930,7 @@ const SESSIONS: Record<string, Case> = {
       /^BAD_ARGUMENTS not-done .* lists$/,
     );
   },
-  'the end of a block closes it': async ({ open }) => {
+  'Symbol.asyncDispose closes the session': async ({ open }) => {
     const session = await open();
     await session[Symbol.asyncDispose]();
     expect(session.state).toBe('closed');

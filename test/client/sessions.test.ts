@@ -8,12 +8,12 @@ import { type SuiteEnsemble, sessionSuite } from './session-suite.ts';
 
 const rig = () => PortRig.start({ voters: 1, tickTime: 500 });
 
-sessionSuite('sessions in process', async (): Promise<SuiteEnsemble> => {
+sessionSuite('in-process sessions', async (): Promise<SuiteEnsemble> => {
   const servers = await rig();
   return { open: (options) => servers.node(1).openSession(options), end: () => servers.end() };
 });
 
-sessionSuite('sessions of an application beside the thread of its replica', async (): Promise<SuiteEnsemble> => {
+sessionSuite('sessions with a replica thread', async (): Promise<SuiteEnsemble> => {
   const dataDir = await mkdtemp(join(tmpdir(), 'zab-thread-'));
   const servers = await loopbackServers(1);
   const node = createEnsembleNode({ id: 1, servers, dataDir, thread: true, tickTime: 500, maxSessionTimeout: 60_000 });
@@ -30,7 +30,7 @@ sessionSuite('sessions over the wire', async () => {
   return { open: (options) => connect(`127.0.0.1:${servers.port(1)}`, options), end: () => servers.end() };
 });
 
-sessionSuite('sessions over the wire, below a znode', async () => {
+sessionSuite('sessions over the wire, with a chroot', async () => {
   const servers = await rig();
   const session = await servers.node(1).openSession();
   await session.create('/app');

@@ -39,7 +39,7 @@ sessionSuite('sessions at Apache ZooKeeper', async () => {
   return { open: (options) => connect(`127.0.0.1:${server.clientPort}`, options), end: () => server.stop() };
 });
 
-sessionSuite('sessions at Apache ZooKeeper, below a znode', async () => {
+sessionSuite('sessions at Apache ZooKeeper, with a chroot', async () => {
   const server = await standalone();
   const session = await connect(`127.0.0.1:${server.clientPort}`);
   await session.create('/app');
