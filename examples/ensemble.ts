@@ -1,62 +1,61 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createEnsembleNode, formatZxid, type ServerSpec } from 'zab-ensemble';
-import { loopbackServers } from './support/ports.ts';
+import { createEnsembleNode, formatZxid } from 'zab-ensemble';
+import { freePortRanges } from './support/ports.ts';
 
 /*
- * Three processes with one replica each, over TCP on loopback and with data on disk. Each process creates a znode, and
+ * A fleet of three identical processes, over TCP on loopback and with data on disk. Each process creates a znode, and
  * waits until its own copy of the tree shows all three.
  */
 
 interface Setup {
-  readonly id: number;
-  readonly servers: readonly ServerSpec[];
+  readonly discover: readonly string[];
+  readonly secret: string;
   readonly dataDir: string;
 }
 
 /** What one process does. */
-async function replica({ id, servers, dataDir }: Setup): Promise<void> {
-  await using node = createEnsembleNode({ id, servers, dataDir });
-  await node.start();
-  console.log(`process ${process.pid}: replica ${id} is ${node.role}, replica ${node.leaderId} leads`);
+async function instance({ dataDir, discover, secret }: Setup): Promise<void> {
+  const node = await createEnsembleNode({ dataDir, discover, secret });
+  console.log(`process ${process.pid} is ${node.role}`);
 
   const changes = node.watch('/hello', { recursive: true });
-  const session = await node.openSession();
-  await session.create('/hello').catch((error) => assert.equal(error.code, 'NODE_EXISTS'));
-  const { path, stat } = await session.create(`/hello/from-${id}`, `greetings from process ${process.pid}`);
+  const { path, stat } = await node.session.createPath(`/hello/${process.pid}`, `greetings from ${process.pid}`);
   console.log(`process ${process.pid}: created ${path} in transaction ${formatZxid(stat.czxid)}`);
 
   // These reads are local and synchronous.
   const seen = (): string[] => node.tree.getChildren('/hello') ?? [];
-  if (seen().length < servers.length) for await (const _ of changes) if (seen().length === servers.length) break;
+  if (seen().length < discover.length) for await (const _ of changes) if (seen().length === discover.length) break;
   const texts = seen()
     .sort()
     .map((name) => node.tree.getData(`/hello/${name}`)?.text());
   console.log(`process ${process.pid}: my replica shows ${JSON.stringify(texts)}`);
 
-  await session.close();
   process.send?.('seen');
   await once(process, 'message'); // the others still need a quorum
+  await node.shutdown();
 }
 
 /** Starts the three processes and checks that they succeed. */
 async function parent(): Promise<void> {
-  const servers = await loopbackServers(3);
+  const discover = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`);
+  const secret = randomBytes(32).toString('hex');
   const directory = await mkdtemp(join(tmpdir(), 'zab-example-'));
-  const children: ChildProcess[] = servers.map(({ id }) =>
+  const children: ChildProcess[] = ['a', 'b', 'c'].map((name) =>
     fork(fileURLToPath(import.meta.url), [
-      JSON.stringify({ id, servers, dataDir: join(directory, String(id)) } satisfies Setup),
+      JSON.stringify({ dataDir: join(directory, name), discover, secret } satisfies Setup),
     ]),
   );
   const exits = children.map((child) => once(child, 'exit'));
   await Promise.race([
     Promise.all(children.map((child) => once(child, 'message'))),
-    ...exits.map((exit) => exit.then(() => Promise.reject(new Error('a replica ended early')))),
+    ...exits.map((exit) => exit.then(() => Promise.reject(new Error('an instance ended early')))),
   ]);
   for (const child of children) child.send('stop');
   assert.deepEqual(
@@ -70,6 +69,6 @@ async function parent(): Promise<void> {
 const [, , setup] = process.argv;
 if (setup === undefined) await parent();
 else {
-  await replica(JSON.parse(setup) as Setup);
+  await instance(JSON.parse(setup) as Setup);
   process.disconnect();
 }

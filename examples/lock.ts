@@ -27,6 +27,7 @@ await using ensemble = await createTestEnsemble();
 const [first, second] = ensemble.nodes;
 const resource = new GuardedResource();
 
+// Unlike node.session, these sessions are not replaced when they expire.
 const slow = await first.openSession();
 const held = await new Lock(slow, '/locks/printer', { label: 'A' }).acquire();
 console.log(`A holds the lock with token ${formatZxid(held.token)}`);
@@ -41,8 +42,7 @@ await ensemble.expire(unlucky);
 await refused;
 console.log('C lost its session and is no longer waiting');
 
-const quick = await second.openSession();
-const waiting = new Lock(quick, '/locks/printer', { label: 'B' }).run(({ token }) => {
+const waiting = new Lock(second.session, '/locks/printer', { label: 'B' }).run(({ token }) => {
   console.log(`B holds the lock with token ${formatZxid(token)}`);
   resource.write(token, 'B: page 1');
   return token;

@@ -18,7 +18,7 @@ const ordersOf = (session: Session): Queue<Order> =>
   new Queue(session, '/orders', { codec: json<Order>(), limit: 1000 });
 
 await using ensemble = await createTestEnsemble();
-const [shop, unlucky, lucky] = await Promise.all(ensemble.nodes.map((node) => node.openSession()));
+const [shop, unlucky, lucky] = ensemble.nodes.map((node) => node.session);
 await shop.create('/invoices');
 await ordersOf(shop).putAll([
   { customer: 'Ada', amount: 12 },

@@ -24,10 +24,9 @@ let ensemble: TestEnsemble;
 
 beforeEach(async () => {
   ensemble = await createTestEnsemble();
-  const session = await ensemble.openSession();
+  const [{ session }] = ensemble.nodes;
   await session.create('/jobs');
   await Promise.all(JOBS.map((job) => session.create(`/jobs/${job}`)));
-  await session.close();
 });
 
 afterEach(() => ensemble.close());
@@ -35,8 +34,7 @@ afterEach(() => ensemble.close());
 test('each job is claimed once, however many workers want it', async () => {
   const claims = await Promise.all(
     ensemble.nodes.map(async (node) => {
-      const session = await node.openSession();
-      const won = await Promise.all(JOBS.map((job) => claim(session, job, `worker-${node.id}`)));
+      const won = await Promise.all(JOBS.map((job) => claim(node.session, job, `worker-${node.id}`)));
       return JOBS.filter((_, i) => won[i]);
     }),
   );
@@ -45,11 +43,10 @@ test('each job is claimed once, however many workers want it', async () => {
 
 test('a partitioned worker claims nothing, and the others continue', async () => {
   const [alone, other] = await ensemble.followers();
-  const cutOff = await alone.openSession();
-  const session = await other.openSession();
+  const cutOff = await alone.openSession(); // its calls fail without a quorum, where those of node.session wait
   await ensemble.isolate(alone.id);
 
-  expect(await claim(session, 'job-0', 'worker-there')).toBe(true);
+  expect(await claim(other.session, 'job-0', 'worker-there')).toBe(true);
   await expect(claim(cutOff, 'job-1', 'worker-alone')).rejects.toMatchObject({ code: 'CONNECTION_LOSS' });
   expect(alone.tree.exists('/jobs/job-0/owner')).toBeUndefined();
 
@@ -58,9 +55,9 @@ test('a partitioned worker claims nothing, and the others continue', async () =>
 });
 
 test('the jobs of a worker whose session expires are released', async () => {
-  const [first, second] = await Promise.all(ensemble.nodes.map((node) => node.openSession()));
+  const [first, second] = ensemble.nodes.map((node) => node.session);
   expect(await claim(first, 'job-0', 'worker-1')).toBe(true);
   expect(await claim(second, 'job-0', 'worker-2')).toBe(false);
-  await ensemble.expire(first);
+  await ensemble.expire(first.id);
   expect(await claim(second, 'job-0', 'worker-2')).toBe(true);
 });

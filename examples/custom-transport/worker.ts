@@ -16,7 +16,8 @@ export interface WorkerSetup {
 const { id, servers, lines, increments } = workerData as WorkerSetup;
 assert(parentPort !== null);
 
-await using node = createEnsembleNode({
+// A fleet always uses TCP, so a custom transport needs static members.
+await using node = await createEnsembleNode({
   id,
   servers,
   transport: portTransport(lines),
@@ -24,7 +25,7 @@ await using node = createEnsembleNode({
   tickTime: 200,
 });
 await node.start();
-const session = await node.openSession();
+const { session } = node;
 await session.create('/counter', '0').catch((error) => assert.equal(error.code, 'NODE_EXISTS'));
 
 // Compare-and-set: read, add one, and write with the version that was read. Retry on a conflict.

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { createEnsembleNode, type ServerSpec } from 'zab-ensemble';
-import { freePorts } from '../support/ports.ts';
+import { createEnsembleNode } from 'zab-ensemble';
+import { freePortRanges } from '../support/ports.ts';
 import { Child, until } from '../support/processes.ts';
 import type { Handlers } from './process.ts';
 import { load } from './read-model.ts';
@@ -15,18 +16,14 @@ import { load } from './read-model.ts';
 const KILLS = 5;
 const folder = mkdtempSync(join(tmpdir(), 'zab-read-model-'));
 const file = join(folder, 'orders.json');
-const ports = await freePorts(4);
-const servers: ServerSpec[] = [
-  { id: 1, host: '127.0.0.1', quorumPort: ports[0], electionPort: ports[1] },
-  { id: 2, host: '127.0.0.1', quorumPort: ports[2], electionPort: ports[3], role: 'observer' },
-];
-const node = createEnsembleNode({ id: 1, servers, dataDir: join(folder, '1') });
-await node.start();
+const [port, readerPort] = await freePortRanges(2, 3);
+// With one voter, the writes continue while the reader is down. The reader can join without being listed.
+const fleet = { discover: `127.0.0.1:${port}`, host: '127.0.0.1', secret: randomBytes(32).toString('hex'), voters: 1 };
+const node = await createEnsembleNode({ ...fleet, dataDir: join(folder, 'writer') });
 
 async function startReader(): Promise<Child<Handlers>> {
   const child = new Child<Handlers>('the reader', new URL('process.ts', import.meta.url));
-  await child.call('start', { id: 2, servers, dataDir: join(folder, '2') });
-  await child.call('follow', file);
+  await child.call('start', { file, options: { ...fleet, port: readerPort, dataDir: join(folder, 'reader') } });
   return child;
 }
 

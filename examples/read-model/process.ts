@@ -1,11 +1,15 @@
+import { createEnsembleNode, type FleetOptions } from 'zab-ensemble';
 import { answerCalls } from '../support/processes.ts';
-import { ReplicaProcess } from '../support/replica.ts';
 import { follow } from './read-model.ts';
 
-/* A replica's process that keeps the read model. */
+/* The instance that keeps the read model. */
 
-const replica = new ReplicaProcess();
-const handlers = { ...replica.handlers, follow: (file: string): void => void follow(replica.node, file) };
+const handlers = {
+  async start({ file, options }: { file: string; options: FleetOptions }): Promise<void> {
+    const node = await createEnsembleNode(options);
+    void follow(node, file);
+  },
+};
 export type Handlers = typeof handlers;
 
 answerCalls(handlers);
