@@ -116,4 +116,20 @@ describe.runIf(HAS_TOOLS)('the shop', () => {
     expect(readdirSync(join(project.directory, 'backups'))).toEqual([expect.stringMatching(/^snapshot\./)]);
     expect((await fetch(`http://127.0.0.1:${project.ports[9081]}/api/znode?path=/stock`)).status).toBe(401);
   });
+
+  test('is restored from its backup after all directories are lost', async () => {
+    const project = await newProject();
+    const [start] = commandsOf(PRODUCTION).split('\n\n');
+    const [backup, restore] = blocksOf('docs/operations/backups.md', 'sh');
+    const lost = await project.run(`${start}\ncurl -X POST 127.0.0.1:8081/restock/tea # → 10\n${backup}`);
+    await lost.kill('SIGKILL');
+    rmSync(join(project.directory, 'volumes'), { recursive: true });
+
+    project.edit('main.mjs', 'admin: {', 'admin: { restore: true,');
+    await project.run(`${start}\ncurl 127.0.0.1:8082/count/tea # → 0\n${restore}`);
+    const count = async (): Promise<string> =>
+      (await fetch(`http://127.0.0.1:${project.ports[8082]}/count/tea`)).text();
+    await expect.poll(count).toBe('10\n');
+    await project.run('curl -X POST 127.0.0.1:8082/sell/tea # → 9');
+  });
 });

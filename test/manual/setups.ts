@@ -1,5 +1,4 @@
 import { writeFileSync } from 'node:fs';
-import { freePortRanges } from '../../examples/support/ports.ts';
 import { createEnsembleNode, digestId, type EnsembleNode, type ServerSpec, type Session } from '../../src/index.ts';
 import { Authority } from '../tls/certificates.ts';
 
@@ -9,7 +8,6 @@ import { Authority } from '../tls/certificates.ts';
 export type Ports = Readonly<Record<number, number>>;
 
 declare const node: EnsembleNode;
-declare const session: Session;
 
 const host = '127.0.0.1';
 
@@ -65,14 +63,6 @@ async function startNewcomer(ports: Ports): Promise<void> {
 /** A weak one would cause a warning, which fails an example. */
 const SECRET = '7c1f09be52a4d8e6613be90a44d17bc2';
 
-/** Starts two instances, which wait for the third. */
-async function startInstances(): Promise<void> {
-  const discover = (await freePortRanges(3, 3)).map((port) => `${host}:${port}`).join();
-  Object.assign(process.env, { DISCOVER: discover, SECRET });
-  for (const dataDir of ['./data/1', './data/2'])
-    void createEnsembleNode({ name: 'shop', discover, secret: SECRET, dataDir, logger: () => {} });
-}
-
 function writeCertificates(): void {
   const ca = new Authority('Example CA');
   writeFileSync('ca.pem', ca.cert);
@@ -83,8 +73,8 @@ function writeCertificates(): void {
 }
 
 async function writeHistory(): Promise<void> {
-  await session.createPath('/app/config', 'first');
-  await session.setData('/app/config', 'second');
+  await node.session.createPath('/app/config', 'first');
+  await node.session.setData('/app/config', 'second');
 }
 
 /** By section of the manual. */
@@ -93,12 +83,11 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
     process.argv.push('1');
     return startPeers(ports, [2, 3]);
   },
-  'docs/guides/sessions.md#watches': () => keepChanging(session),
+  'docs/guides/sessions.md#watches': () => keepChanging(node.session),
   'docs/guides/threads.md#options-with-functions': () =>
     writeFileSync('procedures.js', 'export const procedures = { nothing: () => [] };'),
   'docs/guides/recipes/locks.md#in-sql': () =>
     Object.assign(globalThis, { db: { query: async () => ({ rowCount: 1 }) } }),
-  'docs/operations/fleet.md#identical-instances': startInstances,
   'docs/operations/history.md#read-a-past-tree': writeHistory,
   'docs/operations/history.md#read-the-changes-of-a-znode': writeHistory,
   'docs/operations/membership.md#join': startServer,
@@ -114,12 +103,7 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
   'docs/operations/security.md#clients-over-tls': writeCertificates,
   'docs/operations/security.md#identities': () =>
     Object.assign(process.env, { ALICE_PASSWORD: 'one secret', ADMIN_PASSWORD: 'another secret' }),
-  'docs/operations/security.md#between-servers': () => {
-    writeCertificates();
-    process.env.PEER_PASSWORD = 'secret';
-  },
-  'docs/operations/server.md#close-the-port-with-a-secret': () =>
-    Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
+  'docs/operations/server.md#serve-zookeeper-clients': () => Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
   'docs/operations/zoo-cfg.md#load-the-file-from-code': (ports) =>
     writeFileSync('zoo.cfg', `dataDir=./data/1\nclientPort=${ports[2181]}\nclientPortAddress=${host}\n`),
 };
