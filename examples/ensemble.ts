@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createEnsembleNode, formatZxid } from 'zab-ensemble';
+import { createEnsembleNode } from 'zab-ensemble';
 import { freePortRanges } from './support/ports.ts';
 
 /*
@@ -26,8 +26,8 @@ async function instance({ dataDir, discover, secret }: Setup): Promise<void> {
   console.log(`process ${process.pid} is ${node.role}`);
 
   const changes = node.watch('/hello', { recursive: true });
-  const { path, stat } = await node.session.createPath(`/hello/${process.pid}`, `greetings from ${process.pid}`);
-  console.log(`process ${process.pid}: created ${path} in transaction ${formatZxid(stat.czxid)}`);
+  const { path } = await node.session.createPath(`/hello/${process.pid}`, `greetings from ${process.pid}`);
+  console.log(`process ${process.pid}: created ${path}`);
 
   // These reads are local and synchronous.
   const seen = (): string[] => node.tree.getChildren('/hello') ?? [];
