@@ -92,7 +92,7 @@ export class Autopilot {
 
   /** The change is conditional on the membership from which it was computed, and is abandoned when the term ends. */
   async #apply({ servers, reason }: Change): Promise<void> {
-    const { node, replica, clock, logger } = this.#host;
+    const { node, clock, logger } = this.#host;
     const { signal } = this.#stop;
     const { version, servers: before } = node.members;
     const [voters, current] = [voterIds(servers), voterIds(before)];
@@ -102,9 +102,8 @@ export class Autopilot {
       const added = voters.find((id) => !current.includes(id));
       if (this.#nextVoters.length > 0) await this.#confirm(voters, added);
       logger('info', `autopilot: ${reason}`, { server: node.id });
+      // The reconfiguration begins with a sync, whose pings carry the decision even if it ends this term.
       this.#record(reason);
-      // A leader that gives up its vote has no later chance to pass the decision on.
-      if (!voters.includes(node.id)) replica.ping();
       await node.reconfigure({ servers }, { version, signal });
       this.#completedChanges++;
       this.#changeAt = 0;
