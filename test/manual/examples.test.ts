@@ -17,8 +17,6 @@ const ENDLESS: Readonly<Record<string, RegExp>> = {
   'docs/guides/sessions.md#watches': /^created \/config$/m,
   'docs/guides/recipes/shares.md#partitioner': /(?:^working on orders-\d[\s\S]*){4}/m,
   'docs/guides/recipes/shares.md#schedule': /^report for \d{4}-/m,
-  'docs/guides/recipes/shares.md#at-least-once': /^invoices up to \d{4}-/m,
-  'docs/guides/recipes/shares.md#cron-expressions': /^check due at \d{4}-/m,
   'docs/operations/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': /^created \/config/m,
 };
 

@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { createEnsembleNode, digestId, type EnsembleNode, type ServerSpec, type Session } from '../../src/index.ts';
+import { createEnsembleNode, type EnsembleNode, type ServerSpec, type Session } from '../../src/index.ts';
 import { Authority } from '../tls/certificates.ts';
 
 /* What an example expects of its surroundings: other servers, other clients, files. It creates its own znodes. */
@@ -27,7 +27,6 @@ export async function startServer(ports: Ports): Promise<EnsembleNode> {
     dataDir: './data/1',
     clientHost: host,
     clientPort: ports[2181],
-    superDigest: digestId('super:secret'),
   });
   await server.start();
   return server;
@@ -91,13 +90,7 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
   'docs/operations/history.md#read-a-past-tree': writeHistory,
   'docs/operations/history.md#read-the-changes-of-a-znode': writeHistory,
   'docs/operations/membership.md#join': startServer,
-  'docs/operations/membership.md#leave': async (ports) => {
-    const { id: _, ...self } = member(ports, 2);
-    const startNext = () => createEnsembleNode({ join: `${host}:${ports[3881]}`, self, dataDir: './data/2' });
-    Object.assign(globalThis, { running: [node], startNext });
-  },
   'docs/operations/membership.md#other-changes': startNewcomer,
-  'docs/operations/membership.md#from-a-session': startNewcomer,
   'docs/operations/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': async (ports) =>
     keepChanging(await startPeers(ports, [1, 2, 3], [4])),
   'docs/operations/security.md#clients-over-tls': writeCertificates,
