@@ -11,7 +11,7 @@ import { has } from '../prerequisites.ts';
 export const HAS_TOOLS: boolean = has('bash', 'openssl') && spawnSync('curl', ['--version']).status === 0;
 
 /** The ports that the pages print. Each is replaced by the first of three free ones. */
-const PRINTED_PORTS = [2181, 2880, 2883, 2886, 8080, 8081, 8082, 8083, 9081, 9082, 9083];
+const PRINTED_PORTS = [2880, 2883, 2886, 7081, 7082, 7083, 8081, 8082, 8083, 9081, 9082, 9083];
 
 /** A running shell command. */
 export interface Terminal {
