@@ -110,9 +110,10 @@ describe.runIf(HAS_TOOLS)('the shop', () => {
     await prints(terminal, /\bpass 0\b/);
   });
 
-  test('in production serves probes, closes the admin port and can be backed up', async () => {
+  test('in production serves probes, shows its health only with the secret, and can be backed up', async () => {
     const project = await newProject();
-    await project.run(commandsOf(PRODUCTION));
+    const overview = 'curl -s -H "Authorization: secret $ZAB_CLIENT_SECRET" 127.0.0.1:9081/api/overview';
+    await project.run(`${commandsOf(PRODUCTION)}${overview} | grep '"fleet":{' | grep -v 'not permitted'`);
     expect(readdirSync(join(project.directory, 'backups'))).toEqual([expect.stringMatching(/^snapshot\./)]);
     expect((await fetch(`http://127.0.0.1:${project.ports[9081]}/api/znode?path=/stock`)).status).toBe(401);
   });
