@@ -40,21 +40,24 @@ export function status(host: ServiceHost): Readonly<Record<string, unknown>> {
   return { id: node.id, mode: report.mode, epoch: node.serving ? node.epoch : null };
 }
 
-/** A caller that cannot use the command `monitor` gets no metrics, and nothing that only the leader knows. */
+/**
+ * A caller that cannot use the command `monitor` gets no metrics, and nothing that only the leader knows. With
+ * `isBrief`, a fleet does not query the client ports of its members.
+ */
 export async function overview(
   host: ServiceHost,
   caller: Caller,
   archive: PageArchive | undefined,
   query: (server: ServerSpec) => Promise<MemberState>,
+  isBrief = false,
 ): Promise<unknown> {
   const { node, report } = host;
   const canMonitor = operators('mntr')(caller, host) === undefined;
   const fleet = host.fleet();
-  const [isRepairing, membership] = await Promise.all([
+  const [isRepairing, queried, view] = await Promise.all([
     node.serving ? false : (archive?.isRepairing().catch(() => null) ?? null),
-    fleet === undefined
-      ? staticMembership(host, canMonitor, query)
-      : fleetOverview(host, fleet, canMonitor).then((view) => fleetMembership(host, view)),
+    fleet && isBrief ? undefined : queriedMembership(host, canMonitor, query),
+    fleet && fleetOverview(host, fleet, canMonitor),
   ]);
   return {
     ...status(host),
@@ -62,7 +65,7 @@ export async function overview(
     zxid: hasTree(host) ? formatZxid(report.lastZxid) : null,
     version: report.version,
     time: Date.now(),
-    ...membership,
+    ...(view ? fleetMembership(host, view, queried?.members ?? []) : queried),
     isRepairing,
     metrics: canMonitor ? metricsOf(host) : null,
   };
@@ -75,7 +78,7 @@ interface Membership {
   readonly fleet: FleetOverview | null;
 }
 
-async function staticMembership(
+async function queriedMembership(
   host: ServiceHost,
   canMonitor: boolean,
   query: (server: ServerSpec) => Promise<MemberState>,
@@ -94,7 +97,7 @@ async function staticMembership(
 }
 
 /** The page needs only `fleet`. The other fields are derived from it, for programs that read any server's overview. */
-function fleetMembership(host: ServiceHost, fleet: FleetOverview): Membership {
+function fleetMembership(host: ServiceHost, fleet: FleetOverview, queried: readonly Member[]): Membership {
   const { node } = host;
   const { servers } = node.members;
   const members = servers.map(({ id, host: name, role }): Member => {
@@ -104,7 +107,9 @@ function fleetMembership(host: ServiceHost, fleet: FleetOverview): Membership {
     const mode = id === fleet.leaderId ? 'leader' : role === 'observer' ? role : 'follower';
     const isUp = problems || mode === 'leader' ? absence === undefined : null;
     const status = absence === 'down' ? 'not connected' : (absence ?? (isUp ? mode : 'unknown'));
-    return { id, host: name, status, isUp, zxid: null, clients: null };
+    const known = queried.find((member) => member.id === id);
+    if (isUp === null && known !== undefined) return known;
+    return { id, host: name, status, isUp, zxid: known?.zxid ?? null, clients: known?.clients ?? null };
   });
   const synchronising = fleet.instances.flatMap(({ id, problems }) => (problems?.includes('synchronising') ? id : []));
   return { members, tolerated: tolerated(servers, members, fleet.failuresTolerated), synchronising, fleet };

@@ -30,6 +30,14 @@ async function startFleet(size: number, options: Partial<FleetOptions>): Promise
   return nodes;
 }
 
+test('the overview has the zxids of the other members unless it is brief', async () => {
+  const nodes = await startFleet(3, {});
+  const { admin } = nodes.find(({ role }) => role === 'leading')!.ports;
+  const known = async (path: string) => (await askJson(admin!, path)).members.filter(({ zxid }) => zxid !== null);
+  await expect.poll(() => known('/api/overview'), WAIT).toHaveLength(3);
+  expect(await known('/api/overview?brief')).toHaveLength(1);
+});
+
 describe.each([false, true])('thread: %s', (thread) => {
   test.runIf(has('chromium'))('the page of an observer follows the fleet until it loses its quorum', async () => {
     const nodes = await startFleet(4, { thread });

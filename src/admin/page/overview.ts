@@ -40,7 +40,11 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
   let wasFleet: boolean | undefined;
   let before: Overview | undefined;
   while (!signal.aborted) {
-    const now = await fetchApi<Overview>('overview', {}, AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT)]));
+    const now = await fetchApi<Overview>(
+      'overview',
+      { brief: '' },
+      AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT)]),
+    );
     const { id, fleet, time, metrics } = now;
     const isFleet = fleet != null;
     if (isFleet !== wasFleet) fill(main, ...layout(isFleet), charts);

@@ -53,8 +53,8 @@ export function pageRoutes(archive: PageArchive | undefined, allowsChanges: bool
   return [
     ...FILES.map(fileRoute),
     apiRoute('status', clients, ({ host }) => status(host)),
-    apiRoute('overview', clients, ({ host, caller }) =>
-      overview(host, caller, archive, (server) => probes.query(server)),
+    apiRoute('overview', clients, ({ host, caller, url }) =>
+      overview(host, caller, archive, (server) => probes.query(server), url.searchParams.has('brief')),
     ),
     apiRoute('sessions', operators('dump'), ({ host, caller }) => sessions(host, caller)),
     apiRoute('watches', operators('wchp'), ({ host, caller }) => watches(host, caller)),
