@@ -68,7 +68,11 @@ export class InstanceFile {
     if (text === undefined) {
       // Treating it as empty would discard its data, or let it found an ensemble although it has a history.
       if ((yield* this.#disk.namesIn(`${directory}/version-2`)).length === 0) return undefined;
-      throw new DataError('FOREIGN', `${directory} has the data of a server that did not use discover. ${advice}`);
+      const problem = `${directory} has the data of a server that did not use discover, or of an offline restore`;
+      throw new DataError(
+        'FOREIGN',
+        `${problem}. ${advice}, and restore a backup into the running fleet (docs/operations/backups.md)`,
+      );
     }
     const [json, checksum] = text.split('\n');
     const record = parseJson(json);

@@ -71,7 +71,7 @@ export interface EnsembleNodeOptions
   readonly digestAlg?: string | PortableNodeOptions['digestAlg'];
   /** Opens the admin HTTP port, with the admin page, health checks and ZooKeeper's admin commands. @default no port */
   readonly admin?: AdminOptions;
-  /** Opens an HTTP port with metrics for Prometheus. @default no port */
+  /** Opens an HTTP port with metrics for Prometheus, and the probes `/readyz` and `/livez`. @default no port */
   readonly prometheus?: PrometheusOptions;
 }
 

@@ -56,7 +56,7 @@ export interface AdminOptions extends HttpAddress {
   readonly restoreInterval?: number;
 }
 
-/** The port that Prometheus scrapes, at `/metrics`. */
+/** The port that Prometheus scrapes, at `/metrics`. It also serves `/readyz` and `/livez`. */
 export interface PrometheusOptions extends HttpAddress {
   /**
    * Also exports process metrics: memory, CPU time and open files.
