@@ -129,7 +129,7 @@ describe('commands', () => {
     },
   );
 
-  it('tell what is so', async () => {
+  it('report the actual state', async () => {
     expect(await answer('leader')).toMatchObject({ is_leader: true, leader_id: leader, leader_ip: '127.0.0.1' });
     const { connections } = await answer('connections');
     expect(connections).toHaveLength(1);
@@ -143,7 +143,7 @@ describe('commands', () => {
     expect(await answer('stat')).toMatchObject({ command: 'stats', node_count: 6 });
   });
 
-  it('under unknown names say so, as ZooKeeper does', async () => {
+  it('with unknown names return an error, as in ZooKeeper', async () => {
     for (const [path, name] of [
       ['nosuch', 'nosuch'],
       ['srvr/', 'srvr/'],
@@ -196,7 +196,7 @@ it('gives Prometheus every series and quantile of an Apache leader', async () =>
   expect(theirs.filter((series) => !own.has(series) && !optional.test(series))).toEqual([]);
 });
 
-it('streams a snapshot to those who have every right', async () => {
+it('streams a snapshot to callers with all permissions', async () => {
   const get = (authorization?: string) =>
     fetch(
       `http://127.0.0.1:${ports[leader - 1]}/commands/snapshot`,
@@ -287,7 +287,7 @@ it('last_snapshot names the snapshot that a learner has received', async () => {
   expect(await answer('last_snapshot', OBSERVER)).toMatchObject({ zxid: nodes[leader - 1].tree.lastZxid.toString(16) });
 });
 
-it('a port that is taken is logged, and the server serves without it', async () => {
+it('a port in use is logged, and the server serves without it', async () => {
   const taken = createServer();
   await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
   const { port } = taken.address() as { port: number };
@@ -309,7 +309,7 @@ it('a port that is taken is logged, and the server serves without it', async () 
   await new Promise((resolve) => taken.close(resolve));
 });
 
-it('refuses an address that is none', () => {
+it('rejects an invalid address', () => {
   const make = (admin: object) => () =>
     createEnsembleNode({
       id: 1,

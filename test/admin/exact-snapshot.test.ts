@@ -4,7 +4,7 @@ import { ExactSnapshot } from '../../src/tree/exact-snapshot.ts';
 import { Monkey, mulberry } from '../tree/monkey.ts';
 import { dump, Rig } from '../tree/support.ts';
 
-it('holds the state of its beginning while random transactions change the tree', () => {
+it('holds its initial state while random transactions change the tree', () => {
   for (let seed = 1; seed <= 100; seed++) {
     const random = mulberry(seed);
     const [rig, monkey] = [new Rig(), new Monkey(random)];

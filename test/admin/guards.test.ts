@@ -14,7 +14,7 @@ const ANN = { perms: 31, scheme: 'digest', id: digestId('ann:pass') };
 const SUPER = { superDigest: digestId('super:secret') };
 
 describe('snapshot and restore', () => {
-  it('need rights on every znode, not only on the root', async () => {
+  it('need permissions on every znode, not only on the root', async () => {
     const { node, port } = await startServer({ ...SUPER, admin: { restore: true, restoreInterval: 0 } });
     const statuses = async (who: string) => [
       (await ask(port, '/commands/snapshot', as(`digest ${who}`))).status,
@@ -41,7 +41,7 @@ describe('snapshot and restore', () => {
     ]);
   });
 
-  it('are audited, also when they are refused', async () => {
+  it('are audited, even when they are refused', async () => {
     const { node, port, audit } = await startServer({ ...SUPER, admin: { restore: true } });
     await (await node.openSession()).create('/private', '', { acl: [ANN] });
     for (const who of ['any:thing', 'super:secret']) {
@@ -57,7 +57,7 @@ describe('snapshot and restore', () => {
     ]);
   });
 
-  it('a restore is refused if an ACL closes during the upload', async () => {
+  it('a restore is refused if an ACL revokes access during the upload', async () => {
     const { node, port } = await startServer({ admin: { restore: true } });
     const { bytes } = await ask(port, '/commands/snapshot', as('digest any:thing'));
     const socket = dial(port, '127.0.0.1');
@@ -84,7 +84,7 @@ describe('snapshot and restore', () => {
   });
 });
 
-describe('other sites', () => {
+describe('cross-site requests', () => {
   const GUARDED = ['snapshot', 'dump', 'watches', 'wchp', 'connections', 'stat_reset', 'crst'].map(
     (name) => `/commands/${name}`,
   );
@@ -128,7 +128,7 @@ describe('other sites', () => {
 });
 
 describe('credentials', () => {
-  it('add up, and may have any characters', async () => {
+  it('accumulate, and may have any characters', async () => {
     const { node, port, log } = await startServer({
       saslUsers: { zoë: 'pä:ß €', joé: 'é' },
       enforceAuthSchemes: ['sasl'],

@@ -39,7 +39,7 @@ it('requests that arrive together are answered in different turns', async () => 
   });
 });
 
-it('a download gives way after each piece', async () => {
+it('a download yields to the event loop after each chunk', async () => {
   await inTurns(async (turn) => {
     const seen: number[] = [];
     for await (const _ of snapshotFile(new ZnodeTree({ digest: false }).openSnapshot(), new Turns())) seen.push(turn());
@@ -47,7 +47,7 @@ it('a download gives way after each piece', async () => {
   });
 });
 
-it('two reads of the past run at once, 100 wait, and abandoned ones never run', async () => {
+it('two historical reads run concurrently, 100 wait, and abandoned ones never run', async () => {
   const running: ((error: Error) => void)[] = [];
   const archive = { beginning: () => new Promise<number>((_, fail) => running.push(fail)) };
   const route = pageRoutes(archive as never, false).find(({ paths }) => paths[0] === '/api/beginning')!;

@@ -75,7 +75,7 @@ async function post(
   return { status: response.status, answer: (await response.json()) as { error?: string } };
 }
 
-it('refuses what the page of another site could send', async () => {
+it('rejects cross-site requests', async () => {
   const { stat } = await session.getData('/app');
   for (const headers of [
     { ...JSON_TYPE, origin: 'http://example.org' },
@@ -93,7 +93,7 @@ it('refuses what the page of another site could send', async () => {
   });
 });
 
-it('refuses bad input with its reason', async () => {
+it('rejects invalid input with its reason', async () => {
   expect(await post('{')).toMatchObject({ status: 400, answer: { error: 'The body is not valid JSON.' } });
   expect(await post(' '.repeat(3 << 20))).toMatchObject({ status: 413 });
   for (const [change, why] of [
@@ -110,7 +110,7 @@ it('refuses bad input with its reason', async () => {
   }
 });
 
-it('gives nobody more rights than a client has', async () => {
+it('grants no more permissions than a client has', async () => {
   const write = { ...setApp(0), path: '/app/secret' };
   expect(await post(write)).toMatchObject({ status: 403 });
   expect(await post(write, { ...JSON_TYPE, authorization: 'digest ann:wrong' })).toMatchObject({ status: 403 });
@@ -148,7 +148,7 @@ test.each([
   expect(await stored('/app/made')).toBe(bytes);
 });
 
-test('keeps JSON in its form, and tells what is wrong with other text', async () => {
+test('preserves JSON formatting, and reports invalid JSON', async () => {
   await session.setData('/app/made', '{"a":[1,2],"b":"x  y"}');
   await page.goto(`${origin}#/tree/app`);
   await page.goto(`${origin}#/tree/app/made`);
@@ -165,7 +165,7 @@ test('keeps JSON in its form, and tells what is wrong with other text', async ()
   expect(await stored('/app/made')).toBe('{"a":[1,22345678901234567890],"b":"x  y"}');
 });
 
-test('shows what somebody else has written meanwhile, and writes over it only when asked again', async () => {
+test('shows a concurrent write, and overwrites it only after confirmation', async () => {
   await page.goto(`${origin}#/tree/app/made`);
   await button('Edit data').click();
   await dialog().getByRole('button', { name: 'text' }).click();
@@ -198,7 +198,7 @@ test('sets an ACL, and offers only what the credentials permit', async () => {
   expect(await session.getAcl('/app/made')).toMatchObject({ acl: [{ scheme: 'world', perms: 13 }] });
 });
 
-test('writes with the rights of the credentials that were given', async () => {
+test('writes with the permissions of the given credentials', async () => {
   await page.goto(`${origin}#/tree/app/secret`);
   await page.getByLabel('user:password').fill('ann:pass');
   await button('Use these credentials').click();
@@ -214,7 +214,7 @@ test('writes with the rights of the credentials that were given', async () => {
   await closed();
 });
 
-test('deletes a znode after a question, on a phone too', async () => {
+test('deletes a znode after confirmation, on a phone too', async () => {
   await page.setViewportSize({ width: 360, height: 640 });
   await page.goto(`${origin}#/tree/app/made`);
   for (const colorScheme of ['light', 'dark'] as const) {
@@ -234,7 +234,7 @@ test('deletes a znode after a question, on a phone too', async () => {
   expect(await session.exists('/app/made')).toBeNull();
 });
 
-test('shows a tree that is closed with clientSecret once it has the secret', async ({ onTestFinished }) => {
+test('shows a tree that is protected by clientSecret once it has the secret', async ({ onTestFinished }) => {
   const clientSecret = '7c1f09be52a4d8e6613b';
   const [port] = await freePorts(1);
   const guarded = await createEnsembleNode({ dataDir: join(folder, 'guarded'), clientSecret, admin: { port } });
@@ -249,6 +249,6 @@ test('shows a tree that is closed with clientSecret once it has the secret', asy
   await visitor.locator('pre', { hasText: 'for clients only' }).waitFor();
 });
 
-test('has made no error', () => {
+test('has raised no browser error', () => {
   expect(errors).toEqual([]);
 });

@@ -135,7 +135,7 @@ describe.runIf(has('chromium'))('the overview', () => {
 });
 
 describe.runIf(has('chromium'))('the tree', () => {
-  it('leads through the tree by keyboard and by search, and shows data in its form', async () => {
+  it('navigates the tree by keyboard and by search, and shows data in its format', async () => {
     await page.goto(`${origin}#/tree`);
     await page.getByRole('link', { name: /^app/ }).focus();
     await page.keyboard.press('Enter');
@@ -162,7 +162,7 @@ describe.runIf(has('chromium'))('the tree', () => {
     await shows('.error', 'does not exist at that time');
   });
 
-  it('tells apart the changes of one millisecond, and names the time zone', async () => {
+  it('distinguishes changes within one millisecond, and names the time zone', async () => {
     await session.create('/burst', '0');
     await Promise.all([1, 2, 3, 4, 5].map((value) => session.setData('/burst', `value ${value}`)));
     await page.goto(`${origin}#/tree/burst`);
@@ -239,7 +239,7 @@ describe.runIf(has('chromium'))('what the caller can see', () => {
     await shows('.list', 'children hidden by its ACL');
   });
 
-  it('shows what an ACL protects only to those who prove that they may read it', async () => {
+  it('shows ACL-protected data only to callers with read permission', async () => {
     await page.goto(`${origin}#/tree/app/secret`);
     await shows('p', 'The ACL restricts who can read');
     expect(await page.content()).not.toContain('for ann only');
@@ -265,7 +265,7 @@ describe.runIf(has('chromium'))('what the caller can see', () => {
 });
 
 describe.runIf(has('chromium'))('with credentials', () => {
-  it('asks for a login where clients need one, and takes that of a SASL user', async () => {
+  it('asks for a login where clients need one, and accepts that of a SASL user', async () => {
     const { node, port } = await startServer({ saslUsers: { zoë: 'pass €' }, enforceAuthSchemes: ['sasl'] });
     await (await node.openSession()).create('/private', 'for zoë', { acl: [{ perms: 31, scheme: 'sasl', id: 'zoë' }] });
     const tab = await newTab();
@@ -336,7 +336,7 @@ describe.runIf(has('chromium'))('unconfirmed transactions', () => {
 });
 
 describe.runIf(has('chromium'))('after failures', () => {
-  it('cancels an abandoned past tree, refuses a time before a restore, and reports damaged files', async () => {
+  it('cancels an abandoned past tree, refuses a time before a restore, and reports corrupt files', async () => {
     const { node, port } = await startServer({ dataDir: join(folder, 'restored'), admin: { restore: true } });
     await (await node.openSession()).create('/a', 'saved');
     const admin = as('digest any:thing');
@@ -400,7 +400,7 @@ describe.runIf(has('chromium'))('after failures', () => {
     await tree.locator('#notice').waitFor({ state: 'hidden' });
   });
 
-  it('has made no error, and has asked nobody else', () => {
+  it('has raised no browser error, and has made no third-party request', () => {
     expect(errors).toEqual([]);
   });
 });

@@ -89,7 +89,7 @@ it.each(CASES)('%s: the first data is public: %s', async (path, isShown) => {
   expect(await seenBy('digest ann:pass')).toEqual({ ...all(true), history: isKnown });
 });
 
-it('the history goes on where the ACL allows it again, and says that a part is hidden', async () => {
+it('the history continues where the ACL allows it again, and says that a part is hidden', async () => {
   expect(await askJson(port, '/api/history?path=/new/closed-and-created-again')).toMatchObject({
     total: 1,
     changes: [{ type: 'created', data: btoa('second') }],

@@ -73,29 +73,32 @@ test('a new fleet never uses plaintext, and refuses an old instance', async () =
   expect(count(world, /does not encrypt: .*release 0\.3\.0/)).toBeGreaterThan(0);
 });
 
-test.each([false, true])('an upgrade ends plaintext with its last instance, for good (thread: %s)', async (thread) => {
-  using world = await started(OLD, 4, thread);
-  world.lines.length = 0;
-  await roll(world, NEW, world.instances.slice(1));
-  await world.kernel.sleep(60_000);
-  expect([count(world, SEALED), count(world, /does not encrypt, so plaintext is accepted/)]).toEqual([0, 3]);
-  await roll(world, NEW, world.instances.slice(0, 1));
-  await sealed(world);
-  await world.kernel.until(
-    () => count(world, SEALED) === 4,
-    1000,
-    () => 'logged',
-  );
+test.each([false, true])(
+  'an upgrade ends plaintext with its last instance, permanently (thread: %s)',
+  async (thread) => {
+    using world = await started(OLD, 4, thread);
+    world.lines.length = 0;
+    await roll(world, NEW, world.instances.slice(1));
+    await world.kernel.sleep(60_000);
+    expect([count(world, SEALED), count(world, /does not encrypt, so plaintext is accepted/)]).toEqual([0, 3]);
+    await roll(world, NEW, world.instances.slice(0, 1));
+    await sealed(world);
+    await world.kernel.until(
+      () => count(world, SEALED) === 4,
+      1000,
+      () => 'logged',
+    );
 
-  // Every handshake is now broken off, as by an attacker or by the old release.
-  const before = world.plaintextConnections;
-  world.breaksHandshakes = true;
-  for (const instance of world.instances) restart(world, instance, NEW);
-  await world.kernel.sleep(30_000);
-  expect([world.plaintextConnections - before, world.leader]).toEqual([0, undefined]);
-  world.breaksHandshakes = false;
-  await world.settle();
-});
+    // Every handshake is now broken off, as by an attacker or by the old release.
+    const before = world.plaintextConnections;
+    world.breaksHandshakes = true;
+    for (const instance of world.instances) restart(world, instance, NEW);
+    await world.kernel.sleep(30_000);
+    expect([world.plaintextConnections - before, world.leader]).toEqual([0, undefined]);
+    world.breaksHandshakes = false;
+    await world.settle();
+  },
+);
 
 test('instances that have met no old instance do not fall back to plaintext with each other', async () => {
   using world = new World({ seed: 1, voters: 3 });

@@ -165,7 +165,7 @@ test.each(SEEDS)('bad bytes before, during and after authentication disturb no i
   await world.settle();
 });
 
-test.each(SEEDS)('odd statuses interrupt no member, and prevent no later join: seed %i', async (seed) => {
+test.each(SEEDS)('unusual statuses interrupt no member, and prevent no later join: seed %i', async (seed) => {
   using world = await fleet(seed, 3);
   await sendOddStatuses(world, new Stranger(world));
   expect(world.instances.map(({ interruptions }) => interruptions)).toEqual([0, 0, 0]);

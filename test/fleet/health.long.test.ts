@@ -88,7 +88,7 @@ test('a voter keeps its vote after one quick restart, and loses it after the sec
   await within(world, 1000, () => !hasVote(world, voter));
 });
 
-test('a voter loses its vote if its event loop is blocked for leaderTimeout again and again', async () => {
+test('a voter loses its vote if its event loop is blocked for leaderTimeout repeatedly', async () => {
   using world = await started(4);
   const voter = withRole(world, 'following');
   voter.machine.pause(1300);

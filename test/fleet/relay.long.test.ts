@@ -150,7 +150,7 @@ async function retried(ports: readonly Port[]): Promise<void> {
   await until(() => ports.every((name) => attempts(name).filter((link) => link.isClosed).length >= 6));
 }
 
-test('nobody falls back to plaintext if TLS handshakes are reset', async () => {
+test('no instance falls back to plaintext if TLS handshakes are reset', async () => {
   // Without an election, nobody connects to a quorum port.
   for (const ports of [['quorum'], ['discovery', 'election']] as const) {
     relay.resets = ports;
@@ -159,7 +159,7 @@ test('nobody falls back to plaintext if TLS handshakes are reset', async () => {
   }
 });
 
-test('nobody falls back to plaintext if TLS handshakes are reset while all instances restart', async () => {
+test('no instance falls back to plaintext if TLS handshakes are reset while all instances restart', async () => {
   await Promise.all(nodes.map((node) => node.stop()));
   relay.resets = PORTS;
   const started = Promise.all(IDS.map(start));

@@ -31,7 +31,7 @@ test('a name that hangs is looked up once, and delays no other', async () => {
   expect(dns.hosts()).toEqual(['hanging', 'good', 'good', 'good']);
 });
 
-test('while the resolver hangs, all names take turns in one place, until it answers again', async () => {
+test('while the resolver hangs, all names share one lookup slot in turn, until it answers again', async () => {
   using dns = rig();
   const inFlight: string[] = [];
   for (const delay of [10_000, 10_000, 10_000, 10_000, 1, 1, 1]) {

@@ -31,7 +31,7 @@ test('two groups that discover only one common instance form one ensemble', asyn
   expect(world.leader!.node!.members.servers).toHaveLength(7);
 });
 
-test('instances with the same option host found nothing, say so, and start once it is corrected', async () => {
+test('instances with the same host option do not bootstrap, log why, and start once it is corrected', async () => {
   using world = new World({ seed: 1, voters: 3 });
   const instances = [world.add(), world.add(), world.add()];
   world.deployment = { secret: 'secret', host: instances[0].address, listenHost: '::' };
@@ -45,7 +45,7 @@ test('instances with the same option host found nothing, say so, and start once 
   await world.settle();
 });
 
-test('too few instances wait, and say so', async () => {
+test('too few instances wait, and log why', async () => {
   using world = new World({ seed: 1, voters: 3 });
   for (let i = 0; i < 2; i++) world.boot(world.add());
   await world.kernel.sleep(60_000);
@@ -55,7 +55,7 @@ test('too few instances wait, and say so', async () => {
   await world.settle();
 });
 
-test('empty instances found nothing while a discovered instance is unreachable, and then join it', async () => {
+test('empty instances do not bootstrap while a discovered instance is unreachable, and then join it', async () => {
   using world = await started(3);
   const old = [...world.instances];
   for (const instance of old) world.crash(instance, 'power');
@@ -86,7 +86,7 @@ test.each([0, 1])(
   },
 );
 
-test('a single voter founds nothing while discovery fails or hangs', async () => {
+test('a single voter does not bootstrap while discovery fails or hangs', async () => {
   using world = new World({ seed: 1, voters: 1 });
   const accurate = world.dns;
   const instance = world.add();
@@ -102,7 +102,7 @@ test('a single voter founds nothing while discovery fails or hangs', async () =>
   await world.settle();
 });
 
-test('with ensembleId, instances never found an ensemble', async () => {
+test('with ensembleId, instances never bootstrap an ensemble', async () => {
   using world = new World({ seed: 1, voters: 3, ensembleId: '0123456789abcdef' });
   for (let i = 0; i < 3; i++) world.boot(world.add());
   await world.kernel.sleep(20_000);

@@ -50,7 +50,7 @@ test('the first example runs twice on one data directory', async () => {
   expect(readdirSync(directory)).toContain('hello-data');
 });
 
-test('every section that has a setup or waits for ever has an example', () => {
+test('every section that has a setup or waits forever has an example', () => {
   const sections = examples.map(({ section }) => section);
   expect(sections.length).toBeGreaterThan(50);
   expect(Object.keys({ ...SETUPS, ...ENDLESS }).filter((section) => !sections.includes(section))).toEqual([]);

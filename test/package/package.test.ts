@@ -33,7 +33,7 @@ afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 const files = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' });
 
-test('the tarball holds the build, its types and the papers, and nothing else', () => {
+test('the tarball holds the build, its types and the documentation, and nothing else', () => {
   const names = files(installed);
   for (const name of [
     'LICENSE',
@@ -169,7 +169,7 @@ test('publint finds nothing', () => {
   expect(tool('publint', 'run', tarball, '--strict')).toMatch(/All good/);
 });
 
-test('the types are found by import and require, with every way of module resolution', () => {
+test('the types are found by import and require, with every module resolution mode', () => {
   // It fails by its exit code when it finds a problem.
   const report = tool('attw', tarball, '--format', 'ascii', '--no-emoji', '--profile', 'strict');
   for (const found of [
@@ -255,7 +255,7 @@ test('recipes of both module systems share a session', () => {
   expect(node('two-copies.mjs')).toBe('done\n');
 });
 
-test('the entry for tests takes nothing of Node, directly or by what it imports', () => {
+test('the testing entry point imports no Node built-in, directly or transitively', () => {
   const dist = join(installed, 'dist');
   for (const entry of ['testing/index.js', 'testing/index.cjs']) {
     const seen = new Set<string>();
