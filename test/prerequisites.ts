@@ -29,6 +29,7 @@ const program = (name: string) => () => findProgram(name) !== undefined;
 
 const PREREQUISITES = {
   bash: program('bash'),
+  curl: program('curl'),
   git: program('git'),
   mkfifo: program('mkfifo'),
   openssl: program('openssl'),

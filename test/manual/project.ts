@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
@@ -8,7 +8,7 @@ import { COMMAND } from '../cli/server-process.ts';
 import { has } from '../prerequisites.ts';
 
 /** Whether the machine has the programs that the manual's commands call. */
-export const HAS_TOOLS: boolean = has('bash', 'openssl') && spawnSync('curl', ['--version']).status === 0;
+export const HAS_TOOLS: boolean = has('bash', 'curl', 'openssl');
 
 /** The ports that the pages print. Each is replaced by the first of three free ones. */
 const PRINTED_PORTS = [2880, 2883, 2886, 7081, 7082, 7083, 8081, 8082, 8083, 9081, 9082, 9083];
