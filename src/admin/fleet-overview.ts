@@ -47,7 +47,8 @@ async function askLeader({ node, clock }: ServiceHost, fleet: Surveyed): Promise
   if (node.role !== 'leading') void ping().then(ping);
   const deadline = clock.now() + fleet.patience;
   for (const pause = new Wakeup(clock); node.serving; await pause.wait(PERIOD)) {
-    const health = clock.now() > deadline ? 'no answer' : answer();
+    if (clock.now() > deadline) return 'no answer';
+    const health = fleet.isCutOff ? undefined : answer();
     if (health !== undefined) return health;
   }
   return 'no quorum';

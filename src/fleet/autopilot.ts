@@ -8,6 +8,7 @@ import { LogThrottle } from '../util/log-throttle.ts';
 import { diagnose } from './diagnosis.ts';
 import { HealthHistory } from './health.ts';
 import { type Change, type FleetView, failuresTolerated, isHandoverPending, nextChange, voterIds } from './policy.ts';
+import { addressOf, formatAddress } from './status.ts';
 
 /** How often the leader looks at its learners, and how often while a change waits for them, in ms. */
 const PERIOD = 100;
@@ -96,14 +97,16 @@ export class Autopilot {
     const { signal } = this.#stop;
     const { version, servers: before } = node.members;
     const [voters, current] = [voterIds(servers), voterIds(before)];
+    const removed = before.find(({ id }) => !servers.some((server) => server.id === id));
+    const decision = removed ? `${reason} (${removed.id} was at ${formatAddress(addressOf(removed))})` : reason;
     this.#changeAt = Number.POSITIVE_INFINITY;
     this.#nextVoters = voters.join() === current.join() ? [] : voters;
     try {
       const added = voters.find((id) => !current.includes(id));
       if (this.#nextVoters.length > 0) await this.#confirm(voters, added);
-      logger('info', `autopilot: ${reason}`, { server: node.id });
+      logger('info', `autopilot: ${decision}`, { server: node.id });
       // The reconfiguration begins with a sync, whose pings carry the decision even if it ends this term.
-      this.#record(reason);
+      this.#record(decision);
       await node.reconfigure({ servers }, { version, signal });
       this.#completedChanges++;
       this.#changeAt = 0;
@@ -112,7 +115,7 @@ export class Autopilot {
       this.#changeAt = clock.now() + RETRY_DELAY;
       const { message } = asError(error);
       if (signal.aborted) return;
-      this.#record(reason, message);
+      this.#record(decision, message);
       if (this.#throttle.admits(message, clock.now()))
         logger('warn', `autopilot: ${reason} failed, and will be retried: ${message}`, { server: node.id });
     } finally {

@@ -31,5 +31,5 @@ function* problemsOf(id: number, health: InstanceHealth | undefined, survey: Sur
   if (health === undefined) return;
   if (health.isFlapping) yield 'flapping';
   if (health.strangers.length > 0) yield 'cut off';
-  if (health.isLeaving) yield 'shutting down';
+  if (health.isLeaving && health.isUp) yield 'shutting down';
 }

@@ -85,6 +85,7 @@ export class FleetLinks implements Surveyed {
   }
 
   get isCutOff(): boolean {
+    if (this.#isLeader) return !this.#hearsQuorum();
     return this.#leader !== undefined && this.#host.now() - this.#leader.pingedAt > this.patience;
   }
 
@@ -190,6 +191,17 @@ export class FleetLinks implements Surveyed {
 
   #isAlive({ pingedAt }: LinkState): boolean {
     return pingedAt > this.#resumedAt && this.#host.now() - pingedAt <= this.patience;
+  }
+
+  /** After a pause, a leader takes a while to step down although its followers have left. */
+  #hearsQuorum(): boolean {
+    const { quorum, id } = this.#peer.config;
+    let heard = quorum.bit(id);
+    for (const { link, phase, serverId } of this.#peer.learners.values()) {
+      const state = this.#links.get(link);
+      if (phase === 'active' && (state === undefined || this.#isAlive(state))) heard |= quorum.bit(serverId as number);
+    }
+    return quorum.isQuorum(heard);
   }
 
   #setVerdict(verdict: Verdict | null): void {

@@ -57,7 +57,7 @@ export interface Surveyed {
   readonly verdict: Verdict | null;
   /** How long a ping or a write can stay unanswered, in ms. */
   readonly patience: number;
-  /** Whether this server's leader has been silent for longer than that. */
+  /** Whether this server's leader, or as the leader its quorum, has been silent for longer than that. */
   readonly isCutOff: boolean;
   survey(): Survey;
   /** Has no effect unless this server leads. The learners get it with their next ping. */

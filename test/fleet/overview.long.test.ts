@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type FleetOverview, fleetOverview } from '../../src/admin/fleet-overview.ts';
+import { readiness } from '../../src/admin/readiness.ts';
 import type { SimInstance, World } from '../sim/fleet/world.ts';
 import { restart, restartFarBehind, shutDownSlowly, started, within, withRole } from './steps.ts';
 
@@ -41,6 +42,15 @@ describe.each([false, true])('thread: %s', (thread) => {
     expect(await seenBy(world, witness)).toMatchObject({ state: 'no quorum', instances: Array(4).fill(UNKNOWN) });
     await within(world, 5000, () => witness.server!.serving);
     expect(problemsIn(await seenBy(world, witness))).toMatchObject({ [leader.id!]: ['down'] });
+  });
+
+  test('the decision to remove an instance names its address', async () => {
+    using world = await started(4, { thread });
+    const lost = withRole(world, 'observing');
+    const { address } = (await seenBy(world, lost)).instances.find(({ id }) => id === lost.id)!;
+    world.destroy(lost);
+    await world.settle();
+    expect((await seenBy(world, world.leader!)).decisions![0].text).toContain(`(${lost.id} was at ${address})`);
   });
 
   test('decisions outlive their leader, also the one to replace itself', async () => {
@@ -141,4 +151,13 @@ test('a caller that cannot monitor sees only the members', async () => {
     decisions: null,
     instances: Array(3).fill(UNKNOWN),
   });
+});
+
+test('a leader that was deposed during a pause is not ready, and reports no health', async () => {
+  using world = await started(3, { thread: false });
+  const deposed = world.leader!;
+  deposed.machine.pause(8000);
+  await world.kernel.sleep(8005);
+  expect([deposed.server!.role, readiness(deposed.host!)]).toEqual(['leading', 'cut off']);
+  expect((await seenBy(world, deposed)).state).toBe('no quorum');
 });
