@@ -247,6 +247,12 @@ test('shows a tree that is protected by clientSecret once it has the secret', as
   await visitor.getByLabel('secret', { exact: true }).fill(clientSecret);
   await visitor.getByRole('button', { name: 'Use these credentials' }).click();
   await visitor.locator('pre', { hasText: 'for clients only' }).waitFor();
+
+  const withoutScheme = await browser.newPage();
+  await withoutScheme.goto(visitor.url());
+  await withoutScheme.getByLabel('user:password').fill(clientSecret);
+  await withoutScheme.getByRole('button', { name: 'Use these credentials' }).click();
+  await withoutScheme.locator('pre', { hasText: 'for clients only' }).waitFor();
 });
 
 test('has raised no browser error', () => {

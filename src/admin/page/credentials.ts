@@ -6,7 +6,10 @@ const reload = (): void => void dispatchEvent(new HashChangeEvent('hashchange'))
 const protectedOption = (value: string, label: string): HTMLElement =>
   h('option', { value, disabled: !isSecureContext }, isSecureContext ? label : `${label} (needs HTTPS or localhost)`);
 
-/** The credentials form. The client port never transmits a SASL password or secret in clear text, so the page does not either. */
+/**
+ * The credentials form. The client port never transmits a SASL password or secret in clear text, so the page does not
+ * either.
+ */
 export function credentialsForm(): HTMLElement {
   const scheme = h(
     'select',
@@ -28,6 +31,8 @@ export function credentialsForm(): HTMLElement {
   });
   const submit = (event: Event): void => {
     event.preventDefault();
+    // The other schemes need a user name.
+    if (isSecureContext && !input.value.includes(':')) scheme.value = 'secret';
     credentials.set(input.value === '' ? '' : `${scheme.value} ${input.value}`);
     reload();
   };
