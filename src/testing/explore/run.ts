@@ -47,7 +47,7 @@ export interface RunOptions {
   readonly setup?: (sim: Simulation) => Promise<unknown>;
   /** Short for {@link SimulationOptions.simulateGlobals} in `simulation`. */
   readonly simulateGlobals?: boolean;
-  /** How to generate faults, an explicit plan, or false for none. @default generated from all kinds */
+  /** How to generate faults, an explicit plan, or false for none. @default generated from the default kinds */
   readonly faults?: FaultMix | readonly Fault[] | false;
   /** How long faults happen after the setup, simulated ms. @default 20000 */
   readonly duration?: number;
