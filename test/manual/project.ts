@@ -55,14 +55,16 @@ export class Project {
   start(commands: string): Terminal {
     const script = this.#onFreePorts(commands).replaceAll('npx zab-ensemble', `node '${COMMAND}'`);
     const env = { PATH: dirname(process.execPath) + delimiter + process.env.PATH };
-    const child = spawn('bash', ['--norc', '-ec', script], { cwd: this.directory, env, detached: true });
+    // The fourth pipe stays open while any process of the group lives, even one that redirects its output.
+    const stdio = ['ignore', 'pipe', 'pipe', 'pipe'] as const;
+    const child = spawn('bash', ['--norc', '-ec', script], { cwd: this.directory, env, detached: true, stdio });
     const closed = once(child, 'close');
     const terminal: Terminal = {
       output: '',
       status: once(child, 'exit').then(([status]) => status),
       async kill(signal) {
         try {
-          if (!child.stderr.closed) process.kill(-child.pid!, signal);
+          if (!child.stdio[3].closed) process.kill(-child.pid!, signal);
         } catch (error) {
           if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
         }
