@@ -55,7 +55,7 @@ test('names the file in each line of an error', async () => {
 
 test.each([
   ['no such file', 'none.cfg', /none\.cfg: no such file$/],
-  ['a folder', '.', /: EISDIR/],
+  ['a folder', '.', /: EISDIR: expected a configuration file/],
 ])('%s', async (_, name, message) => {
   await expect(configFromZooCfg(join(folder, name))).rejects.toMatchObject({
     code: 'BAD_OPTIONS',

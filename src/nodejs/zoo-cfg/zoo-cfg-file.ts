@@ -135,8 +135,10 @@ async function contentOf(path: string): Promise<TextFile | undefined> {
   try {
     return readTextFile(await readFile(path));
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw new ZabError('BAD_OPTIONS', `${path}: ${(error as Error).message}`, undefined, undefined, { cause: error });
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT') return undefined;
+    const problem = code === 'EISDIR' ? 'EISDIR: expected a configuration file, found a directory' : message;
+    throw new ZabError('BAD_OPTIONS', `${path}: ${problem}`, undefined, undefined, { cause: error });
   }
 }
 
