@@ -107,12 +107,13 @@ at('at a %s: sends another client the watch event before a response that shows t
   const path = `/others-${role}`;
   ok(await writer.call(create(path)));
   ok(await watcher.call({ op: 3, path, watch: true }));
-  let shown = false;
-  const writing = writer.call(setData(path, 'x')).then(() => (shown = true));
-  while (!shown || watcher.frames.every((frame) => frame.kind === 'reply')) {
+  const writing = writer.call(setData(path, 'x'));
+  for (let sees = false; !sees; ) {
     const reply = ok(await watcher.call({ op: 4, path, watch: false }));
-    const sees = new JuteReader(reply.body).octets() === 'x';
-    expect(watcher.frames.some((frame) => frame.kind === 'event')).toBe(sees);
+    sees = new JuteReader(reply.body).octets() === 'x';
+    expect(watcher.frames).toContain(reply);
+    const earlier = watcher.frames.slice(0, watcher.frames.indexOf(reply));
+    expect(earlier.some((frame) => frame.kind === 'event')).toBe(sees);
   }
   await writing;
 });
