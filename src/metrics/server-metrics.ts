@@ -142,6 +142,10 @@ class Namespaces {
   readonly #all: Keyed;
   /** The prefix of paths below the last top-level znode. */
   #prefix = '/';
+  /**
+   * The first string after those paths: `0` follows `/`. Two comparisons are several times faster than `startsWith`.
+   */
+  #limit = '0';
   #last: Distribution | undefined;
 
   constructor(all: Keyed) {
@@ -150,11 +154,12 @@ class Namespaces {
 
   /** Undefined if there are too many. */
   of(path: string): Distribution | undefined {
-    if (this.#last !== undefined && path.startsWith(this.#prefix)) return this.#last;
+    if (this.#last !== undefined && path >= this.#prefix && path < this.#limit) return this.#last;
     const namespace = namespaceOf(path);
     const found = this.#all.of(namespace);
     // A concatenation would be a tree of strings, which is slow to compare.
     this.#prefix = ['', namespace, ''].join('/');
+    this.#limit = ['/', namespace, '0'].join('');
     this.#last = found;
     return found;
   }
