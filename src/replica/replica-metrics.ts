@@ -1,10 +1,10 @@
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import { Op } from '../model/codes.ts';
 import type { CheckTxn, CloseSessionTxn, CreateSessionTxn, ErrorTxn, Txn, TxnBody } from '../model/records.ts';
+import { payloadTime } from '../wire/txnlog.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import type { Peer } from '../zab/peer.ts';
 import type { ResolvedOptions } from './options.ts';
-import { txnOf } from './replica-state.ts';
 
 /** Measures a replica's roles, and its part in each transaction. */
 export class ReplicaMetrics {
@@ -151,7 +151,7 @@ export class ReplicaMetrics {
 
 /** How long ago the leader created the last entry, comparing both wall clocks, in ms. */
 const age = (entries: readonly LogEntry[], wall: number): number =>
-  Math.max(0, wall - txnOf(entries[entries.length - 1]).header.time);
+  Math.max(0, wall - payloadTime(entries[entries.length - 1].bytes));
 
 /** Measures how long a server takes to read its data at startup. */
 class StartupTimes {

@@ -24,7 +24,7 @@ import { octetsFromText, octetsToText } from '../util/bytes.ts';
 import { ByteBlocks } from '../wire/byte-blocks.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { decodeRequestBody } from '../wire/requests.ts';
-import { decodeTxn, encodeTxn } from '../wire/txn.ts';
+import { decodeTxn, encodeTxn, isValidSetData, txnTypeOf } from '../wire/txn.ts';
 import type { StateMachine } from '../zab/context.ts';
 import { type EnsembleConfig, versionOf } from '../zab/ensemble-config.ts';
 import { LogEntry } from '../zab/entry.ts';
@@ -112,7 +112,8 @@ export class ReplicaState implements StateMachine {
    * session's call if `applying` returns true.
    */
   apply(entry: LogEntry, applying: (header: TxnHeader) => boolean): { txn: Txn; result: TxnResult | null } {
-    const txn = txnOf(entry);
+    // Not cached, because the entry stays in the recent history.
+    const txn = (entry.txn as Txn | undefined) ?? decodeTxn(entry.bytes);
     const { clientId, type } = txn.header;
     if (this.incoming !== null) {
       this.incoming.apply(txn, false);
@@ -257,11 +258,14 @@ export class ReplicaState implements StateMachine {
   }
 
   configOf(entry: LogEntry): string | null {
+    if (txnTypeOf(entry.bytes) !== Op.reconfig) return null;
     const { body } = txnOf(entry);
     return body.type === Op.reconfig && body.data !== null ? octetsToText(body.data) : null;
   }
 
   readable(entry: LogEntry): boolean {
+    // The most frequent type is decoded only when it is applied, so that its objects die young.
+    if (isValidSetData(entry.bytes)) return true;
     try {
       txnOf(entry);
       return true;

@@ -1,5 +1,6 @@
 import { Op } from '../model/codes.ts';
 import type { CreateTxn, MultiTxn, Txn, TxnBody, TxnDigest, TxnHeader } from '../model/records.ts';
+import { readInt } from '../util/bytes.ts';
 import { readAclsNotNull, writeAcls } from './acl.ts';
 import { JuteError, JuteReader, type JuteWriter } from './jute.ts';
 
@@ -106,6 +107,20 @@ export function decodeTxn(bytes: Uint8Array): Txn {
   const digest = readDigest(r);
   if (r.remaining !== 0) throw new JuteError(`${r.remaining} trailing bytes after a txn of type ${header.type}`, r.pos);
   return { header, body, digest };
+}
+
+/** The type in the header of an encoded transaction. */
+export const txnTypeOf = (bytes: Uint8Array): number => readInt(bytes, TXN_HEADER_BYTES - 4);
+
+/** Whether the bytes are a setData that {@link decodeTxn} accepts. It allocates nothing. */
+export function isValidSetData(bytes: Uint8Array): boolean {
+  if (txnTypeOf(bytes) !== Op.setData) return false;
+  const pathLength = readInt(bytes, TXN_HEADER_BYTES);
+  const dataAt = TXN_HEADER_BYTES + 4 + pathLength;
+  const dataLength = readInt(bytes, dataAt);
+  const versionAt = dataAt + 4 + Math.max(0, dataLength);
+  const rest = bytes.length - (versionAt + 4);
+  return pathLength >= 0 && dataLength >= -1 && (rest === 0 || rest === DIGEST_BYTES);
 }
 
 /** Reads the 32 bytes of a TxnHeader. */

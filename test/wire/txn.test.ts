@@ -4,7 +4,7 @@ import { makeZxid } from '../../src/model/zxid.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
 import { JuteError, JuteReader, JuteWriter } from '../../src/wire/jute.ts';
 import { decodeRequestBody, encodeRequestBody } from '../../src/wire/requests.ts';
-import { decodeTxn, decodeTxnBody, encodeTxn, encodeTxnBody } from '../../src/wire/txn.ts';
+import { decodeTxn, decodeTxnBody, encodeTxn, encodeTxnBody, isValidSetData } from '../../src/wire/txn.ts';
 import { frames, fromHex, toHex } from './vectors.ts';
 
 const acl = [
@@ -223,4 +223,30 @@ describe('request bodies', () => {
       version: 1,
     });
   });
+});
+
+it('isValidSetData agrees with the decoder on every truncation, extension and changed int', () => {
+  const decodesAsSetData = (bytes: Uint8Array) => {
+    try {
+      return decodeTxn(bytes).body.type === 5;
+    } catch {
+      return false;
+    }
+  };
+  const inputs = bodies.flatMap((body) => {
+    const w = new JuteWriter();
+    const header = { clientId: makeZxid(1, 2), cxid: 3, zxid: makeZxid(4, 5), time: 6, type: body.type };
+    encodeTxn(w, { header, body, digest });
+    const padded = Buffer.concat([w.view(), Buffer.alloc(16)]);
+    const variants = [padded];
+    for (let at = 28; body.type === 5 && at < w.pos; at++) {
+      for (const value of [-(2 ** 31), -4, -2, -1, 0, 1, 12, 2 ** 31 - 1]) {
+        variants.push(Buffer.from(padded));
+        variants.at(-1)!.writeInt32BE(value, at);
+      }
+    }
+    return variants.flatMap((bytes) => Array.from(bytes, (_, length) => bytes.subarray(0, length)));
+  });
+  expect(inputs.filter(isValidSetData).length).toBeGreaterThan(100);
+  expect(inputs.filter((bytes) => isValidSetData(bytes) !== decodesAsSetData(bytes)).map(toHex)).toEqual([]);
 });
