@@ -47,6 +47,8 @@ export const port: Row = {
     try {
       await cluster.start(...cluster.ids);
       await side.open(ports, quick ? 2 : 5);
+      // Code that runs once per batch is compiled only under a load with many small batches.
+      await side.warmUp([writes(1), writes(30)], 4);
       for (let turn = 0; turn < TURN.count; turn++) {
         for (const [at, config] of CONFIGS.entries()) {
           await side.measure(at, TURN.seconds, TURN.leadIn);

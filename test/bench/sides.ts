@@ -41,8 +41,11 @@ export class Side {
   async open(ports: readonly number[], warmUp: number, isSecure = false, sessions = SESSIONS): Promise<void> {
     await this.#generator.call('open', { ports, sessions, isSecure });
     await this.#generator.call('prepare', undefined);
-    for (const config of [writes(1000), reads(1000)])
-      await this.#generator.call('load', { ...config, leadIn: 0, seconds: warmUp });
+    await this.warmUp([writes(1000), reads(1000)], warmUp);
+  }
+
+  async warmUp(configs: readonly Config[], seconds: number): Promise<void> {
+    for (const config of configs) await this.#generator.call('load', { ...config, leadIn: 0, seconds });
   }
 
   async measure(at: number, seconds: number, leadIn = 0.5): Promise<void> {
