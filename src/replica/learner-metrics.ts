@@ -60,7 +60,8 @@ class LearnerTraffic {
   /** Call this before the message is sent. Returns true if it starts a batch. */
   sending(message: QuorumMessage): boolean {
     if (message.type === Packet.PROPOSAL) this.#proposals++;
-    if ('entry' in message) this.#lastSent = message.entry.zxid;
+    if (message.type === Packet.PROPOSAL || message.type === Packet.INFORM || message.type === Packet.INFORMANDACTIVATE)
+      this.#lastSent = message.entry.zxid;
     if (this.#packets++ > 0) return false;
     this.#bufferedBefore = this.#link.buffered;
     return true;

@@ -7,11 +7,14 @@ import { Packet } from '../zab/messages.ts';
 import { FairQueue, isSync, type SessionMessage, sessionOf, sizeOfMessage } from './fair-queue.ts';
 
 /** A write that was sent and whose transaction has not been applied. */
-interface InFlightWrite {
-  readonly cxid: number;
-  readonly size: number;
+class InFlightWrite {
   /** Syncs of its session that are sent when it has been applied. */
-  syncs: SessionMessage[] | null;
+  syncs: SessionMessage[] | null = null;
+
+  constructor(
+    readonly cxid: number,
+    readonly size: number,
+  ) {}
 }
 
 /** The writes of one session that are in flight. */
@@ -73,7 +76,7 @@ export class RequestWindow {
   #pass(message: SessionMessage): void {
     if (message.type === Packet.REQUEST) {
       const { sessionId, cxid } = message.request;
-      if (!isSync(message)) this.#track(sessionId, { cxid, size: sizeOfMessage(message), syncs: null });
+      if (!isSync(message)) this.#track(sessionId, new InFlightWrite(cxid, sizeOfMessage(message)));
       else if (this.#holds(sessionId, message)) return;
     }
     this.#send(message);

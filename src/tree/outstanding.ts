@@ -58,7 +58,9 @@ export class PendingZnode {
 export class Outstanding {
   readonly #tree: ZnodeTree;
   readonly #digest: boolean;
-  readonly #changes = new Map<string, PendingZnode>();
+  #changes = new Map<string, PendingZnode>();
+  /** The number of transactions that were applied since that map was created. */
+  #mapAge = 0;
   /** The same changes by parent path, maintained from the first query for children until everything is applied. */
   #byParent: Map<string, Set<PendingZnode>> | null = null;
   /** The same changes by `creator`, so that closing a session need not search all of them. */
@@ -315,6 +317,13 @@ export class Outstanding {
       head = 0;
     }
     this.#head = head;
+    if (++this.#mapAge > THRESHOLDS.changeMapTxns + this.#changes.size) this.#renewMap();
+  }
+
+  /** Returns the map to the young generation (docs/internals/architecture.md#writes-in-flight). */
+  #renewMap(): void {
+    this.#changes = new Map(this.#changes);
+    this.#mapAge = 0;
   }
 
   reset(): void {

@@ -15,7 +15,6 @@ import type {
   SetDataRequest,
   Txn,
   TxnBody,
-  TxnDigest,
 } from '../model/records.ts';
 import { compareZxid } from '../model/zxid.ts';
 import { assert } from '../util/assert.ts';
@@ -25,10 +24,10 @@ import { LongMap } from '../util/long-map.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
 import { listOf } from './closed-paths.ts';
-import { DIGEST_VERSION } from './digest.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
 import { CONFIG_PATH, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
+import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, PreparedTxn } from './prepared-txn.ts';
 import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
 import type { ProcedureRunner, Write } from './procedure-runner.ts';
 import { ProposedUsage } from './proposed-usage.ts';
@@ -179,12 +178,8 @@ export class Preparer {
     }
     this.#out.end();
     body ??= { type: Op.error, err: this.#err };
-    const digest = this.#digest && body.type !== Op.error ? this.#digestNow() : null;
-    return { header: { clientId: sessionId, cxid, zxid, time, type: body.type }, body, digest };
-  }
-
-  #digestNow(): TxnDigest {
-    return { version: DIGEST_VERSION, value: this.#out.sum.toLong() };
+    const digest = this.#digest && body.type !== Op.error ? new PreparedDigest(this.#out.sum.toLong()) : null;
+    return new PreparedTxn(new PreparedHeader(sessionId, cxid, zxid, time, body.type), body, digest);
   }
 
   /** Call it after the tree has applied everything up to `zxid`. */
@@ -307,7 +302,7 @@ export class Preparer {
     dataSet(change.words, 0, version, this.#zxid, this.#time);
     change.data = data;
     this.#out.redigest(change);
-    return { type: Op.setData, path, data, version };
+    return new PreparedSetData(path, data, version);
   }
 
   /** `type` is the transaction's type: the request's operation, except within a multi. */
@@ -347,7 +342,7 @@ export class Preparer {
     change.acl = acl;
     change.data = data;
     this.#out.redigest(change);
-    return { type, path, data, acl, ephemeral, parentCVersion, ttl };
+    return new PreparedCreate(type, path, data, acl, ephemeral, parentCVersion, ttl);
   }
 
   /** Validates the flags and TTL of a create (docs/internals/protocol/znodes.md#types): 0 if they are valid. */

@@ -22,6 +22,8 @@ export const THRESHOLDS = {
   slabRecordBytes: 8192,
   /** A queue is compacted only after this many items have been taken from it. */
   queueSlack: 1024,
+  /** A leader's map of outstanding changes is copied after this many transactions more than it has entries. */
+  changeMapTxns: 16_384,
   /** The cleaner examines this many znodes at a time, which takes a few ms. */
   cleanerSeen: 20_000,
   /** It deletes this many at a time. */
@@ -172,6 +174,8 @@ export const THRESHOLDS = {
   portRequestBytes: 128 << 20,
   /** After this many ms of one client's requests the port lets the event loop run. */
   portTurnMs: 10,
+  /** The most connections that get their output right after a batch of commits, instead of at the end of the turn. */
+  portBatchFlushes: 64,
   /** Listings of one client that can be queued after its writes. They are all answered in one turn. */
   queuedListings: 32,
   /** The encoded list of children is cached from this many children on. */

@@ -44,13 +44,17 @@ const PHASES = ['discovery', 'epochAck', 'synchronisation', 'broadcast', 'over']
 type LeaderPhase = (typeof PHASES)[number];
 
 /** A proposed transaction and the voters that have it on disk. */
-interface Proposal {
-  readonly entry: LogEntry;
-  /** Sequence number of the leader's own disk write. */
-  readonly seq: number;
-  /** The link of the learner that waits for it. */
-  readonly from: LinkToken | null;
-  acks: VoterSet;
+// Not an object literal: see docs/internals/architecture.md#writes-in-flight.
+class Proposal {
+  acks: VoterSet = 0;
+
+  constructor(
+    readonly entry: LogEntry,
+    /** Sequence number of the leader's own disk write. */
+    readonly seq: number,
+    /** The link of the learner that waits for it. */
+    readonly from: LinkToken | null,
+  ) {}
 }
 
 /** A configuration that is proposed but not yet committed. */
@@ -607,7 +611,7 @@ export class Leader {
     assert(zxidEquals(entry.zxid, zxid), 'the prepared transaction does not have the next zxid');
     this.#lastProposed = zxid;
     history.append(entry);
-    this.#outstanding.push({ entry, seq: out.append(entry), from, acks: 0 });
+    this.#outstanding.push(new Proposal(entry, out.append(entry), from));
     if (request.op === Op.reconfig) this.#proposed(entry);
     const message: QuorumMessage = { type: Packet.PROPOSAL, entry };
     for (const h of this.#handles.values()) if (h.isParticipant && h.forwarding) h.forward(message);

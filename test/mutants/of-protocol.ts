@@ -59,8 +59,8 @@ export const protocolMutants: readonly Mutant[] = [
     name: 'the leader counts itself before its disk has it',
     why: 'the leader’s own write counts as its ACK, and only when it is durable',
     file: leader,
-    find: 'seq: out.append(entry), from, acks: 0 }',
-    replace: 'seq: out.append(entry), from, acks: this.#self }',
+    find: 'new Proposal(entry, out.append(entry), from)',
+    replace: '{ entry, seq: out.append(entry), from, acks: this.#self }',
     seeds: 10,
   },
   {
