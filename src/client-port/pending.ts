@@ -28,7 +28,7 @@ export class PendingRequest {
     readonly record: ReadRequest | null,
     /** The identities that the client had when it sent the request. */
     readonly auth: readonly Id[],
-    /** The request as the leader got it. */
+    /** A sync as the leader got it. */
     readonly request: Request | null,
   ) {}
 }

@@ -38,7 +38,9 @@ const isListing = ({ kind, op }: PendingRequest): boolean =>
 export interface RequestingClient extends Client {
   /** Whether the connection has proved a `clientSecret`. */
   readonly hasSecret: boolean;
-  /** A step of authentication has succeeded. Calls `confirm` to send its reply, after any session that it earns is open. */
+  /**
+   * A step of authentication has succeeded. Calls `confirm` to send its reply, after any session that it earns is open.
+   */
   authenticated(confirm: () => void): void;
   /** Stops accepting requests, and closes the connection once all output has been sent. */
   finish(): void;
@@ -156,7 +158,9 @@ export class RequestQueue {
     parts?: readonly number[],
   ): void {
     if (request === null) return this.#client.close('the server has stopped serving');
-    const pending = new PendingRequest(kind, xid, op, bytes, null, this.auth, request);
+    // Keeping a write until its reply would cost the garbage collector a copy of it.
+    const sync = kind === PendingKind.sync ? request : null;
+    const pending = new PendingRequest(kind, xid, op, bytes, null, this.auth, sync);
     if (parts !== undefined) pending.parts = parts;
     this.#push(pending);
   }
@@ -292,13 +296,7 @@ export class RequestQueue {
       this.#client.close('the session has moved');
       return false;
     }
-    if (this.#host.limiter.requests > 0) this.#replyToWrite(write, txn.body, result, this.#host.turn.now);
-    else {
-      // No other reply can follow in this turn, so this one does not wait for its end.
-      const corked = this.#out.cork();
-      this.#replyToWrite(write, txn.body, result, this.#host.clock.now());
-      this.#out.uncork(corked);
-    }
+    this.#replyToWrite(write, txn.body, result);
     // Requests after the end of the session are dropped.
     if (ends) this.#client.finish();
     else this.#replyToReady();
@@ -315,8 +313,8 @@ export class RequestQueue {
     return ends && first.op !== Op.closeSession ? null : this.#shift();
   }
 
-  #replyToWrite({ xid, op, since, parts }: PendingRequest, body: TxnBody, result: TxnResult, now: number): void {
-    this.#client.stats.answered(op, xid, result.zxid, since, now);
+  #replyToWrite({ xid, op, since, parts }: PendingRequest, body: TxnBody, result: TxnResult): void {
+    this.#client.stats.answered(op, xid, result.zxid, since, this.#host.turn.now);
     const isMulti = op === Op.multi && result.results !== null;
     const err = isMulti ? Err.ok : result.err;
     const w = this.#out.begin();

@@ -1,5 +1,6 @@
 import { deferOnce } from '../async/defer-once.ts';
 import type { Clock } from '../seams/clock.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 
 /** Output that is flushed at the end of a turn. */
 export interface Flushable {
@@ -8,10 +9,10 @@ export interface Flushable {
 
 /** One turn of the event loop. All replies of a turn are sent together, in one write per connection. */
 export class Turn {
-  /** Schedules the end of this turn, at which `ended` is called. */
-  readonly scheduleEnd: () => void;
   readonly #clock: Clock;
   readonly #ended: () => void;
+  readonly #endLater: () => void;
+  #isInBatch = false;
   /** -1 until {@link now} is called in this turn. */
   #now = -1;
   #due: Flushable[] = [];
@@ -20,7 +21,25 @@ export class Turn {
   constructor(clock: Clock, ended: () => void) {
     this.#clock = clock;
     this.#ended = ended;
-    this.scheduleEnd = deferOnce(clock, this.#end);
+    this.#endLater = deferOnce(clock, this.#end);
+  }
+
+  /** Schedules the end of this turn, at which `ended` is called. */
+  scheduleEnd(): void {
+    if (!this.#isInBatch) this.#endLater();
+  }
+
+  /** Runs `work`, and ends the turn right after it. That saves the replies a pass through the event loop. */
+  batch(work: () => void): void {
+    this.#isInBatch = true;
+    try {
+      work();
+    } finally {
+      this.#isInBatch = false;
+      // Events for a crowd of watchers must not delay the messages to other servers, which are already deferred.
+      if (this.#due.length > THRESHOLDS.portBatchFlushes) this.#endLater();
+      else this.#end();
+    }
   }
 
   /**

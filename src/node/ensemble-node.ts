@@ -536,6 +536,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       servingChanged: (serving) => {
         if (!this.#life.hasEnded) this.#setServing(serving);
       },
+      batch: (apply) => (this.#servesClients ? this.#port.turn.batch(apply) : apply()),
       applying: (header) => {
         this.#guests?.applying(header);
         this.#changes.applying(header);

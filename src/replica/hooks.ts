@@ -26,6 +26,8 @@ export interface ReplicaHooks {
    * their outcome is unknown.
    */
   servingChanged(serving: boolean): void;
+  /** Must call `apply` at once, which applies the transactions that were committed together. */
+  batch(apply: () => void): void;
   /**
    * A transaction is about to be applied. Earlier calls of its session are answered first, from the old tree. Returns
    * whether the session is local to this process, so that the result is needed.

@@ -609,7 +609,9 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     if (committed.length === 0) return;
     this.#unbatchedWrites.committed(this.#inFlight);
     this.#replicaMetrics.committed(committed.length);
-    for (let i = 0; i < committed.length; i++) this.#applyOne(committed[i]);
+    this.#hooks.batch(() => {
+      for (let i = 0; i < committed.length; i++) this.#applyOne(committed[i]);
+    });
     this.#replicaMetrics.batchApplied();
     this.#counts.committed += committed.length;
     this.#schedule.logged(committed.length);
