@@ -43,8 +43,7 @@ const MAX_UNIDENTIFIED = 256;
 const PHASES = ['discovery', 'epochAck', 'synchronisation', 'broadcast', 'over'] as const;
 type LeaderPhase = (typeof PHASES)[number];
 
-/** A proposed transaction and the voters that have it on disk. */
-// Not an object literal: see docs/internals/architecture.md#writes-in-flight.
+/** A proposed transaction and the voters that have it on disk (docs/internals/architecture.md#writes-in-flight). */
 class Proposal {
   acks: VoterSet = 0;
 
