@@ -157,6 +157,7 @@ class Namespaces {
     if (this.#last !== undefined && path >= this.#prefix && path < this.#limit) return this.#last;
     const namespace = namespaceOf(path);
     const found = this.#all.of(namespace);
+    if (found === this.#last) return found;
     // A concatenation would be a tree of strings, which is slow to compare.
     this.#prefix = ['', namespace, ''].join('/');
     this.#limit = ['/', namespace, '0'].join('');
