@@ -98,7 +98,12 @@ export function proof(seed: number, variation: Variation = {}): RunOptions {
       for (let i = variation.clients ?? drawClients(seed); i > 0; i--) sim.client();
     },
     scenario: (sim, control) =>
-      run(sim, control, { ...variation, ensemble }, 8 * initLimit * tickTime + 4 * syncLimit * tickTime + 20_000),
+      run(
+        sim,
+        control,
+        { ...variation, simulation: options, ensemble },
+        8 * initLimit * tickTime + 4 * syncLimit * tickTime + 20_000,
+      ),
   };
 }
 
@@ -169,7 +174,9 @@ async function run(
   workload.calm(Math.max(sim.now, ...sim.clients.map(({ machine }) => machine.pausedUntil)));
   await sim.advance(25 * sim.tickTime);
   workload.quiet();
-  await sim.advance(10 * sim.tickTime);
+  // The last write can cost an application in another thread its tree. Then a call takes four round trips between the
+  // threads: that write, the new tree, the revalidation of the session, and the call itself.
+  await sim.advance(10 * sim.tickTime + 8 * (variation.simulation?.threadLatency?.[1] ?? 0));
   await within(sim, patience, 'everybody has the same', () => together(sim));
   if (containerCheckInterval < patience / 4)
     await within(sim, patience, 'empty containers are gone', () => sim.servers.every((id) => isClean(sim, id)));
