@@ -53,7 +53,9 @@ export class ReplicaHost {
   #silence = 0;
 
   constructor(options: ResolvedOptions, parts: ReplicaHostParts) {
-    const { link, engine, services, maxUnread = MAX_UNREAD, hangTimeout = Number.POSITIVE_INFINITY, lines } = parts;
+    const { link, engine, services, hangTimeout = Number.POSITIVE_INFINITY, lines } = parts;
+    // A single transaction is no backlog, however large.
+    const maxUnread = parts.maxUnread ?? Math.max(MAX_UNREAD, 2 * options.maxRequestBytes);
     this.#hangTimeout = hangTimeout;
     this.#link = link;
     this.#lines = lines;

@@ -42,7 +42,10 @@ export class FakeReplica implements Engine {
   #zxid = makeZxid(1, 0);
   #preparer = new Preparer(this.tree);
 
-  constructor(readonly hooks: ReplicaHooks) {}
+  constructor(
+    readonly hooks: ReplicaHooks,
+    readonly maxData?: number,
+  ) {}
 
   start(done: (error: Error | null) => void): void {
     setImmediate(() => {
@@ -74,7 +77,7 @@ export class FakeReplica implements Engine {
     this.serving = serving;
     this.role = serving ? 'leading' : 'looking';
     this.leaderId = serving ? 1 : undefined;
-    this.#preparer = new Preparer(this.tree);
+    this.#preparer = new Preparer(this.tree, { maxData: this.maxData });
     this.hooks.roleChanged(this.role, this.leaderId, this.epoch);
     this.hooks.servingChanged(serving);
   }

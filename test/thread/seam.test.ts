@@ -21,8 +21,8 @@ class Threads {
   #replica: FakeReplica | undefined;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(maxUnread?: number) {
-    const options = resolveOptions(nodeOptions());
+  constructor(maxUnread?: number, maxRequestBytes?: number) {
+    const options = resolveOptions({ ...nodeOptions(), maxRequestBytes });
     const { clock } = options;
     const arrive = (deliver: () => void): void => {
       if (this.isBlocked) this.#waiting.push(deliver);
@@ -30,7 +30,7 @@ class Threads {
     };
     const remote = inTwoThreads(options, {
       engine: (hooks) => {
-        this.#replica = new FakeReplica(hooks);
+        this.#replica = new FakeReplica(hooks, maxRequestBytes);
         return this.#replica;
       },
       delay: (deliver, to) => clock.defer(to === 'replica' ? deliver : () => arrive(deliver)),
@@ -70,8 +70,8 @@ afterEach(async () => {
   await threads.node.stop();
 });
 
-async function started(maxUnread?: number): Promise<Threads> {
-  threads = new Threads(maxUnread);
+async function started(maxUnread?: number, maxRequestBytes?: number): Promise<Threads> {
+  threads = new Threads(maxUnread, maxRequestBytes);
   await threads.node.start();
   return threads;
 }
@@ -187,6 +187,17 @@ test('an application that leaves too much unread gets a new tree, and its watche
   expect(threads.isLevel()).toBe(true);
   expect(seen.map(({ type }) => type)).toEqual([...Array.from({ length: 201 }, () => 'created'), 'overflow']);
   expect(new Set(seen.map(({ path }) => path)).size).toBe(202);
+});
+
+test('one transaction of the maximum size does not suspend the sessions of the application', async () => {
+  const { node, replica } = await started(undefined, 66 << 20);
+  const session = await node.openSession();
+  const states: string[] = [];
+  session.on('state', (state) => void states.push(state));
+  replica.elsewhere(create('/large', 'x'.repeat(65 << 20)));
+  await node.tree.reached(replica.tree.lastZxid);
+  expect(node.tree.exists('/large')?.dataLength).toBe(65 << 20);
+  expect(states).toEqual([]);
 });
 
 test('the response to an abandoned sync does not resolve the next one', async () => {
