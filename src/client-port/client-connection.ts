@@ -203,7 +203,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
    */
   #waitsForCapacity(op: number): boolean {
     const { limiter } = this.#host;
-    const isFull = limiter.isFull || this.#requests.listings >= THRESHOLDS.queuedListings;
+    const isFull = limiter.isFull || this.#requests.isFull;
     // A connection that waits must not take free capacity before its turn.
     if (!(isFull || limiter.isWaiting(this)) || (this.#requests.length === 0 && isReadOp(op))) return false;
     limiter.wait(this);

@@ -6,6 +6,7 @@ import type { Id } from '../model/records.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
 import type { Access } from '../session/access.ts';
 import type { TreeEvents, TreeWatcher } from '../session/tree-events.ts';
+import { inner } from '../tree/paths.ts';
 import { WatchTable } from '../tree/watches.ts';
 import type { ReadRequest, SetWatchesRequest } from '../wire/client-requests.ts';
 import type { JuteWriter } from '../wire/jute.ts';
@@ -39,6 +40,12 @@ export class ClientReads implements ReadService, TreeWatcher {
     const err = this.#reads.answer(client, record, auth, w);
     this.update();
     return err;
+  }
+
+  dataLength(path: string): number {
+    const { table } = this.#control.tree;
+    const slot = table.find(inner(path));
+    return slot === 0 ? 0 : table.dataLength(slot);
   }
 
   restoreWatches(client: Client, { since, lists }: SetWatchesRequest): void {

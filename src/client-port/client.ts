@@ -85,7 +85,9 @@ export interface SessionService {
   readonly lastZxid: Long;
   /** Handles the connect request. It results in the client's `open`, `offer` or `refuse`, or in a closed connection. */
   connect(client: Client, request: ConnectRequest): void;
-  /** Creates or resumes the session of an admitted client. It results in `open` or `refuse`, or in a closed connection. */
+  /**
+   * Creates or resumes the session of an admitted client. It results in `open` or `refuse`, or in a closed connection.
+   */
   grant(client: Client, session: OfferedSession): void;
   /**
    * Forwards a validated write to the leader. Null if the server is not serving. `body` is valid only during the call.
@@ -98,6 +100,8 @@ export interface SessionService {
 export interface ReadService {
   /** Writes the body of the reply. If it returns an error the caller discards what was written. */
   answer(client: Client, record: ReadRequest, auth: readonly Id[], w: JuteWriter): number;
+  /** The present size of a znode's data; 0 if there is no such znode. */
+  dataLength(path: string): number;
   /** Registers watches again, and sends the events that they have missed. */
   restoreWatches(client: Client, record: SetWatchesRequest): void;
 }

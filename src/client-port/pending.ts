@@ -17,6 +17,8 @@ export class PendingRequest {
   parts: readonly number[] = NO_PARTS;
   /** When the request arrived, in monotonic ms. */
   since = 0;
+  /** The expected size of the data in its reply, in bytes. */
+  replyBytes = 0;
 
   constructor(
     readonly kind: number,

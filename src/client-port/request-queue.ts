@@ -7,6 +7,7 @@ import type { Id, Request, Txn, TxnBody } from '../model/records.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import { octetsFromBytes } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { writeReplyHeader } from '../wire/client-replies.ts';
 import {
   type AuthRequest,
@@ -54,7 +55,10 @@ export class RequestQueue {
   /** The identities that apply to the client's next requests. */
   auth: readonly Id[];
   /** How many of the pending requests are listings. */
-  listings = 0;
+  #listings = 0;
+  #replyBytes = 0;
+  /** The size of the largest write since the queue was empty. A read after it might return its data. */
+  #largestWrite = 0;
   readonly #client: RequestingClient;
   readonly #host: ConnectionHost;
   readonly #out: Output;
@@ -74,6 +78,11 @@ export class RequestQueue {
   /** The number of pending requests. */
   get length(): number {
     return this.#queue.length;
+  }
+
+  /** Whether further requests must wait. The reads after a write are all answered at once, without backpressure. */
+  get isFull(): boolean {
+    return this.#listings >= THRESHOLDS.queuedListings || this.#replyBytes > THRESHOLDS.portHighWater;
   }
 
   /** When the oldest pending request arrived, in monotonic ms. */
@@ -126,7 +135,15 @@ export class RequestQueue {
       stats.answered(op, xid, this.#host.sessions.lastZxid, since, since);
       return this.#replyToRead(xid, record, this.auth);
     }
-    this.#push(new PendingRequest(PendingKind.read, xid, op, r.pos - from, record, this.auth, null));
+    const pending = new PendingRequest(PendingKind.read, xid, op, r.pos - from, record, this.auth, null);
+    if (record.op === Op.getData) pending.replyBytes = this.#expectedData(record.path);
+    else if (record.op === Op.multiRead)
+      for (const { path } of record.ops) pending.replyBytes += this.#expectedData(path);
+    this.#push(pending);
+  }
+
+  #expectedData(path: string): number {
+    return Math.max(this.#host.reads.dataLength(path), this.#largestWrite);
   }
 
   #write(xid: number, op: number, r: JuteReader, end: number): void {
@@ -162,6 +179,7 @@ export class RequestQueue {
     const sync = kind === PendingKind.sync ? request : null;
     const pending = new PendingRequest(kind, xid, op, bytes, null, this.auth, sync);
     if (parts !== undefined) pending.parts = parts;
+    if (this.#queue.length === 0 || bytes > this.#largestWrite) this.#largestWrite = bytes;
     this.#push(pending);
   }
 
@@ -256,13 +274,15 @@ export class RequestQueue {
   #push(pending: PendingRequest): void {
     pending.since = this.#client.since;
     this.#queue.push(pending);
-    if (isListing(pending)) this.listings++;
+    if (isListing(pending)) this.#listings++;
+    this.#replyBytes += pending.replyBytes;
     this.#host.limiter.enter(pending.bytes);
   }
 
   #shift(): PendingRequest {
     const pending = this.#queue.shift()!;
-    if (isListing(pending)) this.listings--;
+    if (isListing(pending)) this.#listings--;
+    this.#replyBytes -= pending.replyBytes;
     this.#host.limiter.leave(pending.bytes);
     return pending;
   }

@@ -40,11 +40,10 @@ it('buffering is bounded for responses to reads that are pipelined after a write
   const write = greedy.call({ op: 5, path: '/large', data: octetsFromText(LARGE), version: -1 });
   write.catch(() => {});
   for (let i = 0; i < 5000; i++) greedy.call({ op: 4, path: '/large', watch: false }).catch(() => {});
-  await eventually('the connection is closed', () => rig.node(1).metrics().clientConnections === 1);
-  expect(rig.node(1).metrics().clientBytesToSend).toBe(0);
+  await eventually('responses are waiting', () => rig.node(1).metrics().clientBytesToSend > 1e6);
   ok(await other.call({ op: 4, path: '/large', watch: false }));
-  greedy.resume();
-  await greedy.closed;
+  expect(rig.node(1).metrics().clientBytesToSend).toBeLessThan(4e6);
+  expect(rig.node(1).metrics().clientConnections).toBe(2);
 });
 
 it('a flood of listings after a write is answered completely, in batches', async () => {
@@ -60,17 +59,37 @@ it('a flood of listings after a write is answered completely, in batches', async
   expect((await Promise.all(calls)).filter(({ err }) => err === 0)).toHaveLength(1001);
 });
 
+const read = { op: 4, path: '/large', watch: false } as const;
+it.each([
+  ['reads after a write', LARGE, create('/other'), read],
+  ['reads after a sync', LARGE, { op: 9, path: '/' }, read],
+  [
+    'reads after the write of their data',
+    '',
+    { op: 5, path: '/large', data: octetsFromText(LARGE), version: -1 },
+    read,
+  ],
+  ['multiReads after a write', LARGE, create('/other'), { op: 22, ops: new Array(10).fill(read) }],
+])('a flood of large %s is answered completely', async (_, text, first, repeated) => {
+  rig = await PortRig.start({ voters: 3, maxSessionTimeout: 60_000 });
+  const client = await rig.client();
+  ok(await client.call(create('/large', text)));
+  const requests = [first, ...new Array(150 / (repeated.ops?.length ?? 1)).fill(repeated)];
+  const errors = await Promise.all(requests.map(async (request) => (await client.call(request)).err));
+  expect(new Set(errors)).toEqual(new Set([0]));
+});
+
 it('unread responses are bounded across all clients', async () => {
   rig = await PortRig.start({ voters: 1, maxSessionTimeout: 60_000 });
   const other = await rig.client();
   ok(await other.call(create('/large', LARGE)));
   let most = 0;
-  // Each client alone is within the limit: 60 responses of half a megabyte to reads after a write.
-  for (let i = 0; i < 12; i++) {
+  // Each client alone is within the limit: a response of 15 MB to a read after a write.
+  for (let i = 0; i < 24; i++) {
     const greedy = await rig.client();
     greedy.pause();
     greedy.call({ op: 5, path: '/large', data: octetsFromText(LARGE), version: -1 }).catch(() => {});
-    for (let k = 0; k < 60; k++) greedy.call({ op: 4, path: '/large', watch: false }).catch(() => {});
+    greedy.call({ op: 22, ops: new Array(30).fill(read) }).catch(() => {});
     await eventually('its write is answered', () => (rig.node(1).tree.exists('/large')?.version ?? 0) > i);
     most = Math.max(most, rig.node(1).metrics().clientBytesToSend);
   }

@@ -133,10 +133,11 @@ const PATHS: readonly Path[] = [
   {
     reason: 'the client is not reading its replies and events',
     async cause(servers, client) {
-      await servers.node(1).session.create('/large', new Uint8Array(500_000));
+      const { session } = servers.node(1);
+      const { path } = await session.create(`/${'n'.repeat(500_000)}`);
+      await client.call({ op: Op.addWatch, path, mode: 0 });
       client.pause();
-      const release = await stall(servers, client, [WRITE, ...Array.from({ length: 200 }, () => READ)]);
-      release();
+      for (let i = 0; i < 200; i++) await session.setData(path, '');
     },
   },
   { reason: 'Len error', cause: async (_, client) => client.write(frameOf(NOTHING, -1)) },
