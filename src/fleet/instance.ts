@@ -254,11 +254,13 @@ class Instance {
       paceOf(role, peers.addressCount, {
         first: this.#firstQueries(role),
         awaited,
+        members: members.map(addressOf),
         exempt: role === 'member' ? this.#exemptAmong(members) : [],
       });
     const { id, ensemble, promised } = this.#record;
     if (ensemble === undefined) {
-      const [lowest] = peers.round.peers.toSorted((a, b) => a.status.id - b.status.id);
+      // A slow proposer must not turn every founder into a candidate that queries all the others.
+      const [lowest] = [...peers.round.peers, ...peers.silent].sort((a, b) => a.status.id - b.status.id);
       if (promised?.by === id && obstacleOf(this.#view) === null) return pace('proposing');
       return lowest?.status.id < id ? pace('lost', [lowest.address]) : pace('candidate');
     }

@@ -39,22 +39,28 @@ export interface Pace {
   readonly awaited: readonly Address[];
   /** The addresses that are not queried on the ordinary schedule. */
   readonly exempt: readonly Address[];
+  /** The addresses in the configuration. Empty without an ensemble. */
+  readonly members: readonly Address[];
   /** Whether addresses that drop packets are urgent too, so that the end of an outage is noticed at once. */
   readonly isLost: boolean;
+  /** Whether this instance waits for a response from every address. */
+  readonly needsAll: boolean;
 }
 
 export function paceOf(
   role: PollRole,
   addressCount: number,
-  choices: Pick<Pace, 'first' | 'awaited' | 'exempt'>,
+  choices: Pick<Pace, 'first' | 'awaited' | 'exempt' | 'members'>,
 ): Pace {
   const period = PERIODS[role];
-  const perAddress = role === 'proposing' || role === 'candidate' ? PER_ADDRESS_OF_PROPOSER : PER_ADDRESS;
+  const needsAll = role === 'proposing' || role === 'candidate';
+  const perAddress = needsAll ? PER_ADDRESS_OF_PROPOSER : PER_ADDRESS;
   return {
     discovery: Math.max(period, PERIODS.lost),
     ordinary: Math.min(Math.max(period, perAddress * addressCount), PERIODS.member),
     urgent: Math.max(Math.min(period, PERIODS.lost), choices.first === 'later' ? PER_FOUNDER * addressCount : 0),
     ...choices,
     isLost: role === 'lost',
+    needsAll,
   };
 }

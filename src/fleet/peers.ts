@@ -4,6 +4,7 @@ import type { DiscoveryPort } from './discovery-port.ts';
 import type { Slot } from './options.ts';
 import { chooseHost } from './own-address.ts';
 import type { Pace } from './pace.ts';
+import { QueryLane } from './query-lane.ts';
 import { type Address, formatAddress, type InstanceState, type InstanceStatus, MAX_INSTANCES } from './status.ts';
 
 /** An address is forgotten when it has been neither discovered nor reached for this long, in ms. */
@@ -19,6 +20,8 @@ const FEW_ADDRESSES = 8;
 /** The size of a group of gradual first queries, and how long one that hangs delays the next group, in ms. */
 const GROUP_SIZE = 4;
 const GROUP_WAIT = 500;
+/** Beyond this many addresses, queries that nothing waits for go through lanes. */
+const MANY_ADDRESSES = 16;
 const MAX_LOGGED_GAPS = 5;
 
 /** Another instance, as it last described itself. */
@@ -80,7 +83,7 @@ interface Entry {
 
 /**
  * Finds the other instances and this instance's own address, by discovery and by asking each instance whom it knows.
- * Each address has its own schedule, so one that hangs delays no other.
+ * Each address has its own schedule, so one that hangs does not keep delaying those that respond.
  */
 export class Peers {
   /** The address of another running instance with the id of this one. */
@@ -88,6 +91,7 @@ export class Peers {
   readonly #host: PeersHost;
   readonly #entries = new Map<string, Entry>();
   readonly #peers = new Map<number, Peer>();
+  readonly #lanes: Readonly<Record<'silent' | 'responsive', QueryLane>>;
   #ownHost: string | undefined;
   /** Whether `#ownHost` was chosen with a result from every known address. */
   #isLocated = false;
@@ -98,6 +102,7 @@ export class Peers {
 
   constructor(host: PeersHost) {
     this.#host = host;
+    this.#lanes = { silent: new QueryLane(host.clock), responsive: new QueryLane(host.clock) };
     this.#ownHost = host.slot.host;
     this.#addedAt = host.clock.now();
     host.port.responder = (request, source) => {
@@ -116,6 +121,11 @@ export class Peers {
 
   get all(): readonly Peer[] {
     return [...this.#peers.values()];
+  }
+
+  /** The known instances whose last query has timed out. They might only be slow. */
+  get silent(): readonly Peer[] {
+    return this.all.filter(({ address }) => isSilent(this.#entries.get(formatAddress(address))));
   }
 
   get addressCount(): number {
@@ -197,8 +207,10 @@ export class Peers {
     const now = this.#host.clock.now();
     const awaited = new Set(pace.awaited.map(formatAddress));
     const exempt = new Set(pace.exempt.map(formatAddress));
+    const members = new Set(pace.members.map(formatAddress));
     const instances = new Set(this.all.map(({ address }) => formatAddress(address)));
     let delay = Math.min(pace.ordinary, this.#makeFirstQueries(pace));
+    const heads = new Map<QueryLane, Entry>();
     for (const [key, entry] of this.#entries) {
       const { last, skippedAt } = entry;
       if (entry.isInFlight || (last === undefined && skippedAt === undefined)) continue;
@@ -206,16 +218,30 @@ export class Peers {
       // Two instances that restart together see each other as tentative, so neither is a peer of the other yet.
       const isInstance = instances.has(key) || (typeof last?.result === 'object' && last.result.isTentative === true);
       const isOwed = isInstance && entry.informedOf < this.#announcements;
-      const isSilent = hasFailed && last.endedAt - last.startedAt >= SILENCE;
-      const isUrgent = isOwed || awaited.has(key) || (isSilent && pace.isLost);
-      const startedAt = last?.startedAt ?? Number.NEGATIVE_INFINITY;
+      const isUrgent = isOwed || awaited.has(key) || (isSilent(entry) && pace.isLost);
+      const startedAt = startOf(entry);
       const dueAt = isUrgent ? startedAt + pace.urgent : Math.max(startedAt, skippedAt ?? startedAt) + pace.ordinary;
       const left = isOwed && !hasFailed ? 0 : dueAt - now;
+      const mightBeMovedVoter = members.size > 0 && !members.has(key) && !isInstance;
+      const lane = awaited.has(key) || mightBeMovedVoter ? undefined : this.#laneOf(entry, pace);
       if (left > 0) delay = Math.min(delay, left);
       else if (!isUrgent && exempt.has(key)) entry.skippedAt = now;
-      else void this.#refresh(entry);
+      else if (lane === undefined) void this.#refresh(entry);
+      else if (startedAt <= startOf(heads.get(lane) ?? entry)) heads.set(lane, entry);
+    }
+    for (const [lane, entry] of heads) {
+      const { wait } = lane;
+      if (wait > 0) delay = Math.min(delay, wait);
+      else void this.#refresh(entry, lane);
     }
     return delay;
+  }
+
+  /** An overloaded instance is silent too. If every instance retried every other, that would sustain the overload. */
+  #laneOf(entry: Entry, { needsAll, isLost }: Pace): QueryLane | undefined {
+    if (needsAll || this.#entries.size <= MANY_ADDRESSES) return undefined;
+    if (isSilent(entry)) return this.#lanes.silent;
+    return isLost ? this.#lanes.responsive : undefined;
   }
 
   /** Returns the ms until more of them can be made. */
@@ -262,13 +288,15 @@ export class Peers {
     for (const [id, { heardAt }] of this.#peers) if (heardAt < oldest) this.#peers.delete(id);
   }
 
-  async #refresh(entry: Entry): Promise<void> {
+  async #refresh(entry: Entry, lane?: QueryLane): Promise<void> {
     const { clock } = this.#host;
     const startedAt = clock.now();
     const announcements = this.#announcements;
     entry.isInFlight = true;
+    lane?.started();
     const result = await this.#exchange(entry.address);
     entry.isInFlight = false;
+    lane?.ended(clock.now() - startedAt);
     entry.last = { result, startedAt, endedAt: clock.now() };
     if (typeof result !== 'string') entry.informedOf = announcements;
     this.#locate();
@@ -332,6 +360,11 @@ export class Peers {
     return { ...this.#host.state(), run, seq: this.#seq++, host: this.#ownHost, port: slot.port, known };
   }
 }
+
+const startOf = ({ last }: Entry): number => last?.startedAt ?? Number.NEGATIVE_INFINITY;
+
+const isSilent = ({ last }: Partial<Entry> = {}): boolean =>
+  typeof last?.result === 'string' && last.endedAt - last.startedAt >= SILENCE;
 
 const peerOf = (status: InstanceStatus, host: string, heardAt: number): Peer => ({
   status,

@@ -4,6 +4,7 @@ import type { Decision, Election } from './election.ts';
 import { type ElectionMessage, type Notification, PeerState, type PeerStateCode } from './messages.ts';
 import { notification } from './notification.ts';
 import type { QuorumRules, VoterSet } from './quorum.ts';
+import { slowdownOf } from './reachability.ts';
 import { compareHistories, compareVotes, NO_VOTE, sameLeader, sameVote, type Vote, voteOf } from './vote.ts';
 
 const MIN_RESEND_DELAY = 200;
@@ -123,13 +124,14 @@ export class FastElection implements Election {
   }
 
   /**
-   * Links between all observers would be quadratic in number. An observer needs them only if the voters that it knows do
-   * not respond, because it might have missed their replacement. A fleet finds that out by discovery.
+   * Links between all observers would be quadratic in number. An observer needs them only if the voters that it knows
+   * do not respond, because it might have missed their replacement. A fleet finds that out by discovery, which spares
+   * its voters a handshake with every observer.
    */
   get #needsObservers(): boolean {
     const { config, reachability, isGuided } = this.#ctx;
-    if (config.quorum.isVoter(config.id)) return true;
-    return !isGuided && config.quorum.ids.every((voter) => reachability.isSilent(voter));
+    if (isGuided) return false;
+    return config.quorum.isVoter(config.id) || config.quorum.ids.every((voter) => reachability.isSilent(voter));
   }
 
   probe(): Decision | undefined {
@@ -182,8 +184,8 @@ export class FastElection implements Election {
     if (n.electionEpoch === this.round) this.#votes.set(from, vote);
     else this.#votes.delete(from);
     if (this.#isProvenLeader(from, vote, n)) return { vote, round: n.electionEpoch };
-    // A new leader resigns for a learner with a longer history. The voters have passed this server over, and would do so
-    // again, so it waits until that leader is established. Only a leader without any history must not get that far.
+    // A new leader resigns for a learner with a longer history. The voters have passed this server over, and would do
+    // so again, so it waits until that leader is established. Only a leader without any history must not get that far.
     const wouldDepose = this.#probes(vote.leader) && vote.peerEpoch > 0 && compareHistories(vote, this.#own) < 0;
     if (wouldDepose && this.#settled.get(vote.leader)?.isEstablished !== true) return this.#reconsider();
     if (n.electionEpoch === this.round) {
@@ -204,8 +206,8 @@ export class FastElection implements Election {
   }
 
   /**
-   * Whether the word of a leader is enough to follow it, because it has counted a quorum itself. This server might reach
-   * none of the others.
+   * Whether the word of a leader is enough to follow it, because it has counted a quorum itself. This server might
+   * reach none of the others.
    */
   #isProvenLeader(from: number, vote: Vote, n: Notification): boolean {
     const { screen, history } = this.#ctx;
@@ -338,7 +340,7 @@ export class FastElection implements Election {
   }
 
   #broadcast(): void {
-    this.#resendAt = this.#ctx.now + this.#resendWait;
+    this.#resendAt = this.#ctx.now + this.#resendWait * slowdownOf(this.#ctx.config);
     this.#announced = this.#offer;
     for (const peer of this.#recipients) this.#sendTo(peer);
   }

@@ -29,7 +29,7 @@ import {
 import { notification } from './notification.ts';
 import { Observer } from './observer.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
-import { probePeriodOf, Reachability } from './reachability.ts';
+import { probePeriodOf, Reachability, slowdownOf } from './reachability.ts';
 import { compareVotes, NO_VOTE, type Vote, voteOf } from './vote.ts';
 import { VoteScreen } from './vote-screen.ts';
 import { SlowLeadership, Withdrawal } from './withdrawal.ts';
@@ -202,7 +202,7 @@ export class Peer implements ZabContext {
 
   #probe(election: Election): void {
     const { id, quorum } = this.config;
-    this.#probeAt = this.now + probePeriodOf(this.config);
+    this.#probeAt = this.now + probePeriodOf(this.config) * slowdownOf(this.config);
     this.#source.tick();
     for (const voter of quorum.ids) if (voter !== id) this.reachability.probed(voter);
     this.#decide(election.probe());

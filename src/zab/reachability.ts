@@ -1,4 +1,5 @@
 import { parseZxidHex } from '../model/zxid.ts';
+import type { ZabConfig } from './context.ts';
 import { type ElectionMessage, type Notification, PeerState } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 import { compareHistories, type Vote, voteOf } from './vote.ts';
@@ -10,6 +11,7 @@ import { compareHistories, type Vote, voteOf } from './vote.ts';
 export const REACHABILITY_TIMEOUT = 5000;
 /** Probes and heartbeats per timeout. */
 export const PROBES_PER_TIMEOUT = 5;
+const OBSERVERS_AT_FULL_RATE = 6;
 const MAX_NON_MEMBERS = 64;
 
 interface Timing {
@@ -43,6 +45,16 @@ const timeoutOf = (config: Timing, leaderTimeout = 0): number =>
 
 /** How often a looking server probes the voters, in ms. */
 export const probePeriodOf = (config: Timing): number => timeoutOf(config, config.leaderTimeout) / PROBES_PER_TIMEOUT;
+
+/**
+ * The factor by which a server probes and repeats its vote less often. The voters must answer all observers, and in a
+ * large ensemble that would leave them no time for the election.
+ */
+export function slowdownOf({ id, quorum, serverIds }: ZabConfig): number {
+  if (quorum.isVoter(id)) return 1;
+  const observers = serverIds.size - quorum.ids.length;
+  return Math.max(1, Math.min(observers / OBSERVERS_AT_FULL_RATE, PROBES_PER_TIMEOUT));
+}
 
 /**
  * Tracks which servers this one can reach (docs/internals/protocol/election.md#partial-partitions), and ends election
@@ -139,7 +151,9 @@ export class Reachability {
     return this.#contacts.get(server)?.isBlocked === true;
   }
 
-  /** Non-members are included: a joining server announces its timeout before it is a member, and perhaps never again. */
+  /**
+   * Non-members are included: a joining server announces its timeout before it is a member, and perhaps never again.
+   */
   #contactOf(server: number): Contact {
     const known = this.#contacts.get(server);
     if (known !== undefined) return known;

@@ -384,3 +384,12 @@ describe('basic election', () => {
     expect(e.answer(1, 3).answer(2, 3).answer(3, 3).leader).toBe(3);
   });
 });
+
+it.each([
+  ['static members connects to all', false, undefined],
+  ['a fleet connects only to voters', true, [1, 2, 3]],
+])('a looking voter of %s', (_, isGuided, only) => {
+  const e = new Fast({ voters: [1, 2, 3], observers: [4] });
+  Object.assign(e.ctx, { isGuided });
+  expect(e.wait(200).ctx.out.actions).toContainEqual({ kind: 'reconnectElection', only });
+});
