@@ -27,6 +27,8 @@ export interface TcpQuorumLinkOptions {
   /** The time for connecting and authenticating, and the part of it for connecting, in ms. */
   readonly connectTimeout: number;
   readonly openTimeout: number;
+  /** The number of quorum links of this server, including this one. */
+  readonly linkCount: () => number;
   /**
    * Called with the reason when the attempt to connect has failed, and with null when it has
    * succeeded. Not called after `close`.
@@ -41,7 +43,8 @@ export interface TcpQuorumLinkOptions {
 /**
  * A quorum link over a socket, with double buffering. Messages are encoded immediately into one buffer, which is
  * written at the end of the turn or with an urgent message. While that write is in flight, messages go into the other
- * buffer. So there is one write at a time, and no write allocates memory.
+ * buffer. So there is one write at a time, and no write allocates memory. A large buffer is written over several turns,
+ * because a leader that encrypts megabytes for each of many observers in one turn misses its heartbeats.
  */
 export class TcpQuorumLink implements QuorumLink, SocketHandler {
   readonly remote: string;
@@ -53,6 +56,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   readonly #logins: QuorumAuth | null;
   /** The SASL exchange in progress, or null. */
   #sasl: QuorumHandshake | null = null;
+  readonly #linkCount: () => number;
   readonly #dialled: TcpQuorumLinkOptions['dialled'];
   readonly #released: TcpQuorumLinkOptions['released'];
   readonly #socketClosed: TcpQuorumLinkOptions['socketClosed'];
@@ -62,8 +66,9 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   #handler: QuorumLinkHandler | null = null;
   #out = new JuteWriter(OUT_BYTES);
   #spare = new JuteWriter(OUT_BYTES);
-  /** Size of the write that the network has not taken yet, bytes. */
+  /** The bytes at the end of `#spare` that the network has not taken yet, and those of them in the current write. */
   #inFlight = 0;
+  #writing = 0;
   #connected: boolean;
   #flushDue = false;
   /** The bytes received in full chunks during this turn. */
@@ -78,6 +83,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   constructor(options: TcpQuorumLinkOptions) {
     this.#clock = options.clock;
     this.#logins = options.logins;
+    this.#linkCount = options.linkCount;
     this.#dialled = options.dialled;
     this.#released = options.released;
     this.#socketClosed = options.socketClosed;
@@ -190,12 +196,23 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     this.#out = this.#spare;
     this.#spare = out;
     this.#inFlight = out.pos;
-    this.#socket.write(out.view(), this.#written);
+    this.#write();
+  };
+
+  readonly #write = (): void => {
+    if (this.#closed) return;
+    const share = Math.ceil(THRESHOLDS.linkWriteBytes / this.#linkCount());
+    // With the same share as the voters, a learner that is behind would never catch up under full load.
+    const isBehind = this.buffered > THRESHOLDS.proposalWindowBytes;
+    this.#writing = Math.min(this.#inFlight, isBehind ? 2 * share : share);
+    const start = this.#spare.pos - this.#inFlight;
+    this.#socket.write(this.#spare.buf.subarray(start, start + this.#writing), this.#written);
   };
 
   readonly #written = (): void => {
     if (this.#closed) return;
-    this.#inFlight = 0;
+    this.#inFlight -= this.#writing;
+    if (this.#inFlight > 0) return this.#clock.defer(this.#write);
     if (this.#spare.buf.length > THRESHOLDS.linkKeptBytes) this.#spare = new JuteWriter(OUT_BYTES);
     else this.#spare.reset();
     if (this.#out.pos > 0) this.#flush();

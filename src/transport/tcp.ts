@@ -290,6 +290,7 @@ class TcpTransport implements OpenTransport {
       logins,
       connectTimeout,
       openTimeout,
+      linkCount: () => this.#links.size,
       dialled,
       released,
       socketClosed: this.#socketClosed,

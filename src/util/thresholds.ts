@@ -92,6 +92,8 @@ export const THRESHOLDS = {
    * can be readable at a time.
    */
   linkTurnBytes: 128 * 1024,
+  /** What the links of a server write in one turn of the event loop, in equal shares. */
+  linkWriteBytes: 2 << 20,
   /** Smaller chunks do not count, because not much can follow them in the same turn. */
   linkFullChunk: 16 * 1024,
   /**

@@ -44,6 +44,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   packedBlockBytes: [1, 300],
   copyBlockBytes: [256, 1024],
   linkTurnBytes: [1, 500],
+  linkWriteBytes: [200, 2000],
   linkFullChunk: [1, 100],
   linkPieceBytes: [17, 300],
   linkLatePieceBytes: [7, 100],

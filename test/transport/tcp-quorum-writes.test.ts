@@ -3,6 +3,7 @@ import type { Clock } from '../../src/seams/clock.ts';
 import type { ByteSocket } from '../../src/seams/sockets.ts';
 import { ack } from '../../src/testing/conformance/transport-samples.ts';
 import { TcpQuorumLink } from '../../src/transport/tcp-quorum.ts';
+import { THRESHOLDS } from '../../src/util/thresholds.ts';
 import { JuteWriter } from '../../src/wire/jute.ts';
 import { encodeQuorumMessage } from '../../src/wire/quorum.ts';
 
@@ -15,11 +16,13 @@ const SIZE = ((): number => {
 let link: TcpQuorumLink;
 /** How many messages each write to the socket had. */
 let writes: number[];
+let links: number;
 let take: () => void;
 let endTurn: () => void;
 
 beforeEach(() => {
   writes = [];
+  links = 1;
   let deferred: (() => void)[] = [];
   endTurn = () => {
     const due = deferred;
@@ -40,6 +43,7 @@ beforeEach(() => {
     maxPacket: 1000,
     logins: null,
     connectTimeout: 1000,
+    linkCount: () => links,
     dialled() {},
     released() {},
     socketClosed() {},
@@ -71,4 +75,28 @@ test('while the network has not accepted a write, an urgent message waits like a
   expect(writes).toEqual([1]);
   take();
   expect(writes).toEqual([1, 2]);
+});
+
+test('a link writes only its share of a turn', () => {
+  links = THRESHOLDS.linkWriteBytes / (1024 * SIZE);
+  for (let i = 0; i < 2500; i++) link.send(ack(i));
+  endTurn();
+  take();
+  link.send(ack(2500), true);
+  expect(writes).toEqual([1024]);
+  expect(link.buffered).toBe((2501 - 1024) * SIZE);
+  for (let turn = 0; turn < 2; turn++) {
+    endTurn();
+    take();
+  }
+  expect(writes).toEqual([1024, 1024, 452, 1]);
+});
+
+test('a link that is behind by more than the proposal window writes two shares', () => {
+  links = THRESHOLDS.linkWriteBytes / (1024 * SIZE);
+  while (link.buffered <= THRESHOLDS.proposalWindowBytes) link.send(ack(1));
+  endTurn();
+  take();
+  endTurn();
+  expect(writes).toEqual([2048, 1024]);
 });

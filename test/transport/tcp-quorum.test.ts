@@ -43,6 +43,7 @@ function learnerLink(before: readonly QuorumMessage[]) {
     maxPacket: 1 << 20,
     logins: null,
     connectTimeout: 1000,
+    linkCount: () => 1,
     dialled,
     released,
     socketClosed,
