@@ -40,6 +40,7 @@ import { markRestored } from './restored-state.ts';
 import { SessionTracker } from './session-tracker.ts';
 import { SizeRange } from './size-range.ts';
 import { StallEstimate } from './stall-estimate.ts';
+import { weightOfTxn } from './write-weight.ts';
 
 /** The parts of the replica that its state uses. */
 export interface StateHost {
@@ -125,7 +126,7 @@ export class ReplicaState implements StateMachine {
     const result = this.tree.apply(txn, applying(txn.header));
     if (this.#preparer !== null) {
       this.#preparer.applied(entry.zxid);
-      this.uncommittedBytes -= REQUEST_OVERHEAD + entry.bytes.length;
+      this.uncommittedBytes -= REQUEST_OVERHEAD * weightOfTxn(txn.body) + entry.bytes.length;
       if (type === Op.closeSession) this.#tracker?.remove(clientId);
     }
     return { txn, result };
@@ -322,7 +323,7 @@ export class ReplicaState implements StateMachine {
     w.reset();
     encodeTxn(w, txn);
     this.#proposals.add(w.pos);
-    this.uncommittedBytes += REQUEST_OVERHEAD + w.pos;
+    this.uncommittedBytes += REQUEST_OVERHEAD * weightOfTxn(txn.body) + w.pos;
     if (txn.header.type === Op.reconfig) this.#lastReconfig = zxid;
     return new LogEntry(zxid, this.#blocks.copy(w.buf, 0, w.pos), txn);
   }

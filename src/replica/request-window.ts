@@ -5,6 +5,7 @@ import { LongMap } from '../util/long-map.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { Packet } from '../zab/messages.ts';
 import { FairQueue, isSync, type SessionMessage, sessionOf, sizeOfMessage } from './fair-queue.ts';
+import { weightOfRequest } from './write-weight.ts';
 
 /** A write that was sent and whose transaction has not been applied. */
 class InFlightWrite {
@@ -14,6 +15,7 @@ class InFlightWrite {
   constructor(
     readonly cxid: number,
     readonly size: number,
+    readonly weight: number,
   ) {}
 }
 
@@ -47,9 +49,9 @@ export class RequestWindow {
   applied({ clientId, cxid }: TxnHeader): void {
     const writes = this.#inFlight.get(clientId);
     if (writes === undefined || writes.peek()?.cxid !== cxid) return;
-    const { size, syncs } = writes.shift() as InFlightWrite;
+    const { size, weight, syncs } = writes.shift() as InFlightWrite;
     this.#bytes -= size;
-    this.#writes--;
+    this.#writes -= weight;
     if (writes.length === 0) this.#inFlight.delete(clientId);
     if (syncs === null) return;
     writes.heldSyncs -= syncs.length;
@@ -76,7 +78,8 @@ export class RequestWindow {
   #pass(message: SessionMessage): void {
     if (message.type === Packet.REQUEST) {
       const { sessionId, cxid } = message.request;
-      if (!isSync(message)) this.#track(sessionId, new InFlightWrite(cxid, sizeOfMessage(message)));
+      if (!isSync(message))
+        this.#track(sessionId, new InFlightWrite(cxid, sizeOfMessage(message), weightOfRequest(message.request)));
       else if (this.#holds(sessionId, message)) return;
     }
     this.#send(message);
@@ -90,7 +93,7 @@ export class RequestWindow {
     }
     writes.push(write);
     this.#bytes += write.size;
-    this.#writes++;
+    this.#writes += write.weight;
   }
 
   /**

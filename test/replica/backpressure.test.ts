@@ -9,6 +9,7 @@ import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { callRequest } from '../../src/tree/procedure-call.ts';
 import { requestBody } from '../../src/wire/requests.ts';
 import { Packet } from '../../src/zab/messages.ts';
+import { World } from '../sim/fleet/world.ts';
 
 const MIB = 1 << 20;
 const id = (n) => Long.fromNumber(n, true);
@@ -136,6 +137,23 @@ describe('RequestWindow', () => {
     expect(sent.at(-1)).toBe('3/1');
   });
 
+  const multi = { op: Op.multi, ops: new Array(200).fill({ op: Op.check, path: '/', version: -1 }) };
+
+  it.each([
+    ['decoded', { record: multi, body: null }, 30],
+    ['encoded', { body: requestBody(multi) }, 30],
+    ['malformed', { body: requestBody(multi).subarray(0, 20) }, 1500],
+  ])('counts a multi by its parts: %s', (_, form, inFlight) => {
+    let sent = 0;
+    const window = new RequestWindow(() => sent++);
+    for (let cxid = 1; cxid <= 2000; cxid++)
+      window.add({ type: Packet.REQUEST, request: { ...request(1, cxid, Op.multi).request, ...form } });
+    expect(sent).toBe(inFlight);
+    for (const cxid of [1, 2]) window.applied({ clientId: id(1), cxid });
+    window.advance();
+    expect(sent).toBe(inFlight + 2);
+  });
+
   it('keeps 8 MiB in flight, and sends one more for each that is applied', () => {
     const sent = [];
     const window = new RequestWindow((message) => sent.push(nameOf(message)));
@@ -170,4 +188,17 @@ it('the close of an expired session is proposed once, and before its revalidatio
   uncommitted = 0;
   backpressure.advance();
   expect(calls).toEqual(['touch 3', 'close 3', 'revalidate 3', 'close 1', 'close 2']);
+});
+
+it('the proposal window counts a multi by its parts', async () => {
+  using world = new World({ seed: 1, voters: 3 });
+  for (let i = 0; i < 3; i++) world.boot(world.add());
+  await world.settle();
+  const { node } = world.leader;
+  const session = await world.kernel.keepRunning(node.openSession());
+  const parts = new Array(200).fill({ type: 'check', path: '/', version: -1 });
+  // Less than 1 MiB in all.
+  const multis = Array.from({ length: 200 }, () => session.multi(parts));
+  expect(node.metrics().queued).toBeGreaterThan(40);
+  await world.kernel.keepRunning(Promise.all(multis));
 });
