@@ -250,9 +250,9 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   #oversized(length: number): boolean {
     const input = this.#input;
     if (this.#state !== 'open' || length <= 0 || length > MAX_SKIPPED_FRAME) {
-      this.close(
-        `Len error: a frame of ${length} bytes is not within the limit of ${this.#host.maxFrame} (maxRequestBytes)`,
-      );
+      const limit = `a frame of ${length} bytes is not within the limit of ${this.#host.maxFrame} (maxRequestBytes)`;
+      const protocol = 'it is not a ZooKeeper client, or it uses TLS or a secret and this port does not';
+      this.close(`Len error: ${this.#state === 'new' ? protocol : limit}`);
       return false;
     }
     // Like a ping, the request needs no leader.

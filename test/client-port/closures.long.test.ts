@@ -138,9 +138,15 @@ const PATHS: readonly Path[] = [
       await client.call({ op: Op.addWatch, path, mode: 0 });
       client.pause();
       for (let i = 0; i < 200; i++) await session.setData(path, '');
+      await eventually('its output is released', () => servers.node(1).metrics().clientBytesToSend === 0);
     },
   },
   { reason: 'Len error', cause: async (_, client) => client.write(frameOf(NOTHING, -1)) },
+  {
+    reason: 'not a ZooKeeper client',
+    names: ADDRESS,
+    cause: async (servers) => (await servers.dial()).write(Buffer.from('GET / HTTP/1.1\r\n\r\n')),
+  },
   { reason: 'bad input', cause: async (_, client) => client.write(frameOf(new Uint8Array(2))) },
   { reason: 'unknown operation', cause: (_, client) => client.send(9999, NOTHING) },
   {
