@@ -1,7 +1,7 @@
 import { parseZxidHex } from '../model/zxid.ts';
-import type { ZabConfig } from './context.ts';
 import { type ElectionMessage, type Notification, PeerState } from './messages.ts';
 import type { Outbox } from './outbox.ts';
+import type { QuorumRules } from './quorum.ts';
 import { compareHistories, type Vote, voteOf } from './vote.ts';
 
 /**
@@ -17,6 +17,12 @@ const MAX_NON_MEMBERS = 64;
 interface Timing {
   readonly initTime: number;
   readonly leaderTimeout: number;
+}
+
+interface Members {
+  readonly id: number;
+  readonly quorum: QuorumRules;
+  readonly serverIds: ReadonlySet<number>;
 }
 
 /** The parts of a server that its {@link Reachability} uses. */
@@ -50,7 +56,7 @@ export const probePeriodOf = (config: Timing): number => timeoutOf(config, confi
  * The factor by which a server probes and repeats its vote less often. The voters must answer all observers, and in a
  * large ensemble that would leave them no time for the election.
  */
-export function slowdownOf({ id, quorum, serverIds }: ZabConfig): number {
+export function slowdownOf({ id, quorum, serverIds }: Members): number {
   if (quorum.isVoter(id)) return 1;
   const observers = serverIds.size - quorum.ids.length;
   return Math.max(1, Math.min(observers / OBSERVERS_AT_FULL_RATE, PROBES_PER_TIMEOUT));
