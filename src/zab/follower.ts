@@ -44,7 +44,7 @@ export class Follower extends Learner {
   }
 
   override persisted(seq: number): void {
-    assert(seq <= this.ctx.out.seq, 'a write was reported durable before it was issued');
+    super.persisted(seq);
     this.#durableSeq = seq;
     if (this.#leaderAcked !== null) this.#commitDurable(this.#leaderAcked);
   }

@@ -42,6 +42,8 @@ export function parseIdentity(text = ''): IdentityRecord | undefined {
 export class Identity {
   #record: IdentityRecord | undefined;
   #isAlone = false;
+  /** The sequence number of the write that commits the identity, while that write is in flight. */
+  #commitSeq: number | undefined;
 
   /**
    * @param generate creates a new identity. Null if the storage cannot store one: this server then takes no part in the
@@ -65,6 +67,19 @@ export class Identity {
 
   get committed(): string | undefined {
     return this.#stored ?? this.expected;
+  }
+
+  /**
+   * Whether the committed identity is not durable yet. The server must not start serving until it is: with an empty
+   * log, nothing else keeps it from bootstrapping again after a crash, together with a server that has lost its disk.
+   */
+  get isCommitting(): boolean {
+    return this.#commitSeq !== undefined;
+  }
+
+  /** All writes up to sequence number `seq` are durable. */
+  persisted(seq: number): void {
+    if (this.#commitSeq !== undefined && seq >= this.#commitSeq) this.#commitSeq = undefined;
   }
 
   /** Whether it is the identity that the options require, or the successor that the operator has forced. */
@@ -135,6 +150,7 @@ export class Identity {
 
   #commit(id: string): void {
     this.#store({ id, isAlone: this.#isAlone });
+    this.#commitSeq = this.out.seq;
     this.out.act({ kind: 'identified', ensembleId: id });
   }
 

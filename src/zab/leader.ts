@@ -587,9 +587,10 @@ export class Leader {
   }
 
   #checkNewLeaderAcks(): void {
-    const { config, history, out } = this.#ctx;
+    const { config, history, identity, out } = this.#ctx;
     if (!config.quorum.isQuorum(this.#synchronised())) return this.#admitWaiting();
     this.#commitIdentity();
+    if (identity.isCommitting) return;
     const text = this.#configText();
     this.#enter('broadcast');
     this.#lastProposed = makeZxid(this.#epoch, 0);

@@ -81,6 +81,8 @@ export abstract class Learner {
   #inSnapshot = false;
   /** After UPTODATE, everything that was committed has been applied. */
   #hasCaughtUp = false;
+  /** Catching up resumes when the identity is durable. */
+  #awaitsIdentity = false;
   /** An earlier TRUNC was impossible, so a snapshot is required. */
   #snapshotOnly = false;
   /**
@@ -122,8 +124,12 @@ export abstract class Learner {
   protected abstract logged(entry: LogEntry): void;
   /** The leader has everything up to `zxid` on its disk. */
   protected abstract leaderAcked(zxid: Long): void;
+
   /** All writes up to sequence number `seq` are durable. */
-  abstract persisted(seq: number): void;
+  persisted(seq: number): void {
+    assert(seq <= this.ctx.out.seq, 'a write was reported durable before it was issued');
+    if (this.#awaitsIdentity && this.link !== null) this.nextSlice(this.link);
+  }
 
   get serving(): boolean {
     return this.#hasCaughtUp;
@@ -533,8 +539,10 @@ export abstract class Learner {
 
   /** Applies a slice of the entries that were committed during synchronisation. Serving starts after the last slice. */
   nextSlice(link: LinkToken): void {
-    const { config, history, out } = this.ctx;
+    const { config, history, identity, out } = this.ctx;
     if (link !== this.link) return;
+    this.#awaitsIdentity = identity.isCommitting;
+    if (this.#awaitsIdentity) return;
     this.#hasCaughtUp = this.#apply(config.sliceBytes);
     if (!this.#hasCaughtUp) return out.act({ kind: 'nextSlice', link });
     out.log(

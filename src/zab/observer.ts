@@ -15,6 +15,4 @@ export class Observer extends Learner {
   protected override leaderAcked(): void {
     this.fail('unexpected ACK to an observer');
   }
-
-  override persisted(): void {}
 }

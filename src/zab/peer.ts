@@ -338,6 +338,7 @@ export class Peer implements ZabContext {
 
   persisted(seq: number): void {
     this.#slowLeadership.durableSeq = seq;
+    this.identity.persisted(seq);
     const role = this.#role;
     if (role.kind === 'looking' || role.kind === 'stopped') return;
     role.persisted(seq);

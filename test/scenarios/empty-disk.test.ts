@@ -36,6 +36,29 @@ test.each(['fast', 'basic'])(
   },
 );
 
+test.each([
+  ['following', 1, 3],
+  ['leading', 3, 1],
+])(
+  'a server that crashes as soon as it is %s does not bootstrap again with an empty one',
+  async (role, early, writer) => {
+    const sim = createSimulation({ seed: 1, ensemble: { tickTime } });
+    for (const id of sim.servers) sim.restart(id);
+    await sim.until(() => sim.node(early).serving);
+    expect(sim.node(early).role).toBe(role);
+    sim.crash(early, { power: true });
+    await sim.until(() => sim.leader !== undefined && sim.node(writer).leaderId === sim.leader);
+    await create(await sim.openSession(writer), '/a');
+    sim.crash(writer);
+    wipe(sim, 2);
+    for (const id of [early, 2]) sim.restart(id);
+    await sim.advance(20_000);
+    expect(sim.leader).toBeUndefined();
+    await bring(sim, 1, 2, 3);
+    expect(names(sim, early)).toEqual(['a']);
+  },
+);
+
 test('a leader that was deposed with a server’s help does not resynchronise its empty disk', async () => {
   const sim = createSimulation({ seed: 2, ensemble: { tickTime, syncLimit: 100, election: 'basic' } });
   await bringLedBy3(sim);

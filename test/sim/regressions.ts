@@ -155,4 +155,5 @@ export const regressions: readonly Regression[] = [
     found: 'a retry loop never yielded, because ready() resolved while the replica refused requests',
   },
   { seed: 975645083211, found: 'the timeout of a start left no time for the latency between threads' },
+  { seed: 735907702061, found: 'a server served before its identity was durable, and later bootstrapped again' },
 ];
