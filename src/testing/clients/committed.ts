@@ -3,6 +3,7 @@ import type { Role } from '../../api/node.ts';
 import type { Txn } from '../../model/records.ts';
 import { compareZxid, zxidEquals, zxidHex } from '../../model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
+import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { decodeTxn } from '../../wire/txn.ts';
@@ -25,7 +26,16 @@ export interface CommittedTxn extends TxnEffect {
 /** A change of the tree that a server shows: one transaction, or another tree after a snapshot. */
 export type Step =
   | { readonly kind: 'applied'; readonly entry: CommittedTxn }
-  | { readonly kind: 'replaced'; readonly from: number; readonly to: number; readonly zxid: Long };
+  | {
+      readonly kind: 'replaced';
+      readonly from: number;
+      readonly to: number;
+      readonly zxid: Long;
+      /** A leader versions a configuration from the options without a transaction, so the history cannot show this. */
+      readonly hasNewConfig: boolean;
+    };
+
+const configVersionOf = (tree: ZnodeTree): Long => tree.getData(CONFIG_PATH)!.stat.mzxid;
 
 /** One incarnation of a node, as the code in its process sees it. */
 export interface NodeLife extends ProcessLife {
@@ -307,11 +317,12 @@ export class CommittedHistory extends NoopProbe implements ApplicationProbe {
     this.reached(server, tree.lastZxid, null);
     if (life === undefined) return;
     const from = life.position;
+    const hasNewConfig = !zxidEquals(configVersionOf(life.tree ?? tree), configVersionOf(tree));
     life.position = this.positionOf(tree.lastZxid);
     life.tree = tree;
     if (from !== null) {
       this.replaced++;
-      this.#step(life, { kind: 'replaced', from, to: life.position, zxid: tree.lastZxid });
+      this.#step(life, { kind: 'replaced', from, to: life.position, zxid: tree.lastZxid, hasNewConfig });
     }
     this.compare(life);
   }

@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { SessionState } from '../../api/session.ts';
 import type { WatchEvent } from '../../api/watches.ts';
 import { zxidEquals, zxidHex } from '../../model/zxid.ts';
+import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { Call } from './call-history.ts';
 import type { CommittedHistory, NodeLife, Step } from './committed.ts';
 import type { Handle } from './handle.ts';
@@ -118,6 +119,9 @@ function place(due: Due, event: DueEvent): number {
 function dueIn(committed: CommittedHistory, step: Step, path: string, recursive: boolean): Due | null {
   if (step.kind === 'replaced') {
     const events = committed.reference.difference(path, recursive, step.from, step.to);
+    const watchesConfig = recursive ? isWithin(CONFIG_PATH, path) : path === CONFIG_PATH;
+    if (step.hasNewConfig && watchesConfig && !events.some((event) => event.path === CONFIG_PATH))
+      events.push({ type: 'dataChanged', path: CONFIG_PATH });
     return events.length === 0 ? null : { zxid: step.zxid, events, loose: recursive };
   }
   const { entry } = step;
