@@ -22,6 +22,8 @@ const GROUP_SIZE = 4;
 const GROUP_WAIT = 500;
 /** Beyond this many addresses, queries that nothing waits for go through lanes. */
 const MANY_ADDRESSES = 16;
+/** How often the proposer of such a fleet queries a responsive address while another is silent, in ms. */
+const STALLED_PERIOD = 20_000;
 const MAX_LOGGED_GAPS = 5;
 
 /** Another instance, as it last described itself. */
@@ -210,6 +212,7 @@ export class Peers {
     const members = new Set(pace.members.map(formatAddress));
     const instances = new Set(this.all.map(({ address }) => formatAddress(address)));
     let delay = Math.min(pace.ordinary, this.#makeFirstQueries(pace));
+    const isStalled = this.#isStalled(pace);
     const heads = new Map<QueryLane, Entry>();
     for (const [key, entry] of this.#entries) {
       const { last, skippedAt } = entry;
@@ -220,7 +223,8 @@ export class Peers {
       const isOwed = isInstance && entry.informedOf < this.#announcements;
       const isUrgent = isOwed || awaited.has(key) || (isSilent(entry) && pace.isLost);
       const startedAt = startOf(entry);
-      const dueAt = isUrgent ? startedAt + pace.urgent : Math.max(startedAt, skippedAt ?? startedAt) + pace.ordinary;
+      const period = isStalled && typeof last?.result === 'object' ? STALLED_PERIOD : pace.ordinary;
+      const dueAt = isUrgent ? startedAt + pace.urgent : Math.max(startedAt, skippedAt ?? startedAt) + period;
       const left = isOwed && !hasFailed ? 0 : dueAt - now;
       const mightBeMovedVoter = members.size > 0 && !members.has(key) && !isInstance;
       const lane = awaited.has(key) || mightBeMovedVoter ? undefined : this.#laneOf(entry, pace);
@@ -235,6 +239,14 @@ export class Peers {
       else void this.#refresh(entry, lane);
     }
     return delay;
+  }
+
+  /**
+   * A founding needs the last query of every address to have succeeded. If the proposer of an overloaded fleet kept
+   * repeating them all, one of them would always time out.
+   */
+  #isStalled({ needsAll }: Pace): boolean {
+    return needsAll && this.#entries.size > MANY_ADDRESSES && [...this.#entries.values()].some(isSilent);
   }
 
   /** An overloaded instance is silent too. If every instance retried every other, that would sustain the overload. */

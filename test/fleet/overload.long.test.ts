@@ -72,3 +72,18 @@ test('a slow proposer does not turn another founder into a candidate', async () 
   await world.kernel.sleep(20_000);
   expect((world.network.traffic.connections - before) / 20 / SIZE).toBeLessThan(2);
 });
+
+test.each([1, 2, 3])('founders agree while all queries are slow and some time out (seed %i)', async (seed) => {
+  using world = new World({ seed, voters: 3 });
+  const { network, kernel, instances } = world;
+  const { latency } = network;
+  network.latency = { min: 100, max: 800 };
+  for (let i = 0; i < SIZE; i++) world.boot(world.add());
+  await kernel.until(
+    () => instances.some(({ server }) => server),
+    120_000,
+    () => 'no instance has started its replica',
+  );
+  network.latency = latency;
+  await world.settle();
+});
