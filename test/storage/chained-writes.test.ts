@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { makeZxid } from '../../src/model/zxid.ts';
-import { threadedFileSystem } from '../../src/nodejs/disk/file-system.ts';
+import { nodeFileSystem, threadedFileSystem } from '../../src/nodejs/disk/file-system.ts';
 import type { ChainingFile, FileWrite } from '../../src/seams/chained-writes.ts';
 import type { OpenMode } from '../../src/seams/file-system.ts';
 import { sampleEntries } from '../../src/testing/conformance/storage-kit.ts';
@@ -64,7 +64,10 @@ describe('a log write that is chained with the watermark', () => {
   });
 });
 
-describe('the write thread', () => {
+describe.each([
+  ['with', threadedFileSystem],
+  ['without', nodeFileSystem],
+])('the write thread, %s a replica thread', (_, fileSystem) => {
   const text = (value: string, position = 0): FileWrite => ({
     bytes: Buffer.from(`${value} and more`),
     length: value.length,
@@ -73,7 +76,7 @@ describe('the write thread', () => {
 
   async function files() {
     const folder = await mkdtemp(join(tmpdir(), 'zab-chain-'));
-    const fs = threadedFileSystem();
+    const fs = fileSystem();
     const open = async (name: string, mode: OpenMode): Promise<ChainingFile> =>
       (await promisify(fs.open)(join(folder, name), mode))!;
     const [log, mark] = [await open('log', 'createDurable'), await open('mark', 'create')];

@@ -190,9 +190,9 @@ class NodeFile implements ChainingFile {
   }
 
   chainAfter(other: OpenFile, length: number): WriteChain | undefined {
-    // Two trips to libuv's pool cost no more than one to the thread.
-    if (this.#calls === fs || !(#fd in other)) return undefined;
-    this.#thread ??= new WriteThread();
+    if (!(#fd in other)) return undefined;
+    // A program that has not asked for threads might forbid them, and libuv's pool is only slightly slower.
+    this.#thread ??= new WriteThread(this.#calls === fs ? undefined : emitHostWarning);
     const thread = this.#thread;
     thread.count();
     if (!thread.takes(length)) return undefined;

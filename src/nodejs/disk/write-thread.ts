@@ -1,7 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { FileWrite } from '../../seams/chained-writes.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../util/host-timers.ts';
-import { emitHostWarning } from '../../util/host-warning.ts';
 import { IS_NODE_JS } from '../runtime.ts';
 
 /** The thread costs about 8 MiB, so it starts only after this many writes in a second. */
@@ -49,10 +48,11 @@ interface SharedMemory {
 }
 
 /**
- * A thread that makes a write to the log and then one to the watermark. It saves a busy replica thread two round trips
- * of messages to its I/O threads for each batch. Without it everything works, only more slowly.
+ * A thread that makes a write to the log and then one to the watermark. It replaces a busy replica's two trips to
+ * other threads for each batch. Without it everything works, only more slowly.
  */
 export class WriteThread {
+  readonly #warn: ((text: string) => void) | undefined;
   #thread: { readonly worker: Worker; readonly memory: SharedMemory } | null = null;
   /** Only in Node.js are file descriptors known to be valid in every thread. */
   #state: 'unused' | 'starting' | 'ready' | 'ended' = IS_NODE_JS ? 'unused' : 'ended';
@@ -61,6 +61,11 @@ export class WriteThread {
   #keepAlive: ReturnType<typeof setTimeout> | null = null;
   #countedSince = 0;
   #counted = 0;
+
+  /** `warn` is called if the thread cannot start. */
+  constructor(warn?: (text: string) => void) {
+    this.#warn = warn;
+  }
 
   /** Whether it can take a chain that begins with `length` bytes, once that in flight has completed. */
   takes(length: number): boolean {
@@ -145,8 +150,7 @@ export class WriteThread {
   }
 
   #exited(why: string): void {
-    if (this.#state === 'starting')
-      emitHostWarning(`cannot start the thread for log writes, so they are slower: ${why}`);
+    if (this.#state === 'starting') this.#warn?.(`cannot start the thread for log writes, so they are slower: ${why}`);
     this.#state = 'ended';
     if (this.#done !== null) this.#failed({ index: 0, message: `the thread for log writes has exited: ${why}` });
   }
