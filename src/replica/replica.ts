@@ -631,7 +631,14 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   #act(): void {
     const { actions } = this.#out;
-    for (let i = 0; i < actions.length; i++) this.#actOne(actions[i]);
+    for (let i = 0; i < actions.length; i++) {
+      // A request from a hook can end the role. Its last writes and messages precede the actions of its end.
+      if (this.serving && !this.#peer.serving && !this.#life.hasEnded) {
+        this.#persist();
+        this.#send();
+      }
+      this.#actOne(actions[i]);
+    }
     clearArray(actions);
   }
 

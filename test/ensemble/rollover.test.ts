@@ -105,3 +105,21 @@ test('repeated rollovers under load', async () => {
     mine.log.filter((line) => line.includes('the zxid counter of this epoch is exhausted')).length,
   ).toBeGreaterThanOrEqual(12);
 });
+
+test('a leader logs its last proposals before it steps down, when a resumed session exhausts the counter', async () => {
+  THRESHOLDS.lastCounter = 5;
+  rig = new Rig({ voters: 1 });
+  await rig.startAll();
+  const node = rig.node(1);
+  const storage = rig.storages.get(1);
+  const append = storage.append.bind(storage);
+  const appends = new Set();
+  vi.spyOn(storage, 'append').mockImplementation((entries, done) => {
+    for (const { zxid } of entries) appends.add(`epoch ${epochOf(zxid)}: ${node.role}`);
+    append(entries, done);
+  });
+  const session = await node.openSession({ transparentFailover: true });
+  // In each new epoch, the session resends the rest while the replica executes the effects of its sync.
+  await Promise.all(Array.from({ length: 12 }, (_, k) => session.create(`/n-${k}`)));
+  expect([...appends]).toEqual(['epoch 1: leading', 'epoch 2: leading', 'epoch 3: leading']);
+});
