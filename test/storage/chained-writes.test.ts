@@ -65,9 +65,9 @@ describe('a log write that is chained with the watermark', () => {
 });
 
 describe.each([
-  ['with', threadedFileSystem],
-  ['without', nodeFileSystem],
-])('the write thread, %s a replica thread', (_, fileSystem) => {
+  ['with', threadedFileSystem, [[expect.stringContaining('cannot start the thread for log writes'), 'ZabWarning']]],
+  ['without', nodeFileSystem, []],
+])('the write thread, %s a replica thread', (_, fileSystem, warnings) => {
   const text = (value: string, position = 0): FileWrite => ({
     bytes: Buffer.from(`${value} and more`),
     length: value.length,
@@ -105,6 +105,17 @@ describe.each([
     expect(content()).toEqual(['batchnext', 'onetwo']);
     expect(await write(log, text('again'), text('six'))).toEqual([null, null]);
     expect(mark.chainAfter!(log, 1 << 20)).toBeUndefined();
+    await close(mark);
+  });
+
+  test('is not used if it cannot start, and warns only a program that asked for threads', async () => {
+    const { log, mark, close } = await files();
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    const allocate = vi.spyOn(globalThis, 'SharedArrayBuffer').mockThrow(new Error('denied'));
+    onTestFinished(() => void vi.restoreAllMocks());
+    for (let i = 0; i < 1000; i++) expect(mark.chainAfter!(log, 1)).toBeUndefined();
+    expect(allocate).toHaveBeenCalledOnce();
+    expect(warn.mock.calls).toEqual(warnings);
     await close(mark);
   });
 
