@@ -74,6 +74,8 @@ interface Peer {
    * missed.
    */
   knockedFrom: DialAddress | null;
+  /** Whether the last attempt went to the address in a knock, and no message has arrived since. */
+  isKnockUnconfirmed: boolean;
   /**
    * Whether it belongs to the ensemble. Any other server is forgotten when its link breaks, and has
    * to connect again.
@@ -171,6 +173,7 @@ export class ElectionManager {
     const peer: Peer = {
       address,
       knockedFrom: null,
+      isKnockUnconfirmed: false,
       isMember,
       link: null,
       linkSince: 0,
@@ -270,9 +273,8 @@ export class ElectionManager {
     this.#stopRetry(peer);
     if (this.#closed || peer.attempt !== null || peer.link !== null) return;
     const { clock, sockets, connectTimeout, openTimeout, socketClosed } = this.#options;
-    const { id, host, electionPort, name } = peer.knockedFrom ?? peer.address;
+    const { id, host, electionPort, name } = this.#nextAddress(peer);
     const logins = authTo(this.#options.logins, id);
-    peer.knockedFrom = null;
     const connection = new ElectionConnection(socketClosed);
     let failure = '';
     const abandon = (reason: string): void => {
@@ -312,6 +314,14 @@ export class ElectionManager {
     // that might not be where this server listens.
     const source = peer.reachedSince === null ? undefined : this.#options.ownAddress();
     this.#attachSocket(connection, sockets.connect(host, electionPort, connection, name, source));
+  }
+
+  /** Knocks that pass a NAT lead nowhere. However often they come, every other attempt goes to the known address. */
+  #nextAddress(peer: Peer): DialAddress {
+    const knocked = peer.isKnockUnconfirmed ? null : peer.knockedFrom;
+    peer.knockedFrom = null;
+    peer.isKnockUnconfirmed = knocked !== null;
+    return knocked ?? peer.address;
   }
 
   #attachSocket(connection: ElectionConnection, socket: ByteSocket): void {
@@ -575,6 +585,7 @@ export class ElectionManager {
     if (peer.link !== connection) return;
     // The other server sends valid messages, so the next failure starts with a short wait.
     peer.retryAfter = RETRY_FIRST;
+    peer.isKnockUnconfirmed = false;
     this.#handler.election(peer.address.id, message);
   }
 

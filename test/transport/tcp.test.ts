@@ -1,5 +1,5 @@
 import { connect, createServer, type LookupFunction, type Server, type Socket } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type TcpTransportOptions, tcpTransport } from '../../src/index.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
 import type { ServerAddress, TransportOptions } from '../../src/seams/transport.ts';
@@ -173,6 +173,23 @@ describe('the election port in ZooKeeper terms', () => {
     await until(() => smaller.connections[0].ended);
     await until(() => two.open.electionLinkUp(1));
     expect(two.ups).toEqual(['1 up', '1 down', '1 up']);
+  });
+});
+
+describe('the election port behind a NAT', () => {
+  it.for(['refuses', 'closes'])('tries the known address if that of repeated knocks %s connections', async (fault) => {
+    const [one, two, proxy] = await addresses([1, 2, 3]);
+    const smaller = await rawServer(one.electionPort);
+    if (fault === 'closes') (await rawServer(proxy.electionPort)).server.on('connection', (socket) => socket.destroy());
+    // Each knock arrives before the retry is due.
+    const slow = { ...clock, setTimer: (_, callback) => clock.setTimer(3_600_000, callback) };
+    await run(two, [one, two], {}, { acceptsOthers: true, clock: slow });
+    await vi.waitFor(async () => {
+      const knock = await rawConnect(two.electionPort);
+      knock.socket.write(encodeElectionHeader({ sid: 1, addresses: [`127.0.0.1:${proxy.electionPort}`] }));
+      await until(() => knock.ended);
+      expect(smaller.connections).not.toEqual([]);
+    }, 10_000);
   });
 });
 
