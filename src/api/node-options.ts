@@ -281,8 +281,8 @@ export interface PortableNodeOptions {
   readonly maxCnxns?: number;
   /**
    * Backpressure for the client port: the maximum number of outstanding requests, counting writes and the requests
-   * queued after them. At the limit, the next request of a connection waits until others complete. Pings, and reads
-   * with no earlier request pending, are still served.
+   * queued after them. At the limit, a connection's next request waits while it has another one outstanding, so each
+   * connection can exceed the limit by one.
    *
    * @default 10000
    */

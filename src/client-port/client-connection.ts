@@ -1,5 +1,5 @@
 import Long from 'long';
-import { Err, Op } from '../model/codes.ts';
+import { Err } from '../model/codes.ts';
 import type { Id, Request, Txn } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
 import { secretIndexOf } from '../seams/secret-sockets.ts';
@@ -15,7 +15,7 @@ import {
   SESSION_OFFERED,
 } from '../wire/client-connect.ts';
 import { encodeWatcherEvent, writeReplyHeader } from '../wire/client-replies.ts';
-import { isReadOp, Xid } from '../wire/client-requests.ts';
+import { Xid } from '../wire/client-requests.ts';
 import { FrameInput } from '../wire/frame-input.ts';
 import { JuteReader } from '../wire/jute.ts';
 import { shownAddress } from './address.ts';
@@ -95,7 +95,6 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     return this.#host.authentication.isStranger(this.auth, this.hasSecret);
   }
 
-  /** The number of pending requests. */
   get queued(): number {
     return this.#requests.length;
   }
@@ -198,14 +197,15 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   }
 
   /**
-   * Whether a request must wait until others complete. Pings and reads that can be served immediately never wait, so
-   * the writes of other clients do not delay them.
+   * Whether a request must wait until others complete. A connection without a pending request never waits: it would
+   * receive nothing, not even the replies to its pings, and its client would time out.
    */
-  #waitsForCapacity(op: number): boolean {
+  #waitsForCapacity(): boolean {
+    if (this.queued === 0) return false;
     const { limiter } = this.#host;
     const isFull = limiter.isFull || this.#requests.isFull;
     // A connection that waits must not take free capacity before its turn.
-    if (!(isFull || limiter.isWaiting(this)) || (this.#requests.length === 0 && isReadOp(op))) return false;
+    if (!(isFull || limiter.isWaiting(this))) return false;
     limiter.wait(this);
     return !this.#pause();
   }
@@ -218,7 +218,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     if (this.#state === 'new' && this.#isWord()) return false;
     if (length <= 0 || length > this.#host.maxFrame) return this.#oversized(length);
     if (input.length < 4 + length) return false;
-    if (this.#state === 'open' && this.#waitsForCapacity(input.peekInt(8))) return false;
+    if (this.#state === 'open' && this.#waitsForCapacity()) return false;
     const start = input.pos + 4;
     input.pos = start + length;
     // The frame might have been queued for a long time, which must not count as silence.
@@ -255,8 +255,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
       this.close(`Len error: ${this.#state === 'new' ? protocol : limit}`);
       return false;
     }
-    // Like a ping, the request needs no leader.
-    if (input.length < 12 || this.#waitsForCapacity(Op.ping)) return false;
+    if (input.length < 12 || this.#waitsForCapacity()) return false;
     input.pos += 4;
     this.#reader.buf = input.buf;
     this.#reader.pos = input.pos;

@@ -45,6 +45,8 @@ export interface Client {
   /** The connect request, until it has a response. */
   readonly connectRequest: ConnectRequest | null;
   readonly stats: ConnectionStats;
+  /** The number of pending requests. */
+  readonly queued: number;
   /** Whether the server has a `clientSecret`, and the client has neither proved it nor authenticated otherwise. */
   readonly isStranger: boolean;
   /** Whether the client has sent anything since the last call. */

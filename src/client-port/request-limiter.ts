@@ -4,12 +4,14 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 
 /** A connection that has paused reading until there is capacity. */
 export interface PausedConnection {
+  /** The number of its pending requests. */
+  readonly queued: number;
   resume(): void;
 }
 
 /**
  * Backpressure: limits the pending requests of all connections together. At the limit, connections pause reading. They
- * resume in the order in which they paused.
+ * resume in the order in which they paused. Each connection can always have one pending request, as in ZooKeeper.
  */
 export class RequestLimiter {
   /** The number of pending requests. */
@@ -36,10 +38,10 @@ export class RequestLimiter {
   leave(bytes: number): void {
     this.requests--;
     this.#bytes -= bytes;
-    if (this.#waiting.size > 0 && !this.isFull) this.#wakeLater();
+    if (this.#waiting.size > 0) this.#wakeLater();
   }
 
-  /** Calls the connection's `resume` when there is capacity again. */
+  /** Calls the connection's `resume` when there is capacity again, or when it has no pending request left. */
   wait(connection: PausedConnection): void {
     this.#waiting.add(connection);
   }
@@ -58,7 +60,7 @@ export class RequestLimiter {
    */
   readonly #wake = (): void => {
     for (const connection of [...this.#waiting]) {
-      if (this.isFull) return;
+      if (this.isFull && connection.queued > 0) continue;
       if (this.#waiting.delete(connection)) connection.resume();
     }
   };

@@ -172,7 +172,7 @@ export const THRESHOLDS = {
    * everything, and `portHighWater` replaces `portBacklog`.
    */
   portTotalBacklog: 256 << 20,
-  /** The port stops reading while the requests in flight are this large. */
+  /** The port applies backpressure while the requests in flight are this large. */
   portRequestBytes: 128 << 20,
   /** After this many ms of one client's requests the port lets the event loop run. */
   portTurnMs: 10,

@@ -75,7 +75,8 @@ it('stops reading at the limit of requests in flight, and answers all of them', 
   clearInterval(look);
   for (const reply of replies) ok(reply);
   expect(rig.node(1).tree.exists('/n')?.version).toBe(1500);
-  expect(most).toBeLessThanOrEqual(10);
+  // One client can fill the port, and the other two still have one request each.
+  expect(most).toBeLessThanOrEqual(10 + 2);
   expect(underWay()).toBe(0);
 });
 
@@ -115,7 +116,7 @@ it('answers pings and reads immediately while writes are throttled', async () =>
   writes.push(second.call(set).then(() => written++));
   ok(await reader.ping());
   ok(await reader.call({ op: 4, path: '/n', watch: true }));
-  // After its own write a read must wait, or it could miss it; and a write waits for capacity.
+  // After its own write a read must wait, or it could miss it.
   const [late, behind] = [reader.call(set), reader.call({ op: 4, path: '/n', watch: false })];
   let answered = false;
   void behind.then(() => (answered = true));
@@ -123,7 +124,8 @@ it('answers pings and reads immediately while writes are throttled', async () =>
   const large = new Uint8Array(5000);
   const refused = [1, 2, 3].map((i) => writer.send(1, large, 70 + i));
   for (let i = 0; i < 3; i++) ok(await other.ping());
-  expect([written, answered, rig.node(1).metrics().clientRequestsUnderWay]).toEqual([0, false, 1]);
+  // Only the first write of each connection is in flight.
+  expect([written, answered, rig.node(1).metrics().clientRequestsUnderWay]).toEqual([0, false, 3]);
   disk.append = append;
   for (const go of held) go();
   await Promise.all(writes);
@@ -148,12 +150,13 @@ it('keeps the sessions of throttled clients alive', async () => {
   const set = { op: 5, path: '/n', data: octetsFromText('x'), version: -1 } as const;
   const first = writer.call(set);
   await eventually('the port is full', () => rig.node(1).metrics().clientRequestsUnderWay === 1 && held.length > 0);
-  const late = second.call(set);
+  const [admitted, late] = [second.call(set), second.call(set)];
   // Four times as long as the other one would have had.
   await silent.closed;
   disk.append = append;
   for (const go of held) go();
   ok(await first);
+  ok(await admitted);
   ok(await late);
   ok(await second.call({ op: 4, path: '/n', watch: false }));
 });
