@@ -43,6 +43,7 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   sent: isCount,
   received: isCount,
   declines: isFlag,
+  configVersion: isText,
   transfer: isFlag,
   storesIdentity: isFlag,
   sessionOrder: isFlag,

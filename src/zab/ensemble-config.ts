@@ -1,5 +1,6 @@
 import type Long from 'long';
 import { compareZxid, counterOf, formatZxid, parseZxidHex, ZXID_NONE } from '../model/zxid.ts';
+import type { Extension } from './extension.ts';
 import { MAX_PARTICIPANTS, QuorumRules } from './quorum.ts';
 
 /** A server in the configuration text. */
@@ -65,7 +66,7 @@ export class EnsembleConfig {
   #quorum: QuorumRules | null = null;
   #agreedQuorum: QuorumRules | null = null;
   #pending: PendingMembership | null = null;
-  /** Servers that are known to have the committed version. */
+  /** Servers whose last announcement had the committed version. A server can lose it again in a restart. */
   readonly #informed = new Set<number>();
   /** Voters from a reconfiguration that only other servers have logged, and that might be committed. */
   #announcedVoters: readonly ConfigServer[] = [];
@@ -135,9 +136,11 @@ export class EnsembleConfig {
   }
 
   /** Processes another server's announcement. Returns whether it names previously unknown voters. */
-  noteAnnouncement(server: number, text: string): boolean {
+  noteAnnouncement(server: number, text: string, extension?: Extension): boolean {
     const isPending = text.endsWith(`\n${PENDING}`);
-    if (isPending || versionOf(text)?.equals(this.version) === true) this.#informed.add(server);
+    const committed = isPending ? parseZxidHex(extension?.configVersion ?? '') : versionOf(text);
+    if (committed?.equals(this.version) === true) this.#informed.add(server);
+    else if (committed !== undefined) this.#informed.delete(server);
     if (!isPending) return false;
     const heard = serversIn(text)?.filter((server) => isVoter(server) && !this.quorum.isVoter(server.id)) ?? [];
     if (heard.every(({ id }) => this.#announcedVoters.some((server) => server.id === id))) return false;

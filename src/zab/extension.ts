@@ -41,6 +41,8 @@ export interface Extension {
   readonly received?: number;
   /** The sender would not vote for the recipient. */
   readonly declines?: boolean;
+  /** The version of the sender's committed configuration, while another one is pending. */
+  readonly configVersion?: string;
 
   // From a learner, with FOLLOWERINFO or OBSERVERINFO:
   readonly storesIdentity?: boolean;

@@ -28,6 +28,7 @@ export function notification(
       leaderTimeout: config.leaderTimeout || undefined,
       epoch: history.reachedEpoch,
       last: zxidHex(history.lastLogged),
+      configVersion: config.ensemble.pending === null ? undefined : zxidHex(config.ensemble.version),
       ...fields,
     },
   };

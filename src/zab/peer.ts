@@ -614,7 +614,8 @@ export class Peer implements ZabContext {
     const { ensemble } = this.config;
     const what = ensemble.compare(text);
     if (what === 'old') {
-      if (ensemble.learnsFromVotes && ensemble.noteAnnouncement(from, text)) this.out.act({ kind: 'serversChanged' });
+      if (ensemble.learnsFromVotes && ensemble.noteAnnouncement(from, text, extension))
+        this.out.act({ kind: 'serversChanged' });
       return true;
     }
     // If it is this ensemble's, the leader sends it too.

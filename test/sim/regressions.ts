@@ -158,4 +158,5 @@ export const regressions: readonly Regression[] = [
   { seed: 735907702061, found: 'a server served before its identity was durable, and later bootstrapped again' },
   { seed: 368283302083, found: 'a leader stepped down before it had logged the proposals of a resumed session' },
   { seed: 19405594443, found: 'a client timed out while its only request waited at globalOutstandingLimit' },
+  { seed: 771167, found: 'a restarted server was sent only the pending membership, and never the committed version' },
 ];
