@@ -38,4 +38,6 @@ test('a connection resumes after its last reply, while others keep the port at i
   expect(limiter.isFull).toBe(true);
   expect(answered.resume).toHaveBeenCalledOnce();
   expect(busy.resume).not.toHaveBeenCalled();
+  // A session cannot expire while its connection counts as waiting.
+  expect(limiter.isWaiting(answered)).toBe(false);
 });

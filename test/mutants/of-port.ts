@@ -145,9 +145,9 @@ const inPort: readonly Mutant[] = [
   {
     name: 'port: a throttled client is forgotten',
     why: 'a waiting client eventually gets its turn',
-    file: 'src/client-port/request-limiter.ts',
-    find: 'if (this.#waiting.delete(connection)) connection.resume();',
-    replace: 'this.#waiting.delete(connection);',
+    file: connection,
+    find: 'return !this.#pause();',
+    replace: 'this.#socket.pause(); return true;',
     seeds: 10,
     plan: 'waiting-clients',
   },
