@@ -218,7 +218,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     try {
       taken = this.#backpressure.submit(message);
       // A learner only forwards the request. That calls no hook, so it need not wait for the end of the turn.
-      if (!this.#draining && this.#peer.kind !== 'leading' && this.#unbatchedWrites.areExpected(this.#inFlight)) {
+      const forwards = this.#peer.kind === 'following' || this.#peer.kind === 'observing';
+      if (!this.#draining && forwards && this.#unbatchedWrites.areExpected(this.#inFlight)) {
         this.#send();
         if (this.#out.empty) return taken;
       }

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { counterOf, epochOf, makeZxid } from '../../src/index.ts';
+import { createSimulation } from '../../src/testing/simulation.ts';
 import { THRESHOLDS } from '../../src/util/thresholds.ts';
 import { DiskRig } from './disk-rig.ts';
 import { Rig } from './rig.ts';
@@ -122,4 +123,15 @@ test('a leader logs its last proposals before it steps down, when a resumed sess
   // In each new epoch, the session resends the rest while the replica executes the effects of its sync.
   await Promise.all(Array.from({ length: 12 }, (_, k) => session.create(`/n-${k}`)));
   expect([...appends]).toEqual(['epoch 1: leading', 'epoch 2: leading', 'epoch 3: leading']);
+});
+
+test('a leader logs the last proposal of its epoch before it sends it, with one write in flight', async () => {
+  THRESHOLDS.lastCounter = 20;
+  // The simulation fails if a server sends a proposal that its store has not been given.
+  const sim = createSimulation({ seed: 1 });
+  await sim.start();
+  const session = await sim.openSession(sim.leader, { transparentFailover: true });
+  for (let k = 0; k < 18; k++) await session.create(`/n-${k}`);
+  await Promise.all([session.create('/last'), session.create('/next')]);
+  expect(epochOf((await session.exists('/next')).czxid)).toBe(2);
 });

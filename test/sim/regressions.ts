@@ -159,4 +159,5 @@ export const regressions: readonly Regression[] = [
   { seed: 368283302083, found: 'a leader stepped down before it had logged the proposals of a resumed session' },
   { seed: 19405594443, found: 'a client timed out while its only request waited at globalOutstandingLimit' },
   { seed: 771167, found: 'a restarted server was sent only the pending membership, and never the committed version' },
+  { seed: 771396, found: 'a leader sent the last proposal of its epoch before it gave it to its store' },
 ];
