@@ -70,7 +70,8 @@ export class TransportManager {
   /** Opens the transport with the current members. `done` is not called after {@link close}. */
   open(done: (error: Error | null) => void, electionPortBindRetry = this.#options.electionPortBindRetry): void {
     const { id, transport, clock, random, logger, election, initTime, leaderTimeout, maxRequestBytes } = this.#options;
-    const connectTimeout = Math.min(initTime, 5000);
+    // A learner recognises a blocked quorum port only if its attempt fails before `initLimit` ends the role.
+    const connectTimeout = Math.min(Math.ceil(0.8 * initTime), 5000);
     const servers = this.#servers;
     const [guidance, fleetSockets] = [this.#guidance, this.#fleetSockets];
     this.#listenAddress = this.self;

@@ -108,7 +108,7 @@ export abstract class Learner {
   constructor(
     ctx: ZabContext,
     readonly leaderId: number,
-    dialTimeout = DIAL_TIMEOUT,
+    dialTimeout = Math.min(DIAL_TIMEOUT, ctx.config.initTime / 2),
   ) {
     this.ctx = ctx;
     this.#deadline = ctx.now + ctx.config.initTime;

@@ -177,3 +177,9 @@ test('the best candidate gets no votes that would not arrive, even if its own me
   sim.filterSends((_from, to) => to !== leader);
   expect(others).toContain(await elected(sim, others, leader, 5000));
 });
+
+test.each([50, 200, 500])('one attempt reveals a blocked quorum port, with only a tickTime of %d', async (tickTime) => {
+  const { sim, leader, others } = await ensemble(7, { leaderTimeout: 0, tickTime, syncLimit: 5, initLimit: 10 });
+  sim.network.block(leader, sim.node(leader).members.servers[0].quorumPort);
+  expect(others).toContain(await elected(sim, others, leader, (5 + 10 + 5) * tickTime));
+});
