@@ -167,6 +167,11 @@ export class EnsembleConfig {
     return this.quorum.isVoter(id) || this.#announcedVoters.some((server) => server.id === id && isVoter(server));
   }
 
+  /** All servers that {@link mayLead}. */
+  get candidates(): readonly number[] {
+    return [...this.quorum.ids, ...this.#announcedVoters.map(({ id }) => id)];
+  }
+
   /** See {@link QuorumRules.weight}; also covers voters from a reconfiguration that only other servers have logged. */
   weight(id: number): number {
     const heard = this.quorum.isVoter(id) ? undefined : this.#announcedVoters.find((server) => server.id === id);

@@ -135,7 +135,7 @@ export class FastElection implements Election {
   }
 
   probe(): Decision | undefined {
-    const { id, quorum } = this.#ctx.config;
+    const { id, ensemble } = this.#ctx.config;
     const candidacy = this.#candidacy;
     candidacy.probes++;
     const decision = this.#reconsider();
@@ -143,7 +143,7 @@ export class FastElection implements Election {
     const lacksVotes = this.#offer.leader === id && this.#finalizeAt === Number.POSITIVE_INFINITY;
     const longer = lacksVotes ? candidacy.historyToFetch : undefined;
     if (longer !== undefined) return { vote: longer, round: this.round, isFetch: true };
-    for (const peer of quorum.ids) if (peer !== id && this.#probes(peer)) this.#sendTo(peer);
+    for (const peer of ensemble.candidates) if (peer !== id && this.#probes(peer)) this.#sendTo(peer);
     return undefined;
   }
 
@@ -333,10 +333,11 @@ export class FastElection implements Election {
     return undefined;
   }
 
-  /** The other voters. Before an ensemble is bootstrapped, also the observers, because one might have a history. */
+  /** The other candidates. Before an ensemble is bootstrapped, also the observers, because one might have a history. */
   get #recipients(): readonly number[] {
     const { config, screen } = this.#ctx;
-    return (screen.mayBootstrap ? [...config.serverIds] : config.quorum.ids).filter((peer) => peer !== config.id);
+    const servers = screen.mayBootstrap ? [...config.serverIds] : config.ensemble.candidates;
+    return servers.filter((peer) => peer !== config.id);
   }
 
   #broadcast(): void {

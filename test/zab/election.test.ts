@@ -228,18 +228,30 @@ describe('fast election: settled servers, silence, weights', () => {
     expect(e.hear(2, vote(LOOKING, 2)).wait(20).leader).toBe(2);
   });
 
-  it('votes for a member that only the logs of others have, also where voters have weights', () => {
-    const e = new Fast({ weights: [1, 1, 1] }, [2, 3, 4]);
-    e.ctx.config.ensemble.noteAnnouncement(2, 'server.4=h:14:24:participant\ngroup.1=4\nweight.4=1\nversion=00');
-    expect(e.hear(2, vote(LOOKING, 4, { zxid: z(1, 9) })).election.proposal.leader).toBe(4);
-  });
-
   it('with a vote follows no leader without a quorum', () => {
     const e = new Fast({ voters: [1, 2, 3, 4, 5] }, [2, 3]).hear(
       2,
       vote(LEADING, 2, { electionEpoch: 7, peerEpoch: 3 }),
     );
     expect(e.wait(1000).leader).toBeUndefined();
+  });
+});
+
+describe('fast election during a reconfiguration', () => {
+  it('votes for a member that only the logs of others have, also where voters have weights', () => {
+    const e = new Fast({ weights: [1, 1, 1] }, [2, 3, 4]);
+    e.ctx.config.ensemble.noteAnnouncement(2, 'server.4=h:14:24:participant\ngroup.1=4\nweight.4=1\nversion=00');
+    expect(e.hear(2, vote(LOOKING, 4, { zxid: z(1, 9) })).election.proposal.leader).toBe(4);
+  });
+
+  it('sends its vote to a candidate that only the logs of others have', () => {
+    const e = new Fast({}, [2, 3, 4]);
+    e.ctx.config.ensemble.noteAnnouncement(4, 'server.4=h:14:24:participant\nversion=00');
+    const candidacy = vote(LOOKING, 4, { zxid: z(1, 9), extension: { last: '100000009' } });
+    e.ctx.reachability.heard(4, candidacy, false);
+    expect(e.hear(4, candidacy).effects()).toContain('election 4: 0 4 1.9 round 1 epoch 1');
+    e.election.probe();
+    expect(e.effects()).toEqual(['election 4: 0 4 1.9 round 1 epoch 1']);
   });
 });
 
