@@ -170,6 +170,8 @@ export class FailureDetector {
     this.#beat++;
     if (!isWatched || this.#omitsHeartbeat(learner)) return;
     const suspects = this.#suspects;
+    // After an outage of both ports, the quorum link gets a full timeout for its retransmission.
+    if (suspects) this.#stalls = new StallDetector();
     const others = suspects
       ? quorum.ids.filter((voter) => voter !== id && voter !== leaderId && this.#answersHeartbeats(voter))
       : [];

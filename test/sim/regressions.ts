@@ -160,4 +160,5 @@ export const regressions: readonly Regression[] = [
   { seed: 19405594443, found: 'a client timed out while its only request waited at globalOutstandingLimit' },
   { seed: 771167, found: 'a restarted server was sent only the pending membership, and never the committed version' },
   { seed: 771396, found: 'a leader sent the last proposal of its epoch before it gave it to its store' },
+  { seed: 775089, found: 'after a partition, a follower gave its quorum link less than the timeout to recover' },
 ];
