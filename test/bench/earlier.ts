@@ -7,8 +7,6 @@ import { spread } from './stats.ts';
 
 /* A row with this build and with an earlier one, in turns. */
 
-const ROUNDS = 5;
-
 const dataUrl = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
 
 /** Options of Node with which a process gets the build in `folder` as `zab-ensemble`. */
@@ -27,12 +25,12 @@ type Pair = readonly [present: Result, earlier: Result];
  * Prints each result of `row` as a multiple of what it is with the build in `folder`: the median of the rounds, and
  * their range.
  */
-export async function compare(row: Row, given: Settings, folder: string): Promise<void> {
+export async function compare(row: Row, given: Settings, folder: string, roundCount: number): Promise<void> {
   const settings = { ...given, isAlone: true };
   const options = optionsFor(folder);
   const { turns } = row;
   const rounds: Pair[][][] = [];
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = 0; round < roundCount; round++) {
     if (turns === undefined) {
       const [present, earlier] = await both(round, options, () => row.run(settings));
       rounds.push(present.map((result, i) => [[result, earlier[i]]]));

@@ -58,13 +58,14 @@ const ROWS: readonly Row[] = [
   testEnsemble,
 ];
 
-const USAGE = `npm run bench -- [--quick] [--only NAME] [--znodes NUMBER] [--dir DIR] [--against DIR]
+const USAGE = `npm run bench -- [--quick] [--only NAME] [--znodes NUMBER] [--dir DIR] [--against DIR] [--rounds NUMBER]
 
   --quick          one short run of each
   --only NAME      one row: ${ROWS.map((row) => row.name).join(', ')}; may be given more than once
   --znodes NUMBER  tree size of the row "big" (default: 1000000)
   --dir DIR        where the replicas keep their data (default: the temporary directory)
-  --against DIR    a checkout of an earlier release after "npm ci && npm run build"; alternates between both builds`;
+  --against DIR    a checkout of an earlier release after "npm ci && npm run build"; alternates between both builds
+  --rounds NUMBER  rounds of --against; even, so that each build starts first equally often (default: 6)`;
 
 const FILE_SYSTEMS: Readonly<Record<number, string>> = {
   61267: 'ext4',
@@ -95,12 +96,15 @@ async function main(): Promise<void> {
       znodes: { type: 'string' },
       dir: { type: 'string', default: tmpdir() },
       against: { type: 'string' },
+      rounds: { type: 'string', default: '6' },
       help: { type: 'boolean', default: false },
     },
   });
   if (values.help) return console.log(USAGE);
   const unknown = (values.only ?? []).filter((name) => !ROWS.some((row) => row.name === name));
   if (unknown.length > 0) throw new Error(`no row ${unknown.join(', ')}\n${USAGE}`);
+  const rounds = Number(values.rounds);
+  if (rounds < 2 || rounds % 2 !== 0) throw new Error(`--rounds must be a positive even number\n${USAGE}`);
   const settings: Settings = {
     folder: values.dir,
     quick: values.quick,
@@ -110,7 +114,7 @@ async function main(): Promise<void> {
   for (const row of ROWS.filter(({ name }) => values.only?.includes(name) ?? true)) {
     console.log(`${bold(row.name)}  ${dim(row.how)}`);
     if (values.against !== undefined) {
-      await compare(row, settings, values.against);
+      await compare(row, settings, values.against, rounds);
       console.log();
       continue;
     }
