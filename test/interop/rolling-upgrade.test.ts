@@ -12,7 +12,7 @@ import { buildRelease } from './release-build.ts';
 
 /* One server after the other moves between a release and this version, while clients write. */
 
-const COMMITS = { '0.1.0': '12646c3', '0.2.0': 'b6114b9', '0.3.0': 'bc18f75c' };
+const COMMITS = { '0.1.0': '12646c3', '0.2.0': 'b6114b9', '0.3.0': 'bc18f75c', '0.4.0': 'c07c989f' };
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const WAIT = { timeout: 90_000 };
 
@@ -74,6 +74,8 @@ test.for([
   { release: '0.2.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
   { release: '0.3.0', order: 'last', settings: { leaderTimeout: 2000 } },
   { release: '0.3.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+  { release: '0.4.0', order: 'last', settings: { leaderTimeout: 2000 } },
+  { release: '0.4.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
 ])('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
   const { release, order, settings } = scenario;
   const released = releases.get(release)!;
@@ -127,21 +129,29 @@ test.for([
 
 // Most of their time passes while the instances wait before they refuse plaintext.
 describe.concurrent('a fleet of processes under load', () => {
-  const [RELEASED, CURRENT] = [join(folder, COMMITS['0.3.0'], 'dist/index.cjs'), join(ROOT, 'dist/index.js')].map(
-    (path) => pathToFileURL(path).href,
+  const [PLAINTEXT, ENCRYPTED] = [COMMITS['0.3.0'], COMMITS['0.4.0']].map(
+    (commit) => pathToFileURL(join(folder, commit, 'dist/index.cjs')).href,
   );
+  const CURRENT = pathToFileURL(join(ROOT, 'dist/index.js')).href;
   const SEALED = 'plaintext is refused from now on';
   const [OLD, NEW] = ['a', 'b'].map((digit) => digit.repeat(64));
 
   test.for(['kept', 'empty'] as const)('upgrades from 0.3.0 on %s disks, and rolls back', (disks) =>
-    RollingFleet.run(RELEASED, { secret: OLD }, async (fleet) => {
+    RollingFleet.run(PLAINTEXT, { secret: OLD }, async (fleet) => {
       await fleet.roll(CURRENT, { secret: OLD }, disks);
       await fleet.logged(SEALED);
-      await fleet.refuses(RELEASED, { secret: OLD }, 'does not encrypt: it is not an instance');
+      await fleet.refuses(PLAINTEXT, { secret: OLD }, 'does not encrypt: it is not an instance');
       await fleet.roll(CURRENT, { secret: OLD, allowPlaintext: true }, disks);
-      await fleet.roll(RELEASED, { secret: OLD }, disks);
+      await fleet.roll(PLAINTEXT, { secret: OLD }, disks);
     }),
   );
+
+  test('upgrades from 0.4.0 on kept disks, and rolls back on empty ones', () =>
+    RollingFleet.run(ENCRYPTED, { secret: OLD }, async (fleet) => {
+      await fleet.roll(CURRENT, { secret: OLD }, 'kept');
+      await fleet.refuses(PLAINTEXT, { secret: OLD }, 'does not encrypt: it is not an instance');
+      await fleet.roll(ENCRYPTED, { secret: OLD }, 'empty');
+    }));
 
   test('goes from no secret to one, and then to another', () =>
     RollingFleet.run(CURRENT, {}, async (fleet) => {

@@ -5,11 +5,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePortRanges, freePorts } from '../../examples/support/ports.ts';
-import { openAt } from '../../src/index.ts';
+import { InstanceFile } from '../../src/fleet/instance-file.ts';
+import { openAt, systemClock } from '../../src/index.ts';
+import { nodeFileSystem } from '../../src/nodejs/disk/file-system.ts';
 import { Queue, text } from '../../src/recipes/index.ts';
 import { run } from '../cli/in-process.ts';
 import { has } from '../prerequisites.ts';
 import { type ExpectedFleet, FLEET_FILE, instanceIn, packFleet, votersOf } from './fleet.ts';
+import { mapOf, queueOf, scheduleOf } from './records.ts';
 import { serverWith, treeOf } from './release.ts';
 
 /* The fleets of released versions keep their identities, watermarks, quarantines, exports and dead letters. */
@@ -20,22 +23,23 @@ const releases = readdirSync(HERE).filter((name) => existsSync(join(HERE, name, 
 
 it('includes the first release that had fleets', () => expect(releases).toContain('bc18f75c'));
 
-describe.runIf(has('tar')).each([...releases, THIS_VERSION])('the fleet of %s', (release) => {
-  const root = mkdtempSync(join(tmpdir(), 'zab-release-'));
-  const file = release === THIS_VERSION ? join(root, FLEET_FILE) : join(HERE, release, FLEET_FILE);
-  beforeAll(async () => {
-    if (release === THIS_VERSION) await packFleet(file, await freePortRanges(4, 3));
-  });
-  afterAll(() => rmSync(root, { recursive: true }));
+const all = [...releases, THIS_VERSION];
+const root = mkdtempSync(join(tmpdir(), 'zab-release-'));
+const fileOf = (release: string): string => join(release === THIS_VERSION ? root : join(HERE, release), FLEET_FILE);
+beforeAll(async () => {
+  if (has('tar')) await packFleet(fileOf(THIS_VERSION), await freePortRanges(4, 3));
+});
+afterAll(() => rmSync(root, { recursive: true }));
 
-  function unpack(): { readonly folder: string; readonly expected: ExpectedFleet } {
-    const folder = mkdtempSync(join(root, 'fleet-'));
-    execFileSync('tar', ['xzf', file, '-C', folder]);
-    return { folder, expected: JSON.parse(readFileSync(join(folder, 'expected.json'), 'utf8')) as ExpectedFleet };
-  }
+function unpack(release: string): { readonly folder: string; readonly expected: ExpectedFleet } {
+  const folder = mkdtempSync(join(root, 'fleet-'));
+  execFileSync('tar', ['xzf', fileOf(release), '-C', folder]);
+  return { folder, expected: JSON.parse(readFileSync(join(folder, 'expected.json'), 'utf8')) as ExpectedFleet };
+}
 
+describe.runIf(has('tar')).each(all)('the fleet of %s', (release) => {
   it('starts at other addresses with its identity, members, znodes and dead letters', async ({ onTestFinished }) => {
-    const { folder, expected } = unpack();
+    const { folder, expected } = unpack(release);
     const ports = await freePortRanges(4, 3);
     const nodes = await Promise.all(ports.map((_, i) => instanceIn(folder, i, ports, { selfRepair: false })));
     onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
@@ -55,7 +59,7 @@ describe.runIf(has('tar')).each([...releases, THIS_VERSION])('the fleet of %s', 
   });
 
   it('has a watermark that reveals a deleted log', async () => {
-    const { folder } = unpack();
+    const { folder } = unpack(release);
     const files = join(folder, '1', 'version-2');
     for (const name of readdirSync(files)) if (name.startsWith('log.')) rmSync(join(files, name));
     const started = instanceIn(folder, 1, await freePortRanges(4, 3), { selfRepair: false });
@@ -63,14 +67,14 @@ describe.runIf(has('tar')).each([...releases, THIS_VERSION])('the fleet of %s', 
   });
 
   it('has a quarantine with the history before the repair', async () => {
-    const { folder, expected } = unpack();
+    const { folder, expected } = unpack(release);
     const quarantine = join(folder, '0', 'version-2', 'quarantine', 'corrupt-1');
     const past = await openAt(quarantine, { zxid: BigInt(expected.tree['/app/ttl'].stat.czxid) });
     expect([past.getData('/app/ttl')?.text(), past.damage]).toEqual(['x', undefined]);
   });
 
   it('has an export that imports every znode', async () => {
-    const { folder, expected } = unpack();
+    const { folder, expected } = unpack(release);
     const [clientPort] = await freePorts(1);
     await using node = serverWith({ dataDir: join(folder, 'imported'), clientHost: '127.0.0.1', clientPort });
     await node.start();
@@ -82,5 +86,37 @@ describe.runIf(has('tar')).each([...releases, THIS_VERSION])('the fleet of %s', 
     expect(treeOf(node)).toMatchObject(
       Object.fromEntries(exported.map(([path, { data, acl }]) => [path, { data, acl }])),
     );
+  });
+});
+
+describe.runIf(has('tar')).each(all.filter((name) => name !== 'bc18f75c'))('the encrypted fleet of %s', (release) => {
+  it('keeps the deadlines of a map, the ids of a queue and the history of a schedule', async ({ onTestFinished }) => {
+    const { folder, expected } = unpack(release);
+    const ports = await freePortRanges(4, 3);
+    const nodes = await Promise.all(ports.map((_, i) => instanceIn(folder, i, ports, { selfRepair: false })));
+    onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+    const [{ session, tree }] = nodes;
+
+    expect(tree.getChildren('/map')).toEqual(expect.arrayContaining(['brief', 'brief and updated']));
+    await using map = await mapOf(session);
+    await expect.poll(() => Object.fromEntries(map)).toEqual({ 'permanent/ü': 1, distant: 2 });
+
+    const queue = queueOf(session);
+    for (const id of ['kept/ü', 'waiting/ü', 'delayed/ü']) expect(await queue.put('again', { id }), id).toBe(false);
+    expect(await queue.remove('delayed/ü')).toBe(true);
+    expect(await queue.run(({ callerId }) => callerId)).toBe('waiting/ü');
+    expect(await queue.put('again', { id: 'waiting/ü' })).toBe(true);
+
+    const history = await scheduleOf(session).history();
+    expect(history.map(({ status }) => status)).toEqual(expect.arrayContaining(['done', 'failed', 'interrupted']));
+    expect(JSON.parse(JSON.stringify(history))).toMatchObject(JSON.parse(expected.history!));
+  });
+
+  it('has stored that it refuses plaintext', async () => {
+    const { folder, expected } = unpack(release);
+    for (const i of expected.ids.keys()) {
+      const file = new InstanceFile(nodeFileSystem(), systemClock(), join(folder, String(i)));
+      expect(await file.read('shop')).toMatchObject({ isSealed: true });
+    }
   });
 });

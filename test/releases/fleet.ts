@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsembleNode, type EnsembleNode, type FleetOptions } from '../../src/index.ts';
 import { Queue, text } from '../../src/recipes/index.ts';
 import { run } from '../cli/in-process.ts';
+import { writeRecords } from './records.ts';
 import { type Expected, treeOf } from './release.ts';
 
 /** The file that {@link packFleet} makes, in the directory of a release. */
@@ -18,6 +19,8 @@ export interface ExpectedFleet {
   readonly ids: readonly number[];
   readonly voters: readonly number[];
   readonly tree: Expected['tree'];
+  /** What {@link writeRecords} returned. Release 0.3.0 has no such records. */
+  readonly history?: string;
 }
 
 /** Starts the instance with the directory `index` in `folder`. No voter is replaced while a test runs. */
@@ -50,6 +53,9 @@ export async function packFleet(file: string, ports: readonly number[]): Promise
   const nodes = await Promise.all(ports.map((_, i) => instanceIn(live, i, ports)));
   try {
     await fill(nodes[1]);
+    const writer = await nodes[1].openSession();
+    const history = await writeRecords(writer);
+    await writer.close();
     await nodes[0].sync();
     await nodes[0].stop();
     writeFileSync(join(live, '0', 'version-2', 'currentEpoch'), 'garbage');
@@ -64,6 +70,7 @@ export async function packFleet(file: string, ports: readonly number[]): Promise
       ids: nodes.map(({ id }) => id),
       voters: votersOf(nodes[1]),
       tree: treeOf(nodes[1]),
+      history,
     };
     writeFileSync(join(live, 'expected.json'), JSON.stringify(expected));
     cpSync(live, join(folder, 'copy'), { recursive: true, filter: (path) => !path.includes('.lock') });

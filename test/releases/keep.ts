@@ -5,6 +5,7 @@ import { ENSEMBLE_FILE, packEnsemble } from './ensemble.ts';
 import { FLEET_FILE, packFleet } from './fleet.ts';
 import { makeRelease } from './make.ts';
 import { programsOf, releases, root, runProgram } from './programs.ts';
+import { keepTutorial } from './tutorial.ts';
 
 /*
  * `npm run release:keep [-- NAME]`: keeps what the built package publishes, writes and prints, under NAME or its
@@ -22,6 +23,7 @@ for (const [name, text] of readDeclarations(join(root, 'dist'))) {
   writeFileSync(path, withoutComments(name, text));
 }
 for (const name of programsOf(version)) writeFileSync(join(folder, `${name}.txt`), runProgram(version, name));
+keepTutorial(join(folder, 'tutorial'));
 await makeRelease(join(releases, `${version}.tar.gz`));
 await packEnsemble(join(folder, ENSEMBLE_FILE));
 // Instances dial their former addresses, so those are outside the range that other tests use.
