@@ -165,14 +165,8 @@ export class ReplicaState implements StateMachine {
     (this.incoming ?? this.tree).setConfig(octetsFromText(text), version, 0);
   }
 
-  /**
-   * The configuration in the tree, which a reconfig transaction changes. Data that a client has written there is
-   * ignored; the znode's mzxid reveals that case.
-   */
   get configInTree(): string {
-    const znode = (this.incoming ?? this.tree).getData(CONFIG_PATH);
-    const text = znode?.text() ?? '';
-    return versionOf(text)?.equals(znode!.stat.mzxid) === true ? text : '';
+    return configIn(this.incoming ?? this.tree) ?? '';
   }
 
   longestStall(): number {
@@ -252,10 +246,8 @@ export class ReplicaState implements StateMachine {
     }
   }
 
-  configIn(tail: Iterable<LogEntry>): string | null {
-    let text = this.configInTree;
-    for (const entry of tail) text = this.configOf(entry) ?? text;
-    return text === '' ? null : text;
+  get snapshotConfig(): string | null {
+    return this.#received && configIn(this.#received);
   }
 
   configOf(entry: LogEntry): string | null {
@@ -414,6 +406,16 @@ export class ReplicaState implements StateMachine {
     }
     return requests;
   }
+}
+
+/**
+ * The configuration in a tree, which a reconfig transaction changes. Data that a client has written there is ignored;
+ * the znode's mzxid reveals that case.
+ */
+export function configIn(tree: ZnodeTree): string | null {
+  const znode = tree.getData(CONFIG_PATH);
+  const text = znode?.text() ?? '';
+  return versionOf(text)?.equals(znode!.stat.mzxid) === true ? text : null;
 }
 
 /** The decoded form of an entry, which is cached in it. Throws JuteError if the bytes cannot be decoded. */

@@ -425,11 +425,14 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     try {
       for (let i = 0; i < batch.length; i++) {
         const message = batch[i];
+        const { version } = this.#ensemble;
         if (message.type === Packet.PING && this.#links.has(link)) this.#fleet?.received(link, message);
         this.#backpressure.received(link, message);
         // If this message starts or stops serving, that must take effect before the next message. So must a
         // revalidation result, because the next message might close that session.
         if (this.#peer.serving !== this.serving || message.type === Packet.REVALIDATE) this.#drain();
+        // A new membership is stored before any later entry, so that a restart does not wait for removed members.
+        if (this.#ensemble.version !== version) this.#drain();
       }
       this.#learnerMetrics.received(link, batch);
     } catch (error) {

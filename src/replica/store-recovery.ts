@@ -47,6 +47,7 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
     history.acceptedEpoch = found.acceptedEpoch;
     history.currentEpoch = found.currentEpoch;
     history.knownCommitted = found.committed;
+    history.loadedConfigs = sink.configs;
     // A restored directory gets a later epoch and an identity from its first leader.
     const isRestored =
       endsInRestore(sink.tree) && found.identity === undefined && found.currentEpoch === epochOf(found.lastZxid);

@@ -5,7 +5,8 @@ import type { RecoverySink } from '../seams/storage.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import type { TreeLoader } from '../tree/tree-loader.ts';
 import type { LogEntry } from '../zab/entry.ts';
-import { type ReplicaState, txnOf } from './replica-state.ts';
+import { LoggedConfigs } from '../zab/logged-configs.ts';
+import { configIn, type ReplicaState, txnOf } from './replica-state.ts';
 
 /** Rebuilds a tree from a store: a snapshot, then the log after it. `also` receives the same events. */
 export class TreeRecovery implements RecoverySink {
@@ -13,6 +14,7 @@ export class TreeRecovery implements RecoverySink {
   tree: ZnodeTree;
   /** Whether the store had a snapshot. */
   hasSnapshot = false;
+  configs = new LoggedConfigs();
   #loader: TreeLoader | null = null;
 
   constructor(
@@ -45,10 +47,12 @@ export class TreeRecovery implements RecoverySink {
     this.#loader?.end(digest);
     this.tree = this.#loader?.tree ?? this.tree;
     this.#loader = null;
+    this.configs = new LoggedConfigs(configIn(this.tree));
   }
 
   entry(entry: LogEntry): void {
     this.tree.apply(txnOf(entry), false);
+    this.configs = this.configs.with(this.state.configOf(entry));
     this.also?.entry(entry);
   }
 }

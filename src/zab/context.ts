@@ -27,8 +27,6 @@ export interface StateMachine {
    * Leader: whether the session is alive. If so, it now belongs to the learner on link `from` (null: to this process).
    */
   revalidate(sessionId: Long, timeout: number, from: LinkToken | null): boolean;
-  /** The latest configuration text in the history, committed or not; null if there is none. */
-  configIn(tail: Iterable<LogEntry>): string | null;
   /** The configuration text that this entry sets; null for any other entry. */
   configOf(entry: LogEntry): string | null;
   /** Learner: whether a proposal can be decoded. One that cannot must not enter the log. */
@@ -47,6 +45,8 @@ export interface StateMachine {
   readonly snapshotFault: string;
   /** Learner: applies a committed entry to the staged snapshot. */
   advanceSnapshot(entry: LogEntry): void;
+  /** Learner: the configuration text in the staged snapshot; null if it has none. */
+  readonly snapshotConfig: string | null;
 }
 
 /**

@@ -233,13 +233,17 @@ export class EnsembleConfig {
       : 'changed';
   }
 
+  canAdopt(text: string): boolean {
+    const what = this.compare(text);
+    return what === 'newer' || what === 'changed';
+  }
+
   /**
    * Starts from the configuration that the ensemble had agreed on before this server stopped, unless the options have a
    * newer one. Returns whether it was adopted.
    */
   restore(text: string): boolean {
-    const what = this.compare(text);
-    if (what === 'old' || what === 'unreadable') return false;
+    if (!this.canAdopt(text)) return false;
     this.learnsFromVotes = true;
     // Its addresses replace those of the options.
     this.#reportedAddresses = new Map();

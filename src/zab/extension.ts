@@ -41,7 +41,7 @@ export interface Extension {
   readonly received?: number;
   /** The sender would not vote for the recipient. */
   readonly declines?: boolean;
-  /** The version of the sender's committed configuration, while another one is pending. */
+  /** The version of the sender's committed configuration, while another one is pending. Also with SNAP. */
   readonly configVersion?: string;
 
   // From a learner, with FOLLOWERINFO or OBSERVERINFO:

@@ -5,6 +5,7 @@ import { Fifo } from '../util/fifo.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { fingerprintOf, type LogEntry } from './entry.ts';
 import type { EmptyMode } from './extension.ts';
+import { LoggedConfigs } from './logged-configs.ts';
 
 const MAX_EPOCH_CHANGES = 1000;
 
@@ -43,6 +44,11 @@ export class History {
   emptyMode: EmptyMode = 'new';
   /** The epoch in which the tree digest differed from the leader's. */
   mismatchEpoch: number | undefined;
+  /**
+   * The configurations that a recovery or a snapshot has applied without activating them. The tree cannot tell: it has
+   * only the last one, and keeps a truncated one until it is reloaded.
+   */
+  loadedConfigs = new LoggedConfigs();
   readonly tail = new Fifo<LogEntry>();
   /** Bounded by `recentLimit` and in bytes. The newest entry stays, whatever its size. */
   readonly #recent = new Fifo<LogEntry>();

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { compareZxid, formatZxid, makeZxid, parseZxidHex, zxidEquals } from '../model/zxid.ts';
+import { compareZxid, formatZxid, makeZxid, parseZxidHex, zxidEquals, zxidHex } from '../model/zxid.ts';
 import { assert } from '../util/assert.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import type { ZabContext } from './context.ts';
@@ -127,7 +127,10 @@ export class LearnerSync {
   #snap(handle: LearnerHandle): void {
     const { history, out, app } = this.#ctx;
     const fingerprint = history.fingerprintAt(history.lastCommitted);
-    const snap = { type: Packet.SNAP, zxid: history.lastCommitted, ...this.#host.extend(handle, { fingerprint }) };
+    const { pending, isAgreed, version } = this.#ctx.config.ensemble;
+    const configVersion = pending !== null && isAgreed && !this.#leader.serving ? zxidHex(version) : undefined;
+    const extended = this.#host.extend(handle, { fingerprint, configVersion });
+    const snap = { type: Packet.SNAP, zxid: history.lastCommitted, ...extended };
     out.send(handle.link, app.znodes > THRESHOLDS.largeTree ? { ...snap, znodes: app.znodes } : snap);
     out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();

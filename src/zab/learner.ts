@@ -9,6 +9,7 @@ import {
   formatZxid,
   makeZxid,
   maxZxid,
+  parseZxidHex,
   ZXID_NONE,
   zxidEquals,
   zxidHex,
@@ -19,6 +20,7 @@ import { sizeOfEntry } from './backlog.ts';
 import type { ZabContext } from './context.ts';
 import { fingerprintOf, type LogEntry } from './entry.ts';
 import type { Extension } from './extension.ts';
+import { LoggedConfigs } from './logged-configs.ts';
 import { type LearnerInfoMessage, MAX_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 
@@ -321,6 +323,7 @@ export abstract class Learner {
       case Packet.TRUNC:
         return this.#truncate(m.zxid);
       case Packet.SNAP:
+        if (this.#lacksConfig(m.extension)) return this.fail('its snapshot would skip a membership');
         if (!this.#beginSync(m.zxid)) return;
         this.#inSnapshot = true;
         this.#snapshotFingerprint = m.extension?.fingerprint;
@@ -470,6 +473,16 @@ export abstract class Learner {
     out.truncate(zxid, reload);
     if (reload) history.reset(zxid, history.fingerprintAt(zxid));
     else history.truncate(zxid);
+    history.loadedConfigs = history.loadedConfigs.upTo(zxid);
+  }
+
+  /**
+   * A snapshot can contain a pending reconfiguration, but not the membership before it, whose quorum is required too.
+   * This server must first learn that one from the sender's vote.
+   */
+  #lacksConfig(extension: Extension | undefined): boolean {
+    const required = parseZxidHex(extension?.configVersion ?? '');
+    return required !== undefined && compareZxid(required, this.ctx.config.ensemble.version) > 0;
   }
 
   #retryWithSnapshot(reason: string): void {
@@ -496,6 +509,7 @@ export abstract class Learner {
    */
   #adopt({ zxid, base, last, entries }: ReceivedSnapshot): void {
     const { history, out } = this.ctx;
+    history.loadedConfigs = new LoggedConfigs(this.ctx.app.snapshotConfig);
     out.installSnapshot();
     history.reset(zxid, base === undefined ? this.#snapshotFingerprint : fingerprintOf(base));
     for (const entry of entries) {

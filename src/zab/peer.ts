@@ -18,6 +18,7 @@ import type { Identity } from './identity.ts';
 import { Leader } from './leader.ts';
 import type { Learner } from './learner.ts';
 import type { LearnerHandle } from './learner-handle.ts';
+import type { LoggedConfigs } from './logged-configs.ts';
 import {
   type ElectionMessage,
   type Notification,
@@ -449,7 +450,10 @@ export class Peer implements ZabContext {
   #startElection(): void {
     const { ensemble } = this.config;
     this.#probeAt = this.now + probePeriodOf(this.config);
-    if (ensemble.setLogged(this.app.configIn(this.history.tail))) {
+    const { previous, last } = this.#loggedConfigs;
+    // Its voters might have gone on without `last`, and no quorum of an earlier membership need include one of them.
+    if (previous !== null && ensemble.canAdopt(previous)) this.#adoptConfig(previous, true);
+    if (ensemble.setLogged(last)) {
       this.out.act({ kind: 'serversChanged' });
       const text = describeConfig(ensemble.pending ?? '');
       this.out.log('warn', `pending reconfiguration in the log, so the old and new quorums are both required: ${text}`);
@@ -587,7 +591,7 @@ export class Peer implements ZabContext {
 
   /** A reconfiguration is logged but not committed, so this server might be designated as the next leader. */
   get #mayBeDesignated(): boolean {
-    const text = this.history.tail.length === 0 ? null : this.app.configIn(this.history.tail);
+    const text = this.history.tail.length === 0 ? null : this.#loggedConfigs.last;
     return text !== null && this.config.ensemble.compare(text) === 'changed';
   }
 
@@ -605,6 +609,12 @@ export class Peer implements ZabContext {
   }
 
   // ---- the configuration ----
+
+  get #loggedConfigs(): LoggedConfigs {
+    let configs = this.history.loadedConfigs;
+    for (const entry of this.history.tail) configs = configs.with(this.app.configOf(entry));
+    return configs;
+  }
 
   /**
    * Adopts the configuration in a vote if it is newer. Returns false if its membership differs and this server cannot
@@ -634,8 +644,8 @@ export class Peer implements ZabContext {
     return true;
   }
 
-  #adoptConfig(text: string): void {
-    this.config.ensemble.adopt(text, this.#role.kind === 'looking');
+  #adoptConfig(text: string, isLooking = this.#role.kind === 'looking'): void {
+    this.config.ensemble.adopt(text, isLooking);
     this.out.log('info', `adopted configuration ${describeConfig(text)}`);
     this.out.act({ kind: 'serversChanged' });
     this.out.act({ kind: 'configChanged' });

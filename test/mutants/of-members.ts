@@ -39,7 +39,7 @@ const faults: readonly Mutant[] = [
     name: 'members: a logged reconfiguration is ignored in an election',
     why: 'it may be committed, and then the new members alone may have a quorum',
     file: peer,
-    find: 'if (ensemble.setLogged(this.app.configIn(this.history.tail))) {',
+    find: 'if (ensemble.setLogged(last)) {',
     replace: 'if (ensemble.setLogged(null)) {',
     seeds: 10,
   },

@@ -35,14 +35,14 @@ test('the znode keeps a newer reconfiguration that might be committed, because t
   const later = configText(servers.slice(1), makeZxid(1, 5));
   state.apply(write(5, Op.reconfig, later), () => false);
   state.publishConfig();
-  expect([state.configInTree, state.configIn([])]).toEqual([later, later]);
+  expect(state.configInTree).toBe(later);
   expect(state.tree.getData('/zookeeper/config')?.stat.mtime).toBe(7);
 });
 
 test('members that a client has written there do not count', () => {
   const state = begin();
   state.apply(write(5, Op.setData, configText(servers.slice(1), makeZxid(9, 9))), () => false);
-  expect(state.configIn([])).toBeNull();
+  expect(state.configInTree).toBe('');
   state.publishConfig();
   expect(state.configInTree).toBe(configText(servers, makeZxid(1, 0)));
 });

@@ -4,6 +4,7 @@ import type { ZabConfig } from '../../src/zab/context.ts';
 import { EnsembleConfig } from '../../src/zab/ensemble-config.ts';
 import { Follower } from '../../src/zab/follower.ts';
 import { Identity } from '../../src/zab/identity.ts';
+import { LoggedConfigs } from '../../src/zab/logged-configs.ts';
 import { type Notification, Packet, PeerState, PROTOCOL_VERSION } from '../../src/zab/messages.ts';
 import { Outbox } from '../../src/zab/outbox.ts';
 import { Peer } from '../../src/zab/peer.ts';
@@ -398,12 +399,12 @@ describe('a committed reconfiguration', () => {
 describe('the next leader', () => {
   it('leads immediately when it is designated, with the learners that connected earlier', () => {
     const looking = following();
-    const { peer, state, out } = looking;
+    const { peer, out } = looking;
     const text = without(2, '100000005');
     const early = new FakeLink('early');
     // The change is logged and not committed, so this server may be named.
     peer.history.append(entry(z(1, 1)));
-    state.config = text;
+    peer.history.loadedConfigs = new LoggedConfigs(text);
     peer.incoming(early);
     peer.message(early, {
       type: Packet.FOLLOWERINFO,
@@ -421,12 +422,12 @@ describe('the next leader', () => {
   });
 
   it('refuses the learners that connected earlier when the leader stays', () => {
-    const { peer, state, out } = following();
+    const { peer, out } = following();
     const text = without(3, '100000005');
     const early = new FakeLink('early');
     const closeLink = vi.spyOn(out, 'closeLink');
     peer.history.append(entry(z(1, 1)));
-    state.config = text;
+    peer.history.loadedConfigs = new LoggedConfigs(text);
     peer.incoming(early);
     expect(closeLink).not.toHaveBeenCalled();
     peer.activate(text, 2);
@@ -457,7 +458,7 @@ describe('the next leader', () => {
 describe('a server whose log has a newer membership', () => {
   it('needs both quorums while the logged membership is not known to be committed', () => {
     const looking = new Looking();
-    const { ensemble, peer, state } = looking;
+    const { ensemble, peer } = looking;
     const again = (): string[] => {
       peer.stop();
       looking.out.clear();
@@ -467,9 +468,15 @@ describe('a server whose log has a newer membership', () => {
       );
     };
     // Servers 1, 4 and 5.
-    state.config = theirs('100000000').replace('server.2=', 'server.4=').replace('server.3=', 'server.5=');
+    peer.history.loadedConfigs = new LoggedConfigs(
+      theirs('100000000').replace('server.2=', 'server.4=').replace('server.3=', 'server.5='),
+    );
     expect(again()).toEqual(['warn pending reconfiguration in th']);
-    expect([[...ensemble.ids], ensemble.version, ensemble.latest]).toEqual([[1, 2, 3, 4, 5], ZXID_NONE, state.config]);
+    expect([[...ensemble.ids], ensemble.version, ensemble.latest]).toEqual([
+      [1, 2, 3, 4, 5],
+      ZXID_NONE,
+      peer.history.loadedConfigs.last,
+    ]);
     const isQuorum = (...ids: number[]) =>
       ensemble.quorum.isQuorum(ids.reduce((set, id) => set | ensemble.quorum.bit(id), 0));
     expect([isQuorum(1, 2), isQuorum(1, 4), isQuorum(2, 3, 4), isQuorum(1, 2, 4), isQuorum(2, 3, 4, 5)]).toEqual([
@@ -482,19 +489,19 @@ describe('a server whose log has a newer membership', () => {
     expect(again()).toEqual([]);
 
     // It was never committed after all.
-    state.config = theirs('0');
+    peer.history.loadedConfigs = new LoggedConfigs(theirs('0'));
     again();
     expect([[...ensemble.ids], isQuorum(1, 2), ensemble.latest]).toEqual([[1, 2, 3], true, ensemble.text]);
 
     // Somebody knows.
-    state.config = theirs('100000000').replace('server.3=', 'server.5=');
+    peer.history.loadedConfigs = new LoggedConfigs(theirs('100000000').replace('server.3=', 'server.5='));
     again();
-    looking.vote(state.config);
+    looking.vote(peer.history.loadedConfigs.last);
     expect([peer.kind, [...ensemble.ids], ensemble.pending]).toEqual(['following', [1, 2, 5], null]);
     expect(again()).toEqual([]);
 
     // This server belongs to none of them any more: all the more it must not go by the old ones alone.
-    state.config = theirs('100000005').replace('server.1=', 'server.4=');
+    peer.history.loadedConfigs = new LoggedConfigs(theirs('100000005').replace('server.1=', 'server.4='));
     expect(again()).toEqual(['warn pending reconfiguration in th']);
     expect([isQuorum(1, 2), isQuorum(1, 2, 3)]).toEqual([false, true]);
   });

@@ -102,11 +102,7 @@ export class FakeState implements StateMachine {
     return this.changes.get(entry.zxid.toString()) ?? null;
   }
   readonly changes = new Map<string, string>();
-  /** The configuration in the log. */
-  config: string | null = null;
-  configIn(): string | null {
-    return this.config;
-  }
+  snapshotConfig: string | null = null;
 }
 
 export class FakeContext implements ZabContext {
