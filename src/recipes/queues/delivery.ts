@@ -8,7 +8,7 @@ import { onDoubt } from '../lease.ts';
 import type { Hold } from '../locks/hold.ts';
 import { checkedDelay } from '../retries.ts';
 import { delayShutdown } from '../shutdown.ts';
-import { checkedWait, isOver } from '../waits.ts';
+import { checkedWait, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
 
 /**
@@ -25,7 +25,7 @@ export interface Delivery<T> extends Hold {
    * Acknowledges and removes the element. `operations` run in the same transaction, so they are applied exactly once
    * per element, however often it is delivered. If one of them fails, this rejects with its error and the consumer
    * keeps the element. Without a quorum this rejects with CONNECTION_LOSS after the session timeout, which ends the
-   * delivery.
+   * delivery. It also completes an element whose `signal` is aborted, unless the element is `lost`.
    */
   done(operations?: readonly MultiOperation[]): Promise<void>;
   /** Returns the element to its position. With a `delay` in ms it is redelivered later, after the others. */
@@ -75,6 +75,7 @@ export class ElementDelivery<T> implements Delivery<T> {
   readonly #stop: AbortSignal | undefined;
   readonly #doubt = new AbortController();
   #isOver = false;
+  #hasSharedSignal = false;
   /** The attempt to end the delivery that is in flight. */
   #ending: Promise<void> | undefined;
 
@@ -89,7 +90,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     for (const name of ['done', 'release', 'setAside'] as const)
       Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true });
     const stopListening = onDoubt(context.session, takenPath, (reason) => this.#doubt.abort(reason));
-    // A shutdown waits without aborting the signal: a handler that returned early would remove an unfinished element.
+    // A shutdown waits without aborting the signal, which would cost the element an attempt.
     const finished = delayShutdown(context.session);
     const end = (): void => {
       stopListening();
@@ -109,6 +110,7 @@ export class ElementDelivery<T> implements Delivery<T> {
   }
 
   get signal(): AbortSignal {
+    this.#hasSharedSignal = true;
     return this.#doubt.signal;
   }
 
@@ -121,10 +123,19 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.#isOver;
   }
 
-  /** Called after the work: removes the element, unless the work ended the delivery, possibly without awaiting it. */
+  /**
+   * Called when the work has returned: removes the element, unless the work ended the delivery, possibly without
+   * awaiting it. Rejects if the work might have given up, which it cannot have done without its signal.
+   */
   async finish(): Promise<void> {
-    if (this.#ending !== undefined) await this.#ending;
-    else if (!this.#isOver) await this.done();
+    if (this.#ending !== undefined) return this.#ending;
+    if (this.#isOver) return;
+    this.lost.throwIfAborted();
+    const { aborted, reason } = this.#doubt.signal;
+    if (!aborted || !this.#hasSharedSignal) return this.done();
+    const { code, message } = reason as ZabError;
+    const result = 'the work returned after its signal was aborted, so the element was not completed';
+    throw new ZabError(code, `${message}; ${result}`, 'not-done', this.#claim.path);
   }
 
   async done(operations: readonly MultiOperation[] = []): Promise<void> {
@@ -142,7 +153,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       await this.handOn(() => (pause === 0 ? claim.giveBack() : claim.delay(pause, claim.attempts)));
     } catch (error) {
       // The element is back in the queue, or has been deleted.
-      if (!isOver(claim.context.session) && error !== this.lost.reason) throw error;
+      if (!isUnusable(claim.context.session) && error !== this.lost.reason) throw error;
     }
   }
 

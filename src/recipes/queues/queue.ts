@@ -78,7 +78,7 @@ export interface PutWithIdOptions extends PutOptions {
 export interface QueueEvents {
   /** An element was dead-lettered because the codec cannot decode it. */
   unreadable: [error: ZabError];
-  /** A worker's attempt failed: its handler threw, or the element could not be removed afterwards. */
+  /** A worker's attempt failed: its handler threw or was interrupted, or the element could not be removed. */
   failed: [error: unknown, element: { readonly id: string; readonly callerId?: string; readonly attempt: number }];
   /** A worker dead-lettered an element after its last attempt. */
   deadLetter: [
@@ -213,7 +213,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /**
    * Takes an element and runs `work` on it. The element is removed when `work` returns, and released if it throws.
-   * `work` can also end the delivery itself.
+   * If `work` has accessed the delivery's `signal` and returns after that was aborted, the element is released and this
+   * rejects. `work` can also end the delivery itself.
    */
   async run<R>(work: (delivery: Delivery<T>) => R | Promise<R>, options?: WaitOptions): Promise<R> {
     if (typeof work !== 'function') throw badArgument(`the work must be a function, not ${show(work)}`);
@@ -230,7 +231,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   /**
    * Runs `handler` for each element until `signal` aborts or the node shuts down, and resolves when the running
    * handlers have finished. An element is removed when its handler returns. If the handler throws, the element is
-   * retried after a backoff, and dead-lettered after its last attempt.
+   * retried after a backoff, and dead-lettered after its last attempt. The same applies if the handler has accessed the
+   * delivery's `signal` and returns after that was aborted.
    */
   async work(handler: (delivery: Delivery<T>, attempt: number) => unknown, options?: WorkOptions): Promise<void> {
     const host: WorkerHost<T> = {

@@ -122,4 +122,13 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     replace: '',
     seeds: 30,
   },
+  {
+    name: 'queue: work that returns after an abort is complete',
+    why: 'it might have given up, so its job is lost',
+    rule: 'interrupted',
+    file: 'src/recipes/queues/delivery.ts',
+    find: 'this.#hasSharedSignal = true;',
+    replace: '',
+    seeds: 10,
+  },
 ];

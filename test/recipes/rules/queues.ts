@@ -1,4 +1,4 @@
-import { ZabError } from 'zab-ensemble';
+import { type TreeReader, ZabError } from 'zab-ensemble';
 import { type Delivery, Queue, text } from 'zab-ensemble/recipes';
 import { expected as expectedOfActivity } from '../activities.ts';
 import { type Client, contest, type Rule } from '../contest.ts';
@@ -217,6 +217,42 @@ export const worker: Rule = (options) =>
         if (running > 0) breach ??= `GracefulStop: ${label} has stopped before ${running} handlers`;
       };
       await Promise.all([repeat(produce, () => sleep(chance.between(200, 800))), repeat(shift, () => sleep(10))]);
+    };
+  }, options);
+
+/** Work that returns early when its signal is aborted. An element leaves the queue only if some work has finished it. */
+export const interrupted: Rule = (options) =>
+  contest((sim) => {
+    const finished = new Set<string>();
+    /** With the zxid of the claim. */
+    const abandoned = new Map<string, Delivery<string>['token']>();
+    const isStored = (tree: TreeReader, value: string): boolean =>
+      [...tree.walk(PATH)].some(([, znode]) => znode.text() === value);
+    let count = 0;
+    let checkAt = 0;
+    sim.always('FinishedWork', () => {
+      const { leader, now } = sim;
+      if (now < checkAt || leader === undefined) return true;
+      checkAt = now + 200;
+      const { tree } = sim.node(leader);
+      for (const [value, claimed] of abandoned) {
+        if (finished.has(value) || tree.lastZxid.lt(claimed) || isStored(tree, value)) continue;
+        throw new Error(`${value} was removed although its work gave up (${now} ms)`);
+      }
+      return true;
+    });
+    return async ({ source, clock, sleep, chance, label, turn }) => {
+      const queue = new Queue(source, PATH, { codec: text, clock, label });
+      const handle = async ({ value, signal, token }: Delivery<string>): Promise<void> => {
+        await sleep(chance.between(100, 400));
+        if (signal.aborted) return void abandoned.set(value, token);
+        finished.add(value);
+        turn();
+      };
+      const produce = (): Promise<void> => queue.put(`job ${count++}`);
+      const consume = (): Promise<void> =>
+        label === 'first' ? queue.run(handle) : queue.work(handle, { attempts: 2, backoff: () => 50 });
+      await Promise.all([repeat(produce, () => sleep(chance.between(200, 500))), repeat(consume, () => sleep(10))]);
     };
   }, options);
 
