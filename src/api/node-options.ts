@@ -66,7 +66,11 @@ export interface PortableNodeOptions {
   readonly logger?: Logger | ObjectLogger;
   /** The length of a tick, in ms: the unit of `initLimit`, `syncLimit` and session expiry. @default 2000 */
   readonly tickTime?: number;
-  /** How long a follower or observer can take to connect to the leader and synchronise, in ticks. @default 10 */
+  /**
+   * How long a follower or observer can take to connect to the leader, or synchronise without progress, in ticks.
+   *
+   * @default 10
+   */
   readonly initLimit?: number;
   /** How long a follower or observer can be silent, and a leader can be without a quorum, in ticks. @default 5 */
   readonly syncLimit?: number;

@@ -20,6 +20,7 @@ export class DiskMonitor {
   readonly #warnings = new LogThrottle();
   /** When a snapshot being written last made progress. A large one takes long, and is overdue only if it stalls. */
   #progressAt = 0;
+  #hasStored = false;
   /** Bytes of transactions waiting for the disk. */
   bytes = 0;
   /** How long the overdue write had taken at the last {@link check}, ms; 0 if there was none. */
@@ -51,13 +52,23 @@ export class DiskMonitor {
   }
 
   end(): void {
-    this.bytes -= this.#pending.shift()?.bytes ?? 0;
+    const bytes = this.#pending.shift()?.bytes ?? 0;
+    this.bytes -= bytes;
+    if (bytes > 0) this.#hasStored = true;
+  }
+
+  /** Whether the disk has taken transactions or a part of a snapshot since the last call. */
+  takeProgress(): boolean {
+    const hasStored = this.#hasStored;
+    this.#hasStored = false;
+    return hasStored;
   }
 
   /** Wraps a snapshot so that reading it counts as progress, and `closed` is called at its end. */
   watching(source: SnapshotSource, closed?: () => void): SnapshotSource {
     const progress = <T>(read: T): T => {
       this.#progressAt = this.#now();
+      this.#hasStored = true;
       return read;
     };
     const encode = source.encode?.bind(source);

@@ -6,6 +6,7 @@ import type { LearnerHandle } from '../zab/learner-handle.ts';
 import { Packet, type PingMessage } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
 import type { Peer } from '../zab/peer.ts';
+import { isProgressPing } from '../zab/progress.ts';
 import { FleetReports } from './fleet-reports.ts';
 import { type Guidance, NO_VERDICT, type Verdict } from './guidance.ts';
 import {
@@ -101,6 +102,7 @@ export class FleetLinks implements Surveyed {
 
   /** Returns the ping to send instead. */
   sending(link: LinkToken, ping: PingMessage): PingMessage {
+    if (isProgressPing(ping)) return ping;
     const isReply = ping.touches !== null;
     const news = isReply ? [this.guidance, this.contacts.unreached, this.#pauses, this.#isStalled] : [this.verdict];
     const report = isReply ? this.reports.toLeader() : this.reports.toLearner(link);
@@ -111,6 +113,7 @@ export class FleetLinks implements Surveyed {
   }
 
   received(link: LinkToken, ping: PingMessage): void {
+    if (isProgressPing(ping)) return;
     const { now } = this.#peer;
     let state = this.#links.get(link);
     if (state === undefined) {

@@ -518,6 +518,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     const writes = this.#writes;
     writes.check();
     this.#snapshots.check();
+    this.#peer.checkProgress(writes.takeProgress());
     this.#peer.diskChecked(writes.overdue > 0, writes.bytes > this.#options.maxLearnerBacklog, writes.isOverrun);
   }
 
@@ -743,7 +744,10 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   #readLog(link: QuorumLink, after: Long, upTo: Long): void {
     const entries = new PackedEntries(after);
-    const take = (entry: LogEntry) => entries.add(entry);
+    const take = (entry: LogEntry): boolean => {
+      this.#peer.streamProgress(link);
+      return entries.add(entry);
+    };
     this.#options.storage.readLog(after, upTo, THRESHOLDS.logSyncBytes, take, (error) => {
       if (error !== null)
         this.#log('info', `cannot read the log for ${link.remote}, sending a snapshot instead: ${error.message}`);

@@ -48,6 +48,7 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   storesIdentity: isFlag,
   sessionOrder: isFlag,
   cumulativeCommits: isFlag,
+  progress: isFlag,
   epoch: isUint32,
   last: isText,
   previous: isText,

@@ -28,6 +28,8 @@ export interface Extension {
   readonly established?: boolean;
   /** With FOLLOWERINFO and LEADERINFO: the link only transfers a history between two looking servers. */
   readonly transfer?: boolean;
+  /** With a PING: it concerns the progress of a synchronisation. In the handshake: the sender accepts such PINGs. */
+  readonly progress?: boolean;
 
   // In a notification:
   /** The sender's option, in ms. If this is present, the sender responds to heartbeats. */

@@ -7,6 +7,7 @@ import { LearnerHandle } from './learner-handle.ts';
 import { LearnerSync } from './learner-sync.ts';
 import { type LearnerInfoMessage, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
+import { isProgressPing } from './progress.ts';
 import { planSync } from './sync-plan.ts';
 
 /** Whether a learner's first message asks for a history transfer instead of a leader. */
@@ -51,7 +52,12 @@ export class HistorySource {
     handle.serverId = m.serverId;
     handle.extension = m.extension;
     this.learners.set(link, handle);
-    const offer = { transfer: true, last: zxidHex(history.lastLogged), diverged: lostCommit(this.#ctx, handle) };
+    const offer = {
+      transfer: true,
+      progress: true,
+      last: zxidHex(history.lastLogged),
+      diverged: lostCommit(this.#ctx, handle),
+    };
     const zxid = makeZxid(this.epoch, 0);
     out.send(link, {
       type: Packet.LEADERINFO,
@@ -66,6 +72,8 @@ export class HistorySource {
     const { history } = this.#ctx;
     const handle = this.learners.get(link);
     if (handle === undefined || (m.type === Packet.ACK && handle.phase === 'newLeaderSent')) return;
+    if (m.type === Packet.PING && isProgressPing(m))
+      return m.touches === null ? this.#sync.advanced(handle) : undefined;
     if (m.type !== Packet.ACKEPOCH || handle.phase !== 'known')
       return this.#drop(handle, `unexpected packet type ${m.type}`);
     handle.phase = 'epochAcked';
@@ -91,7 +99,7 @@ export class HistorySource {
 
   streamProgress(link: LinkToken): void {
     const handle = this.learners.get(link);
-    if (handle !== undefined) handle.deadline = this.#ctx.now + this.#ctx.config.initTime;
+    if (handle !== undefined) this.#sync.advanced(handle);
   }
 
   logRead(link: LinkToken, entries: LogRange | null): void {

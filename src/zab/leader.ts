@@ -34,6 +34,7 @@ import type {
 } from './messages.ts';
 import { MAX_EPOCH, MAX_EPOCH_JUMP, Packet, PROTOCOL_VERSION } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
+import { isProgressPing } from './progress.ts';
 import { QuorumRules, type VoterSet } from './quorum.ts';
 
 /** Limit on connections that have not sent FOLLOWERINFO or OBSERVERINFO. */
@@ -106,6 +107,9 @@ export class Leader {
   #config: PendingConfig | null = null;
   #lastProposed: Long;
   #establishBy: number;
+  /** When a transfer last advanced that the establishment waits for, monotonic ms. */
+  #advancedAt = Number.NEGATIVE_INFINITY;
+  #hasCheckedProgress = false;
   #nextTick: number;
 
   constructor(ctx: ZabContext) {
@@ -202,7 +206,8 @@ export class Leader {
       case Packet.ACK:
         return this.#ack(handle, m.zxid);
       case Packet.PING:
-        return this.#pingResponse(handle, m);
+        if (!isProgressPing(m)) return this.#pingResponse(handle, m);
+        return m.touches === null ? this.streamProgress(link) : undefined;
       case Packet.REQUEST:
       case Packet.REVALIDATE:
         return this.forwarded(link, m);
@@ -285,10 +290,29 @@ export class Leader {
     return this.#confirmation.pending;
   }
 
-  /** The learner is still reading its stream: it is slow but alive. */
+  /** A learner's transfer has advanced: it is slow but alive. */
   streamProgress(link: LinkToken): void {
     const handle = this.#handles.get(link);
-    if (handle !== undefined) handle.deadline = this.#ctx.now + this.#ctx.config.initTime;
+    if (handle === undefined || !handle.forwarding) return;
+    const { now, config } = this.#ctx;
+    this.#sync.advanced(handle);
+    // The first slices only fill buffers, and do so again each time that a stalled learner reconnects.
+    if (handle.bit !== 0 && now - handle.syncingSince >= config.tickTime / 2) this.#advancedAt = now;
+  }
+
+  /** Must be called regularly. After a restore, this server's own history takes long to store. */
+  checkProgress(hasStored: boolean): void {
+    // The first check can report the last writes of the previous role.
+    if (hasStored && this.#hasCheckedProgress) this.#advancedAt = this.#ctx.now;
+    this.#hasCheckedProgress = true;
+  }
+
+  /** While the transfer of a voter advances, this server waits, and so must the other learners. */
+  #awaitTransfers(): void {
+    const deadline = this.#advancedAt + this.#ctx.config.initTime;
+    if (deadline <= this.#establishBy) return;
+    this.#establishBy = deadline;
+    for (const h of this.#handles.values()) if (h.isWaiting) h.keepWaiting(Math.max(h.deadline, deadline));
   }
 
   /**
@@ -352,10 +376,13 @@ export class Leader {
 
   /**
    * A voter has moved on to a later election. If too few followers are connected, waiting for them would take the whole
-   * initLimit (ZOOKEEPER-3109).
+   * initLimit (ZOOKEEPER-3109). A long transfer completes first: that voter might only have timed out waiting for it,
+   * and would do so in every term.
    */
   overtaken(voter: number): void {
     if (this.#phase === 'broadcast' || this.#ctx.config.quorum.isQuorum(this.#identifiedVoters())) return;
+    const isTransferring = [...this.#handles.values()].some((h) => h.bit !== 0 && !h.isWaiting);
+    if (isTransferring && this.#ctx.now - this.#advancedAt < this.#ctx.config.initTime) return;
     this.#ctx.restartElection(`server ${voter} has moved on to a later election before a quorum connected`);
   }
 
@@ -364,6 +391,7 @@ export class Leader {
     this.#informs.sendIfDue();
     if (now < this.#nextTick) return;
     this.#nextTick = now + config.tickTime / 2;
+    if (this.#phase !== 'broadcast') this.#awaitTransfers();
     for (const handle of this.#handles.values()) {
       if (handle.phase === 'active') {
         if (now - handle.lastHeard > config.syncTime)
@@ -475,7 +503,7 @@ export class Leader {
 
   #sendLeaderInfo(handle: LearnerHandle, fields?: Extension): void {
     const info = { type: Packet.LEADERINFO, zxid: makeZxid(this.#epoch, 0), protocolVersion: PROTOCOL_VERSION };
-    this.#ctx.out.send(handle.link, { ...info, ...this.#extend(handle, fields) });
+    this.#ctx.out.send(handle.link, { ...info, ...this.#extend(handle, { progress: true, ...fields }) });
   }
 
   #ackEpoch(handle: LearnerHandle, m: AckEpochMessage): void {

@@ -14,6 +14,7 @@ import {
   type ZxidMessage,
 } from './messages.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
+import { PROGRESS } from './progress.ts';
 import type { QuorumRules, VoterSet } from './quorum.ts';
 
 /**
@@ -69,7 +70,9 @@ export class LearnerHandle {
   counted = 0;
   /** While the log is being read for it: the end of its synchronisation, and the part that comes from memory. */
   logSync: { readonly upTo: Long; readonly memoryFrom: Long; readonly memory: readonly LogEntry[] } | null = null;
-  /** The deadline for its next phase or, once active, its next message. Monotonic ms. */
+  /** When its synchronisation began, monotonic ms. */
+  syncingSince = Number.POSITIVE_INFINITY;
+  /** Until it is active: the deadline for its next progress. Monotonic ms. */
   deadline: number;
   lastHeard: number;
   /** Messages queued after a snapshot, a DIFF or held COMMITs. Null: messages are sent immediately. */
@@ -125,6 +128,17 @@ export class LearnerHandle {
       this.phase === 'newLeaderAcked' ||
       this.phase === 'active'
     );
+  }
+
+  /** Whether it waits for the other voters or for the leader's disk, before or after its own transfer. */
+  get isWaiting(): boolean {
+    return this.phase === 'known' || this.phase === 'epochAcked' || this.phase === 'newLeaderAcked';
+  }
+
+  /** What it waits for has advanced. Must not be called during a snapshot stream, which no packet can interrupt. */
+  keepWaiting(deadline: number): void {
+    this.deadline = deadline;
+    if (this.extension?.progress === true) this.out.send(this.link, PROGRESS);
   }
 
   /** Sends a message, after any that are queued. */

@@ -61,6 +61,7 @@ export class LearnerSync {
       `synchronising server ${handle.serverId} from ${formatZxid(handle.lastZxid)} by ${plan.kind.toUpperCase()} to ${formatZxid(upTo)}`,
     );
     handle.phase = 'syncing';
+    handle.syncingSince = this.#ctx.now;
     if (plan.kind === 'snap') return this.#snap(handle);
     if (plan.kind === 'disk') {
       handle.logSync = { upTo, memoryFrom: plan.memoryFrom, memory: history.entriesAfter(plan.memoryFrom, upTo) };
@@ -81,6 +82,14 @@ export class LearnerSync {
       this.#diff(handle, upTo, history.fingerprintAt(handle.lastZxid), history.entriesAfter(handle.lastZxid, upTo));
     this.#forwardOutstanding(handle);
     this.sendSlice(handle);
+  }
+
+  /** The transfer has advanced, at either end. The learner cannot see that while the log is read for it. */
+  advanced(handle: LearnerHandle): void {
+    const { now, config } = this.#ctx;
+    const deadline = now + config.initTime;
+    if (handle.logSync === null) handle.deadline = deadline;
+    else if (deadline - handle.deadline >= config.tickTime / 2) handle.keepWaiting(deadline);
   }
 
   /** Continues a `disk` plan with the entries read from the log, or falls back to a snapshot. */
@@ -164,6 +173,8 @@ export class LearnerSync {
       ...this.#host.extend(handle),
     });
     handle.activate();
+    // It had nothing to say while it waited for the other voters.
+    handle.lastHeard = this.#ctx.now;
     this.sendSlice(handle);
   }
 }

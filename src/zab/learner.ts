@@ -23,6 +23,7 @@ import type { Extension } from './extension.ts';
 import { LoggedConfigs } from './logged-configs.ts';
 import { type LearnerInfoMessage, MAX_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
+import { isProgressPing, PROGRESS, PROGRESS_REPLY } from './progress.ts';
 
 /** Delay between attempts to reach a leader that might not have opened its port yet, in ms. */
 const DIAL_RETRY_DELAY = 20;
@@ -50,6 +51,7 @@ function describeHistory({ history, identity }: ZabContext): Extension {
     storesIdentity: identity.isStorable,
     sessionOrder: true,
     cumulativeCommits: true,
+    progress: true,
     empty: history.empty,
     epoch: history.reachedEpoch,
     last: zxidHex(lastLogged),
@@ -103,6 +105,9 @@ export abstract class Learner {
   #config: string | null = null;
   /** The last extension that the leader has sent. Undefined for Apache ZooKeeper and earlier releases. */
   #extension: Extension | undefined;
+  #reportsProgress = false;
+  /** A number that grows with the input, as of the last check during the transfer. */
+  #checkedInput: number | undefined;
   /** From SNAP. */
   #snapshotFingerprint: string | undefined;
   readonly #syncs = new Fifo<Request>();
@@ -258,6 +263,24 @@ export abstract class Learner {
     }
   }
 
+  /**
+   * Must be called regularly. The leader sees neither what is in the network's buffers nor this server's disk. From
+   * NEWLEADER on only the disk counts, because a busy leader's proposals would hide that it hangs.
+   */
+  checkProgress(hasStored: boolean): void {
+    if (this.link === null || !this.#syncStarted || this.isActive) return;
+    const before = this.#checkedInput;
+    this.#checkedInput = this.link.bytesReceived ?? this.#lastHeard;
+    const hasReceived = this.#phase === 'synchronisation' && this.#checkedInput !== before;
+    if (before === undefined || !(hasReceived || hasStored)) return;
+    this.#keepWaiting();
+    if (this.#reportsProgress) this.ctx.out.send(this.link, PROGRESS);
+  }
+
+  #keepWaiting(): void {
+    this.#deadline = Math.max(this.#deadline, this.ctx.now + this.ctx.config.initTime);
+  }
+
   /** Forwards a local write or sync to the leader. Returns false if it was not sent. */
   request(request: Request): boolean {
     if (!this.serving || this.link === null) return false;
@@ -290,6 +313,10 @@ export abstract class Learner {
       case Packet.INFORMANDACTIVATE:
         return this.#inform(m.entry, m.designatedLeader);
       case Packet.PING:
+        if (isProgressPing(m)) {
+          this.#keepWaiting();
+          return this.ctx.out.send(link, PROGRESS_REPLY);
+        }
         if (m.extension !== undefined && !this.#accepts(m.extension)) return;
         this.ctx.out.send(link, { type: Packet.PING, zxid: m.zxid, touches: this.ctx.app.touches() });
         return;
@@ -403,6 +430,7 @@ export abstract class Learner {
       out.setAcceptedEpoch(epoch);
     }
     this.#enter('discovery');
+    this.#reportsProgress = this.#extension?.progress === true;
     this.#epoch = epoch;
     // If the last zxid is the start of an epoch, the leader finds no common point and sends a snapshot.
     this.#snapshotOnly = history.wantsSnapshot;

@@ -229,6 +229,12 @@ export class Peer implements ZabContext {
     this.#settle();
   }
 
+  /** Must be called regularly. `hasStored`: the disk has taken a part of the history since the last call. */
+  checkProgress(hasStored: boolean): void {
+    const role = this.#role;
+    if (role.kind !== 'looking' && role.kind !== 'stopped') role.checkProgress(hasStored);
+  }
+
   electionMessage(from: number, message: ElectionMessage): void {
     const { id, serverIds, ensemble } = this.config;
     if (from === id || !(serverIds.has(from) || ensemble.learnsFromVotes)) return;

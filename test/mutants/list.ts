@@ -12,6 +12,7 @@ import { restoreMutants } from './of-restores.ts';
 import { sessionMutants } from './of-sessions.ts';
 import { storageMutants } from './of-storage.ts';
 import { synchronisationMutants } from './of-synchronisation.ts';
+import { transferMutants } from './of-transfers.ts';
 import { transportMutants } from './of-transport.ts';
 import { treeMutants } from './of-tree.ts';
 
@@ -20,6 +21,7 @@ export const mutants: readonly Mutant[] = [
   ...protocolMutants,
   ...partitionMutants,
   ...synchronisationMutants,
+  ...transferMutants,
   ...memberMutants,
   ...accidentMutants,
   ...sessionMutants,

@@ -34,6 +34,7 @@ import {
 import { restores } from './restores.ts';
 import { bitRot, diskFailures, doubleCrashes, fuzzySnapshots, movingLogs, snapshotSyncs } from './storage-plans.ts';
 import { resetThresholds, tinySizes } from './tiny-sizes.ts';
+import { historyFetches, slowTransfers } from './transfer-plans.ts';
 
 /** Every plan by its name, for `npm run sim -- --plan NAME` and for the `plan` of a mutant. */
 export const PLANS = {
@@ -63,6 +64,8 @@ export const PLANS = {
   'partial-partitions': partialPartitions,
   'slow-ensembles': slowEnsembles,
   'silent-leaders': silentLeaders,
+  'slow-transfers': slowTransfers,
+  'history-fetches': historyFetches,
   truncations,
   'fuzzy-snapshots': fuzzySnapshots,
   'snapshot-syncs': snapshotSyncs,
