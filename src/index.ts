@@ -40,6 +40,7 @@ export type { TreeReader } from './api/tree.ts';
 export type { WatchEvent, Watcher, WatchKind, WatchOptions } from './api/watches.ts';
 export type { Backup } from './archive/backup.ts';
 export { type Moment, PastTree } from './archive/past-tree.ts';
+export { createNode } from './assembly/create-node.ts';
 export type { SaslLogin } from './auth/sasl-client.ts';
 export type { Credential } from './client/options.ts';
 export { CreateFlag, Err, EventType, type EventTypeCode, Op, Perms } from './model/codes.ts';
@@ -57,7 +58,6 @@ export type {
   ZnodeRecord,
 } from './model/records.ts';
 export { type LongInput, makeZxid, parseZxidHex, ZXID_NONE, type Zxid } from './model/zxid.ts';
-export { createNode } from './node/create.ts';
 export { type LineLoggerOptions, lineLogger } from './node/line-logger.ts';
 export {
   type ArchiveOptions,

@@ -1,19 +1,16 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { AutopilotService } from './fleet/autopilot-service.ts';
+import { assembleReplicaThread } from './assembly/assemble.ts';
 import { ZabError } from './model/errors.ts';
 import { MemberSearch, type SearchDependencies, type SearchTarget } from './node/joining/member-search.ts';
 import { checkedNodeOptions, servicesOf, withDefaults } from './nodejs/defaults.ts';
 import { markReplicaThread } from './nodejs/file-storage.ts';
 import type { EnsembleNodeOptions } from './nodejs/options.ts';
 import type { OptionWarning, ThreadStart } from './nodejs/thread/replica-thread.ts';
-import { resolveOptions } from './replica/options.ts';
-import { Replica } from './replica/replica.ts';
+import { withThreadDefaults } from './options/forms.ts';
 import { errorRecord } from './thread/error-record.ts';
 import type { ApplicationLink, ToApplication } from './thread/link.ts';
 import { PostedLines } from './thread/posted-lines.ts';
-import { ReplicaHost } from './thread/replica-host.ts';
 import { exportedOptions } from './thread/sendable-options.ts';
-import { withThreadDefaults } from './thread/thread-defaults.ts';
 import { transferred } from './thread/transferred.ts';
 import { asError } from './util/assert.ts';
 
@@ -62,20 +59,9 @@ async function run(start: ThreadStart): Promise<void> {
   const audit = start.audit === 'application' ? lines.audit : start.audit === 'log';
   const options = { ...(await optionsOf(start)), logger, audit };
   if (start.search !== undefined) return search(start.search, withDefaults(options, false));
-  const resolved = resolveOptions(withDefaults(withThreadDefaults(options), options.standalone === true));
-  const { hangTimeout, hasAutopilot } = start;
-  let replica: Replica;
-  const autopilot = hasAutopilot ? [new AutopilotService(resolved.clock, () => replica.surveyed)] : [];
-  new ReplicaHost(resolved, {
-    link,
-    engine: (hooks) => {
-      replica = new Replica(resolved, hooks);
-      return replica;
-    },
-    services: [...servicesOf(options), ...autopilot],
-    hangTimeout,
-    lines,
-  });
+  const { hangTimeout, form = 'member' } = start;
+  const own = withDefaults(withThreadDefaults(options), options.standalone === true);
+  assembleReplicaThread(own, { form, link, services: servicesOf(options), hangTimeout, lines });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

@@ -6,6 +6,7 @@ import { PORTS_PER_INSTANCE } from '../fleet/status.ts';
 import { ZabError } from '../model/errors.ts';
 import type { LocalNode } from '../node/ensemble-node.ts';
 import { clientOf } from '../node/joining/join.ts';
+import { FORMS, withFleetDefaults } from '../options/forms.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import { loggerOf } from '../session/logging.ts';
 import type { Warn } from '../session/option-rules.ts';
@@ -17,10 +18,6 @@ import { nodeFileSystem } from './disk/file-system.ts';
 import type { FleetOptions, SingleServerOptions } from './fleet-options.ts';
 import { quorumSockets } from './net/quorum-sockets.ts';
 import { openClientPorts } from './open-ports.ts';
-
-const RELEASE_TIMEOUT = 60_000;
-/** Without a thread, the timeout must also cover the pauses of the application. */
-const LEADER_TIMEOUT = { thread: 600, shared: 1000 };
 
 /** The options that only a fleet has. */
 export const FLEET_ONLY = ['name', 'voters', 'secret', 'allowPlaintext', 'host', 'port', 'replaceAfter'] as const;
@@ -49,22 +46,16 @@ export async function createInstance(given: FleetOptions, warn: Warn): Promise<E
   }
   const checked = checkedNodeOptions(given, warn);
   const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, signal, ...rest } = checked;
-  const { dataDir, storage, thread = false } = rest;
+  const { dataDir, thread = false } = rest;
   if (!dataDir)
     throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this instance');
   const fleet = resolveFleet(checked, warn);
-  const options = {
-    selfRepair: storage === undefined || storage.quarantine !== undefined,
-    leaderTimeout: thread === false ? LEADER_TIMEOUT.shared : LEADER_TIMEOUT.thread,
-    releaseTimeout: RELEASE_TIMEOUT,
-    ...rest,
-  };
+  const options = withFleetDefaults(rest, thread !== false);
   // Reports invalid options before the discovery.
   buildNode({ ...options, id: SOLE_SERVER.id, servers: [SOLE_SERVER] }, warn);
   checkOtherPorts(checked, fleet);
   checkClientAccess(checked, fleet, warn);
-  const create: InstanceHost['create'] = (own, service) =>
-    buildNode({ ...options, ...own }, warn, { instance: service, transparentFailover: true });
+  const create: InstanceHost['create'] = (own, service) => buildNode({ ...options, ...own }, warn, 'fleet', [service]);
   const parts: InstanceHost = {
     ...options,
     fs: nodeFileSystem({ roots: [dataDir], fileMode: rest.fileMode }),
@@ -108,8 +99,8 @@ function checkClientAccess(options: FleetOptions, { secrets }: ResolvedFleet, wa
 
 export async function createSingleServer(given: SingleServerOptions, warn: Warn): Promise<EnsembleNode> {
   const checked = checkedNodeOptions({ ...given, standalone: true }, warn);
-  const options = { releaseTimeout: RELEASE_TIMEOUT, ...checked, id: SOLE_SERVER.id, servers: [SOLE_SERVER] };
-  const { node } = buildNode(options, warn, { transparentFailover: true });
+  const options = { ...FORMS.single.defaults, ...checked, id: SOLE_SERVER.id, servers: [SOLE_SERVER] };
+  const { node } = buildNode(options, warn, 'single');
   const { dataDir, storage } = checked;
   if (dataDir === undefined || storage !== undefined) return startOrStop(node);
   return startInDirectory({ ...checked, dataDir }, warn, () => startOrStop(node));

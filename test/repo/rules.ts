@@ -44,6 +44,7 @@ const RANKS: Readonly<Record<string, number>> = {
   archive: 13,
   'zoo-cfg': 13,
   admin: 14,
+  assembly: 14,
   nodejs: 15,
   index: 16,
   worker: 16,

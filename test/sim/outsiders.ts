@@ -1,9 +1,8 @@
 import type { ServerSpec } from '../../src/api/members.ts';
 import type { EnsembleNode } from '../../src/api/node.ts';
 import type { PortableNodeOptions } from '../../src/api/node-options.ts';
-import { LocalNode } from '../../src/node/ensemble-node.ts';
-import { resolveOptions } from '../../src/replica/options.ts';
-import { Replica } from '../../src/replica/replica.ts';
+import { assembleNode } from '../../src/assembly/assemble.ts';
+import type { Replica } from '../../src/replica/replica.ts';
 import type { Sockets } from '../../src/seams/sockets.ts';
 import { fileStorage } from '../../src/storage/file-storage.ts';
 import { SimDisk } from '../../src/testing/disk/disk.ts';
@@ -73,7 +72,7 @@ export class Outsider {
     const { machine, disk, sockets, name } = this.host;
     machine.boot();
     this.fatal = undefined;
-    const options = resolveOptions({
+    const options: PortableNodeOptions = {
       ...this.options,
       transport: tcpTransport({ sockets }),
       storage: fileStorage({ dataDir: OUTSIDE, fs: disk, preAllocSize: 0 }),
@@ -85,8 +84,8 @@ export class Outsider {
         this.sim.note(`outsider ${this.options.id} at ${name}: ${text}`);
       },
       ...more,
-    });
-    this.node = new LocalNode(options, (hooks) => (this.replica = new Replica(options, hooks)));
+    };
+    Object.assign(this, assembleNode(options, { form: 'member' }));
     this.node.on('dataError', ({ code, message }) => this.errors.push(`${code}: ${message}`));
     this.node.on('fatal', (error) => (this.fatal = error));
     this.node.start().catch(() => {});

@@ -4,6 +4,7 @@ import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { brotliDecompressSync } from 'node:zlib';
 import { ZabError } from '../../model/errors.ts';
 import type { SearchTarget } from '../../node/joining/member-search.ts';
+import type { Form } from '../../options/forms.ts';
 import type { Warn } from '../../session/option-rules.ts';
 import { badOption } from '../../session/options.ts';
 import type { ReplicaLink, ToApplication, ToReplica } from '../../thread/link.ts';
@@ -21,8 +22,8 @@ export interface ThreadStart extends SendableOptions {
   readonly logs: boolean;
   /** The destination of audit entries. */
   readonly audit: 'nowhere' | 'log' | 'application';
-  /** Whether the replica is that of an instance in a fleet. */
-  readonly hasAutopilot?: boolean;
+  /** @default 'member' */
+  readonly form?: Form;
   /** If set, the thread runs no replica: it searches for the members of an ensemble, and reports them as `config`. */
   readonly search?: SearchTarget;
 }

@@ -1,11 +1,11 @@
 import type Long from 'long';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
+import { assembleNode } from '../../assembly/assemble.ts';
 import { Op } from '../../model/codes.ts';
-import { LocalNode } from '../../node/ensemble-node.ts';
+import type { LocalNode } from '../../node/ensemble-node.ts';
 import type { Service } from '../../node/service.ts';
-import { resolveOptions } from '../../replica/options.ts';
-import { Replica } from '../../replica/replica.ts';
+import type { Replica } from '../../replica/replica.ts';
 
 /** One server of a test ensemble, across its restarts. */
 export class Member {
@@ -33,7 +33,6 @@ export class Member {
 
   /** Replaces the stopped node by a new one on the same storage. */
   renew(): void {
-    const options = resolveOptions(this.#options);
     // A service, because a test might remove all listeners of the node.
     const observer: Service = {
       open: () => {},
@@ -43,9 +42,8 @@ export class Member {
         this.#changed();
       },
     };
-    const node: LocalNode = new LocalNode(options, (hooks) => (this.#replica = new Replica(options, hooks)), [
-      observer,
-    ]);
+    const { node, replica } = assembleNode(this.#options, { form: 'member', services: [observer] });
+    this.#replica = replica;
     this.#nodes.push(node);
   }
 

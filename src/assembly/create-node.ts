@@ -1,10 +1,8 @@
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { NODE_RULES, warnIfSecretHasNoPort } from '../options/tables.ts';
-import { resolveOptions } from '../replica/options.ts';
-import { Replica } from '../replica/replica.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
-import { LocalNode } from './ensemble-node.ts';
+import { assembleNode } from './assemble.ts';
 
 /**
  * Creates a replica whose transport, storage, clock and random numbers the caller supplies: for runtimes other than
@@ -16,6 +14,5 @@ export function createNode<Procedures = any>(options: PortableNodeOptions): Ense
   const warn = warnerOf(options);
   const checked = checkedOptions(options, NODE_RULES, warn);
   warnIfSecretHasNoPort(checked, warn);
-  const resolved = resolveOptions(checked);
-  return new LocalNode(resolved, (hooks) => new Replica(resolved, hooks));
+  return assembleNode(checked, { form: 'member' }).node;
 }
