@@ -66,6 +66,8 @@ export interface InstanceHost {
   readonly ensembleId?: string;
   /** How long to wait for the directory and the port, in ms. */
   readonly releaseTimeout: number;
+  /** The id for an empty directory, which no other can ever have had. @default a random one */
+  newId?(): number;
   /** Creates the node, which must close `service` when it stops. */
   create(options: InstanceOptions, service: Service): { readonly node: LocalNode; readonly replica: Guided };
 }
@@ -161,7 +163,7 @@ class Instance {
     // If the lock is lost, so is that of the storage, which stops the node.
     await release.repeat(() => this.#file.lock({ waiting, lost: () => {} }), signal);
     const stored = await this.#file.read(name);
-    this.#record = stored ?? { name, id: randomServerId(random) };
+    this.#record = stored ?? { name, id: this.#host.newId?.() ?? randomServerId(random) };
     this.#nextRecord = this.#record;
     this.#isTentative = stored !== undefined;
     this.#encryption.begin(stored);

@@ -14,7 +14,7 @@ const DEFAULT_PORT = 2880;
 const MAX_STABLE_AFTER = 1000;
 
 /** The options of `FleetOptions` that this layer interprets. */
-interface FleetSettings {
+export interface FleetSettings {
   readonly discover: DiscoverySource;
   readonly name?: string;
   readonly voters?: number;

@@ -46,6 +46,8 @@ export interface ClientSetup {
   readonly sockets: Sockets;
   readonly chance: Chance;
   readonly servers: readonly number[];
+  /** What a session connects to by default. @default `servers` */
+  readonly ensemble?: string;
   /** Turns server ids or a name into a connect string. */
   readonly addresses: (servers: readonly number[] | string) => string;
   readonly serverAt: (host: string) => number;
@@ -140,7 +142,7 @@ export class SimClient {
   }
 
   async #connect({
-    servers = this.#setup.servers,
+    servers = this.#setup.ensemble ?? this.#setup.servers,
     chroot = '',
     wire,
     ...options

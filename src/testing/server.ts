@@ -1,27 +1,35 @@
 import type { ServerSpec } from '../api/members.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { type Engine, LocalNode } from '../node/ensemble-node.ts';
+import { type AssembledNode, assembleApplication, assembleNode, assembleReplicaThread } from '../assembly/assemble.ts';
+import type { Engine } from '../node/ensemble-node.ts';
+import type { Service } from '../node/service.ts';
+import type { Form } from '../options/forms.ts';
 import type { ReplicaHooks } from '../replica/hooks.ts';
 import type { Slicing } from '../replica/link-pacer.ts';
-import { type ResolvedOptions, resolveOptions } from '../replica/options.ts';
-import { Replica } from '../replica/replica.ts';
+import type { Replica } from '../replica/replica.ts';
+import type { Clock } from '../seams/clock.ts';
+import type { Logger } from '../seams/logger.ts';
+import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
-import type { Transport } from '../seams/transport.ts';
 import { LISTENER_FAILED } from '../session/listeners.ts';
-import { applicationOptions } from '../thread/application-options.ts';
+import { fileStorage } from '../storage/file-storage.ts';
+import type { ReplicaLink } from '../thread/link.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { asError } from '../util/assert.ts';
-import type { Remains, SimDisk } from './disk/disk.ts';
+import { type Remains, SimDisk } from './disk/disk.ts';
+import type { ProbeFanOut } from './probes/fan-out.ts';
 import type { Probe } from './probes/probe.ts';
-import { type Tapped, tapHooks, tapStorage, tapTransport } from './probes/taps.ts';
-import { portEvent } from './probes/wire-events.ts';
+import { type Tapped, tapHooks, tapStorage } from './probes/taps.ts';
+import { portEvent, tapPortSockets } from './probes/wire-events.ts';
 import { type Program, programTools } from './program.ts';
-import type { SlowWalk } from './slow-walk.ts';
-import { type Delay, inTwoThreads } from './threads.ts';
+import type { ProcessParts, SharedOptions, SimulationOptions } from './simulation-options.ts';
+import { SlowWalk } from './slow-walk.ts';
+import { type Delay, openThread } from './threads.ts';
 import type { Chance } from './time/chance.ts';
 import type { Machine } from './time/machine.ts';
 
+export const DATA_DIR = '/data';
 /** Bytes that an application may leave unread before it gets a new tree: few, so that this happens. */
 const MAX_UNREAD = 262_144;
 /** The slices of a synchronisation with pauses: two or three small transactions. */
@@ -31,53 +39,71 @@ const SLICE_BYTES = 500;
 export const REPLICAS = new WeakMap<Machine, Replica>();
 
 /** What a simulation gives to each of its servers. */
-export interface ServerSetup {
+export interface ServerSetup extends Pick<Tapped, 'idOfHost' | 'filter' | 'voteFilter'> {
   readonly spec: ServerSpec;
   readonly machine: Machine;
-  readonly disk: SimDisk;
-  readonly tapped: Tapped;
+  readonly sockets: Sockets;
   readonly chance: Chance;
-  /** All options of the node except the simulated parts. */
-  readonly options: Omit<PortableNodeOptions, 'id' | 'transport' | 'storage' | 'clock' | 'random' | 'logger'>;
-  readonly transport: () => Transport;
-  readonly storage: () => Storage;
-  readonly walk: () => SlowWalk;
-  readonly syncPause?: number;
-  /** When messages between application and replica arrive; null if they share a thread. */
-  readonly threadDelay: Delay | null;
-  /** Sees what the node shows if its replica has a thread of its own, and `tapped` sees the replica. */
-  readonly applicationProbe: Probe;
+  readonly probes: ProbeFanOut;
+  readonly simulation: SimulationOptions;
+  readonly shared: SharedOptions;
+}
+
+/** What a form of server adds to its node. */
+interface Wiring {
+  readonly form: Form;
+  /** The services of the application's thread, and those of the replica's. */
+  readonly services?: readonly Service[];
+  readonly replicaServices?: readonly Service[];
+  /** The clock of an application whose replica has its own thread. @default the machine's */
+  readonly applicationClock?: Clock;
 }
 
 /** A server of a simulated ensemble: the process that hosts a node, on a machine with a disk. */
-export class SimServer {
+export abstract class SimServer {
   readonly id: number;
   readonly setup: ServerSetup;
   readonly machine: Machine;
   readonly disk: SimDisk;
-  /** The node of the running process; null while the server is down. */
+  /** They run with each node, as soon as the application has it. */
+  readonly programs: ((program: Program) => void)[] = [];
+  /** An instance of a fleet is `starting` until its application has the node. */
+  state: 'down' | 'starting' | 'running' = 'down';
+  /** Whether its process has been told to shut down. */
+  isLeaving = false;
+  /** The node of the running process; null while there is none. */
   node: EnsembleNode | null = null;
-  /** The membership that an operator wrote into the options, replacing the initial one. */
-  operatorMembers: Pick<PortableNodeOptions, 'servers' | 'configVersion'> | undefined;
   /** The error that ended the last node; null if there was none. */
   error: Error | null = null;
-  readonly #programs: ((program: Program) => void)[] = [];
-  #transport: Transport | null = null;
-  #storage: Storage | null = null;
+  protected readonly tapped: Tapped;
+  protected readonly parts: ProcessParts;
+  protected storage!: Storage;
+  readonly #threadChance: Chance;
   #engine: Engine | null = null;
   #boots = 0;
 
   constructor(setup: ServerSetup) {
+    const { spec, machine, sockets, chance, probes, simulation } = setup;
+    const { id } = spec;
+    const [min, max] = simulation.diskLatency ?? [0.05, 1];
     this.setup = setup;
-    this.id = setup.spec.id;
-    this.machine = setup.machine;
-    this.disk = setup.disk;
+    this.id = id;
+    this.machine = machine;
+    this.disk = new SimDisk(machine, chance.fork('disk'));
+    this.disk.latency = { cached: [min / 10, min], durable: [min, max] };
+    this.tapped = { ...setup, id, kernel: machine.kernel, probe: this.hasThread ? probes.sides.replica : probes };
+    this.parts = { id, clock: machine.clock, sockets, fs: this.disk, chance: chance.fork('parts') };
+    this.#threadChance = chance.fork('threads');
+  }
+
+  get hasThread(): boolean {
+    return this.setup.simulation.threadLatency !== undefined;
   }
 
   /** Runs `program` in this server's process: immediately if it is up, and again after each restart. */
   install(program: (program: Program) => void): void {
-    this.#programs.push(program);
-    if (this.node !== null) program(this.#program(this.node));
+    this.programs.push(program);
+    if (this.state === 'running') program(this.#program());
   }
 
   /** The tree that the node shows; null while the node is down. */
@@ -85,85 +111,29 @@ export class SimServer {
     return this.node === null ? null : this.#engine!.tree;
   }
 
-  /** Starts a process with a node. */
-  boot(): void {
-    if (this.machine.up) return;
-    const { tapped } = this.setup;
-    this.machine.boot();
-    tapped.kernel.note(this.id, 'process starts');
-    this.#transport = tapTransport(this.setup.transport(), tapped);
-    this.#storage = tapStorage(this.setup.storage(), tapped, this.setup.walk());
-    this.startNode();
-  }
-
-  /**
-   * Starts a node in the running process: at its start, and again after only the node was stopped.
-   */
-  startNode(): void {
-    const { tapped, chance, options } = this.setup;
-    const { machine } = this;
-    if (!machine.up || this.node !== null) return;
-    tapped.probe.booted(this.id);
+  /** Starts a node, and first a process if none is running. */
+  start(): void {
+    if (!this.machine.up) {
+      this.machine.boot();
+      this.tapped.kernel.note(this.id, 'process starts');
+      this.createSeams();
+    }
+    this.tapped.probe.booted(this.id);
     this.error = null;
-    const resolved = resolveOptions({
-      ...options,
-      ...this.operatorMembers,
-      id: this.id,
-      transport: this.#transport!,
-      storage: this.#storage!,
-      clock: machine.clock,
-      random: chance.fork(`life ${++this.#boots}`),
-      logger: (level, message, fields = {}) => {
-        const event = portEvent(message);
-        if (event !== null) tapped.probe.did(this.id, event);
-        if (level !== 'debug') tapped.kernel.note(this.id, () => `${level}: ${message}${describeFields(fields)}`);
-        if (message === LISTENER_FAILED) tapped.kernel.fail(asError(fields.error));
-      },
-    });
-    const node = this.#newNode(resolved);
-    this.node = node;
-    const ended = (error: Error | null): void => {
-      if (this.node !== node) return;
-      this.node = null;
-      this.error = error;
-      tapped.kernel.note(this.id, error === null ? 'node has stopped' : `node has failed: ${error.message}`);
-      tapped.probe.stopped(this.id, error);
-    };
-    node.closed.then(
-      () => ended(null),
-      (error: Error) => ended(error),
+    this.isLeaving = false;
+    this.startNode(this.setup.chance.fork(`life ${++this.#boots}`));
+  }
+
+  stop(): Promise<void> {
+    return this.end((node) => node.stop());
+  }
+
+  /** The signal is an event of the process, so it waits for the end of a pause. */
+  shutdown(options: { readonly timeout?: number }): Promise<void> {
+    this.isLeaving = true;
+    return new Promise((resolve) =>
+      this.machine.after(0, 'signal', () => resolve(this.end((node) => node.shutdown(options)))),
     );
-    // `closed` reports a failed start too.
-    node.start().catch(() => {});
-    for (const program of this.#programs) program(this.#program(node));
-  }
-
-  #newNode(resolved: ResolvedOptions): LocalNode {
-    const { tapped, threadDelay, applicationProbe } = this.setup;
-    const tap = (newEngine: (hooks: ReplicaHooks) => Engine, probe: Probe) => (hooks: ReplicaHooks) => {
-      const engine: Engine = newEngine(tapHooks(hooks, { ...tapped, probe }, () => engine));
-      return engine;
-    };
-    const kept = (newEngine: (hooks: ReplicaHooks) => Engine) => (hooks: ReplicaHooks) => {
-      this.#engine = newEngine(hooks);
-      return this.#engine;
-    };
-    const replica = tap((hooks) => {
-      const made = new Replica(resolved, hooks, this.#slicing());
-      REPLICAS.set(this.machine, made);
-      return made;
-    }, tapped.probe);
-    if (threadDelay === null) return new LocalNode(resolved, kept(replica));
-    const remote = inTwoThreads(resolved, { engine: replica, delay: threadDelay, maxUnread: MAX_UNREAD });
-    return new LocalNode(applicationOptions(resolved), kept(tap(remote, applicationProbe)));
-  }
-
-  #slicing(): Slicing | undefined {
-    const { syncPause = 0 } = this.setup;
-    if (syncPause === 0) return undefined;
-    const { clock } = this.machine;
-    const chance = this.setup.chance.fork(`slices ${this.#boots}`);
-    return { bytes: SLICE_BYTES, later: (next) => void clock.setTimer((syncPause * chance.below(1000)) / 1000, next) };
   }
 
   /**
@@ -171,18 +141,111 @@ export class SimServer {
    * data that was not synced to disk may be lost, except what `remains`.
    */
   crash(how: 'process' | 'power', remains?: Remains): void {
-    if (!this.machine.up) return;
-    const { tapped } = this.setup;
-    tapped.kernel.note(this.id, how === 'power' ? 'loses power' : 'process is killed');
-    const ran = this.node !== null;
+    const { kernel, probe } = this.tapped;
+    const ran = this.state !== 'down';
+    kernel.note(this.id, how === 'power' ? 'loses power' : 'process is killed');
+    this.state = 'down';
     this.node = null;
     this.machine.kill();
     this.disk.crash(how, remains);
-    if (ran) tapped.probe.died(this.id);
+    if (ran) probe.died(this.id);
   }
 
-  #program(node: EnsembleNode): Program {
-    return { server: this.id, node, ...programTools(this.machine, this.setup.chance.fork(`program ${this.#boots}`)) };
+  /** Creates what all nodes of one process share. */
+  protected createSeams(): void {
+    const { storage, preAllocSize = 65536, logSizeLimit = 65536, snapshotPause = 0 } = this.setup.simulation;
+    this.storage = tapStorage(
+      storage?.(this.parts) ?? fileStorage({ dataDir: DATA_DIR, fs: this.disk, preAllocSize, logSizeLimit }),
+      this.tapped,
+      new SlowWalk(this.machine.clock, this.setup.chance.fork('walk'), snapshotPause),
+    );
+  }
+
+  protected abstract startNode(random: Chance): void;
+
+  protected end(how: (node: EnsembleNode) => Promise<void>): Promise<void> {
+    return this.node === null ? Promise.resolve() : how(this.node);
+  }
+
+  /** Creates the node behind the taps. */
+  protected assemble(own: Omit<PortableNodeOptions, 'storage' | 'clock'>, wiring: Wiring): AssembledNode {
+    const { id, machine, storage, tapped } = this;
+    const { sockets, probes } = this.setup;
+    const { form, services = [], replicaServices = [], applicationClock: clock = machine.clock } = wiring;
+    const options: PortableNodeOptions = {
+      ...own,
+      storage,
+      clock: machine.clock,
+      logger: (...line) => this.log(...line),
+      sockets: tapPortSockets(sockets, (event) => probes.did(id, event)),
+    };
+    const tap = (probe: Probe) => (hooks: ReplicaHooks, engine: () => Engine) =>
+      tapHooks(hooks, { ...tapped, probe }, engine);
+    const replica = { form, tap: tap(tapped.probe), slicing: this.#slicing(), services: replicaServices };
+    const open = (): ReplicaLink =>
+      openThread(this.#threadDelay(clock), (link) =>
+        REPLICAS.set(machine, assembleReplicaThread(options, { ...replica, link, maxUnread: MAX_UNREAD })),
+      );
+    const built = this.hasThread
+      ? assembleApplication({ ...options, clock }, { form, services, open, tap: tap(probes.sides.application) })
+      : assembleNode(options, { ...replica, services: [...replicaServices, ...services] });
+    if (!this.hasThread) REPLICAS.set(machine, built.replica as Replica);
+    // A shutdown calls it too, and is checked like any other time until then.
+    const stop = built.node.stop.bind(built.node);
+    built.node.stop = () => {
+      if (this.node === built.node) probes.stopping(id);
+      return stop();
+    };
+    this.node = built.node;
+    this.#engine = built.replica;
+    return built;
+  }
+
+  /** Hands the node to the programs. */
+  protected run(node: EnsembleNode): void {
+    const ended = (error: Error | null): void => void (this.node === node && this.ended(error));
+    this.state = 'running';
+    node.closed.then(() => ended(null), ended);
+    // `closed` reports a failed start too.
+    node.start().catch(() => {});
+    for (const program of this.programs) program(this.#program());
+  }
+
+  protected ended(error: Error | null): void {
+    this.state = 'down';
+    this.node = null;
+    this.error = error;
+    this.tapped.kernel.note(this.id, error === null ? 'node has stopped' : `node has failed: ${error.message}`);
+    this.tapped.probe.stopped(this.id, error);
+  }
+
+  protected log(...[level, message, fields = {}]: Parameters<Logger>): void {
+    const { kernel, probe } = this.tapped;
+    const event = portEvent(message);
+    if (event !== null) probe.did(this.id, event);
+    if (level !== 'debug') kernel.note(this.id, () => `${level}: ${message}${describeFields(fields)}`);
+    if (message === LISTENER_FAILED) kernel.fail(asError(fields.error));
+  }
+
+  #threadDelay(application: Clock): Delay {
+    const [min, max] = this.setup.simulation.threadLatency!;
+    return (deliver, to) => {
+      const clock = to === 'application' ? application : this.machine.clock;
+      clock.setTimer(min + ((max - min) * this.#threadChance.below(1000)) / 1000, deliver);
+    };
+  }
+
+  #slicing(): Slicing | undefined {
+    const { syncPause = 0 } = this.setup.simulation;
+    if (syncPause === 0) return undefined;
+    const { clock } = this.machine;
+    const chance = this.setup.chance.fork(`slices ${this.#boots}`);
+    return { bytes: SLICE_BYTES, later: (next) => void clock.setTimer((syncPause * chance.below(1000)) / 1000, next) };
+  }
+
+  #program(): Program {
+    const tools = programTools(this.machine, this.setup.chance.fork(`program ${this.#boots}`));
+    return { server: this.id, node: this.node!, ...tools };
   }
 }
 

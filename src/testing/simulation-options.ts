@@ -1,13 +1,14 @@
 import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
+import { ZabError } from '../model/errors.ts';
 import { NODE_RULES } from '../options/tables.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
-import { boolean, checkedOnUse, checkedOptions, type OptionRules, warnerOf } from '../session/option-rules.ts';
+import { boolean, checkedOnUse, checkedOptions, fields, type OptionRules, warnerOf } from '../session/option-rules.ts';
 import type { Chance } from './time/chance.ts';
 import { warnOnce } from './warn-once.ts';
 
@@ -37,7 +38,14 @@ export type SimulatedServer = Pick<ServerSpec, 'id' | 'role' | 'weight' | 'group
 export interface SimulationOptions {
   /** Determines all randomness in the run: an integer from 0 to 2^53 - 1. */
   readonly seed: number;
-  /** The number of participants, or a list of all servers. @default 3 */
+  /**
+   * Starts the servers as a fleet, as `createEnsembleNode` does with `discover`: with its defaults, its founding and its
+   * autopilot. An instance's id is its number in the simulation.
+   *
+   * @default false, which means static members
+   */
+  readonly fleet?: boolean | { readonly voters?: number; readonly replaceAfter?: number };
+  /** The number of participants, or of a fleet's instances, or a list of all servers. @default 3 */
   readonly servers?: number | readonly SimulatedServer[];
   /** The number of observers, added after the participants. @default 0 */
   readonly observers?: number;
@@ -119,8 +127,11 @@ export interface PartitionOptions {
   readonly oneWay?: boolean;
 }
 
+const FLEET_RULE = fields({ voters: checkedOnUse, replaceAfter: checkedOnUse });
+
 const RULES: OptionRules<SimulationOptions> = {
   seed: checkedOnUse,
+  fleet: (value, ...rest) => (typeof value === 'object' ? FLEET_RULE : boolean)(value, ...rest),
   servers: checkedOnUse,
   observers: checkedOnUse,
   ensemble: checkedOnUse,
@@ -138,9 +149,17 @@ const RULES: OptionRules<SimulationOptions> = {
   simulateGlobals: boolean,
 };
 
-/** Warns of a misspelt option, with which a run would test something else. */
+/** Warns of a misspelt option and refuses one without effect, with which a run would test something else. */
 export function checkSimulationOptions(options: SimulationOptions): void {
-  checkedOptions(options, RULES, warnOnce);
+  const { fleet, servers = 3, observers, transport } = checkedOptions(options, RULES, warnOnce);
+  if (!fleet) return;
+  const refuse = (option: string, why: string): never => {
+    throw new ZabError('BAD_OPTIONS', `option ${option}: not available with fleet: ${why}`);
+  };
+  if (transport !== undefined) refuse('transport', 'the instances connect over TCP');
+  if (observers) refuse('observers', 'count them in servers');
+  if (typeof servers !== 'number' && servers.some(({ role, weight, group }) => (role ?? weight ?? group) !== undefined))
+    refuse('servers with a role, weight or group', 'the autopilot determines the members');
 }
 
 /** The checked options of every node, with the defaults of a simulation. */

@@ -4,24 +4,23 @@ import type { Session, SessionOptions } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
-import { fileStorage } from '../storage/file-storage.ts';
-import { tcpTransport } from '../transport/tcp.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { asError } from '../util/assert.ts';
 import { awaitable } from './awaitable.ts';
 import { Checks } from './checks/all.ts';
 import { Holds } from './checks/holds.ts';
 import { type ClientOptions, SimClient } from './client.ts';
-import { type Remains, SimDisk } from './disk/disk.ts';
+import type { Remains, SimDisk } from './disk/disk.ts';
+import { FLEETS, SimFleet } from './fleet/fleet.ts';
+import type { SimInstance } from './fleet/instance.ts';
 import { SimNetwork } from './network/network.ts';
 import { DurableEnds } from './probes/durable.ts';
 import { ProbeFanOut } from './probes/fan-out.ts';
 import { type Probe, Violation } from './probes/probe.ts';
 import type { SendFilter, VoteFilter } from './probes/taps.ts';
-import { tapPortSockets } from './probes/wire-events.ts';
 import type { Program } from './program.ts';
 import { Scopes } from './scopes/scopes.ts';
-import { SimServer } from './server.ts';
+import type { ServerSetup, SimServer } from './server.ts';
 import {
   checkSimulationOptions,
   ENSEMBLE_NAME,
@@ -33,8 +32,7 @@ import {
   specOf,
   specsOf,
 } from './simulation-options.ts';
-import { SlowWalk } from './slow-walk.ts';
-import type { Delay } from './threads.ts';
+import { StaticMember } from './static-member.ts';
 import { Chance } from './time/chance.ts';
 import { Kernel } from './time/kernel.ts';
 import { Machine } from './time/machine.ts';
@@ -61,11 +59,9 @@ export class Simulation implements Disposable {
   readonly seed: number;
   readonly kernel: Kernel;
   readonly network: SimNetwork;
-  /** The ids of all servers: the initial ones with participants first, then those that were added. */
-  readonly servers: readonly number[];
-  /** The ids of the initial participants. */
+  /** The ids of the initial participants, or of all initial instances of a fleet. */
   readonly participants: readonly number[];
-  /** All servers with their addresses. */
+  /** All servers with their addresses. In a fleet only `id` and `host` apply. */
   readonly specs: readonly ServerSpec[];
   readonly #options: SimulationOptions;
   /**
@@ -79,6 +75,10 @@ export class Simulation implements Disposable {
   /** The end of each server's durable history. */
   readonly durable = new DurableEnds();
   readonly #servers = new Map<number, SimServer>();
+  #ids: number[] = [];
+  readonly #fleet: SimFleet | null;
+  /** The programs that every server runs, including one that is added. */
+  readonly #programs: ((program: Program) => void)[] = [];
   readonly #clients = new Map<string, SimClient>();
   readonly #root: Chance;
   /** The machine of {@link clock}. */
@@ -106,78 +106,88 @@ export class Simulation implements Disposable {
     this.chance = root.fork('caller');
     const specs = specsOf(options);
     this.specs = specs;
-    this.servers = specs.map((spec) => spec.id);
     this.participants = specs.filter((spec) => spec.role !== 'observer').map((spec) => spec.id);
     this.#own = new Machine(this.kernel, 0);
     this.clock = this.#own.clock;
     this.network = new SimNetwork(this.kernel, root.fork('network'));
     const [min, max] = options.latency ?? [0.1, 2];
     this.network.latency = { min, max };
-    this.checks = new Checks(specs, (violation) => this.kernel.fail(violation));
+    this.checks = new Checks(options.fleet ? [] : specs, (violation) => this.kernel.fail(violation));
     this.#holds = new Holds(this.kernel);
     this.#probes = new ProbeFanOut([this.checks, this.durable, this.#holds]);
     this.tickTime = this.#ensemble.tickTime ?? 2000;
-    for (const spec of specs) this.#servers.set(spec.id, this.#newServer(spec, [...specs]));
-    this.network.alias(ENSEMBLE_NAME, this.servers);
+    const { network, checks } = this;
+    const provision = (id = this.#nextId): SimInstance => this.#provision({ id }) as SimInstance;
+    this.#fleet = options.fleet ? new SimFleet(options, { network, checks, provision }) : null;
+    if (this.#fleet !== null) FLEETS.set(this, this.#fleet);
+    for (const spec of specs) this.#add(spec, [...specs]);
     this.#scopes = new Scopes(this.kernel, root.fork('scopes'), options.simulateGlobals ?? false);
   }
 
   /**
-   * Starts a new server that knows the existing ones but is not a member. It follows without a vote until a
-   * reconfiguration adds the returned spec. Requires `reconfigEnabled` in the ensemble's options.
+   * The ids of all servers: the initial ones with participants first, then those that were added. In a fleet, read it
+   * again after time has passed, because deployments replace instances.
    */
-  addServer(server: SimulatedServer): ServerSpec {
+  get servers(): readonly number[] {
+    return this.#ids;
+  }
+
+  /**
+   * Starts a new server with an empty disk, by default with the next id. It joins a fleet by itself. Beside static
+   * members it follows without a vote until a reconfiguration adds the returned spec, which requires `reconfigEnabled`.
+   */
+  addServer(server: SimulatedServer = { id: this.#nextId }): ServerSpec {
+    const { id, setup } = this.#provision(server);
+    this.restart(id);
+    return setup.spec;
+  }
+
+  /** Deletes an instance of a fleet with its disk. If its process is running, that is killed first. */
+  removeServer(id: number): void {
+    if (this.#fleet === null) throw new RangeError('only a fleet can lose a server for good: set the option fleet');
+    this.crash(this.#present(id).id);
+    this.kernel.note(id, 'is deleted with its disk');
+    this.#fleet.remove(id);
+    this.#ids = this.#ids.filter((other) => other !== id);
+    this.network.alias(ENSEMBLE_NAME, this.#ids);
+  }
+
+  get #nextId(): number {
+    return Math.max(0, ...this.#servers.keys()) + 1;
+  }
+
+  #provision(server: SimulatedServer): SimServer {
     if (this.#servers.has(server.id)) throw new RangeError(`server ${server.id} already exists`);
     const spec = specOf(server);
     // As an observer it cannot found an ensemble of its own.
-    const others = this.specs.map((other) => ({ ...other }));
-    this.#servers.set(spec.id, this.#newServer(spec, [...others, { ...spec, role: 'observer' }]));
-    (this.servers as number[]).push(spec.id);
+    const added = this.#add(spec, [...this.specs.map((other) => ({ ...other })), { ...spec, role: 'observer' }]);
     (this.specs as ServerSpec[]).push(spec);
-    this.restart(spec.id);
-    return spec;
+    return added;
   }
 
-  #newServer(spec: ServerSpec, servers: readonly ServerSpec[]): SimServer {
-    const { kernel } = this;
-    const options = this.#options;
+  #add(spec: ServerSpec, members: readonly ServerSpec[]): SimServer {
     const chance = this.#root.fork(`server ${spec.id}`);
     const machine = this.#newMachine(spec.id, chance);
-    const disk = new SimDisk(machine, chance.fork('disk'));
-    const [min, max] = options.diskLatency ?? [0.05, 1];
-    disk.latency = { cached: [min / 10, min], durable: [min, max] };
-    const sockets = this.network.attach(machine, spec.host);
-    const { preAllocSize = 65536, logSizeLimit = 65536, transport, storage } = options;
-    const { sides } = this.#probes;
-    const parts = { id: spec.id, clock: machine.clock, sockets, fs: disk, chance: chance.fork('parts') };
-    return new SimServer({
+    const setup: ServerSetup = {
       spec,
       machine,
-      disk,
       chance,
-      tapped: {
-        id: spec.id,
-        kernel,
-        probe: options.threadLatency === undefined ? this.#probes : sides.replica,
-        idOfHost: (host) => this.network.serverAt(host),
-        filter: () => this.#filter,
-        voteFilter: () => this.#voteFilter,
-      },
-      options: {
-        ...this.#ensemble,
-        servers,
-        sockets: tapPortSockets(sockets, (event) => this.#probes.did(spec.id, event)),
-      },
-      transport: () => transport?.(parts) ?? tcpTransport({ sockets }),
-      storage: () => storage?.(parts) ?? fileStorage({ dataDir: '/data', fs: disk, preAllocSize, logSizeLimit }),
-      walk: () => new SlowWalk(machine.clock, chance.fork('walk'), options.snapshotPause ?? 0),
-      syncPause: options.syncPause,
-      applicationProbe: sides.application,
-      threadDelay:
-        options.threadLatency === undefined
-          ? null
-          : this.#threadDelay(machine, chance.fork('threads'), options.threadLatency),
-    });
+      sockets: this.network.attach(machine, spec.host),
+      probes: this.#probes,
+      simulation: this.#options,
+      shared: this.#ensemble,
+      idOfHost: this.#fleet === null ? (host) => this.network.serverAt(host) : null,
+      filter: () => this.#filter,
+      voteFilter: () => this.#voteFilter,
+    };
+    const server = this.#fleet?.add(setup) ?? new StaticMember(setup, members);
+    server.programs.push(...this.#programs);
+    this.#servers.set(spec.id, server);
+    // A loop that replaces the instances of a fleet must not reach the new ones.
+    if (this.#fleet !== null) this.#ids = [...this.#ids];
+    this.#ids.push(spec.id);
+    this.network.alias(ENSEMBLE_NAME, this.#ids);
+    return server;
   }
 
   /**
@@ -189,10 +199,6 @@ export class Simulation implements Disposable {
     if (this.#options.simulateGlobals) machine.jumpWall(this.now - machine.clock.now());
     this.#holds.observe(machine);
     return machine;
-  }
-
-  #threadDelay({ clock }: Machine, chance: Chance, [min, max]: readonly [number, number]): Delay {
-    return (deliver) => void clock.setTimer(min + ((max - min) * chance.below(1000)) / 1000, deliver);
   }
 
   // ---- inspection ----
@@ -233,9 +239,9 @@ export class Simulation implements Disposable {
 
   /** The node of the running process. Throws if the server is down. */
   node(id: number): EnsembleNode {
-    const server = this.#server(id);
+    const server = this.#present(id);
     if (server.node === null)
-      throw new Error(`server ${id} is down${server.error === null ? '' : `: ${server.error.message}`}`);
+      throw new Error(`server ${id} is ${server.state}${server.error === null ? '' : `: ${server.error.message}`}`);
     return awaitable(server.node, this.kernel, server.machine);
   }
 
@@ -256,11 +262,12 @@ export class Simulation implements Disposable {
 
   /** The role, state and last zxid of every server, as text. */
   states(): string {
-    const stateOf = ({ id, node, error, tree }: SimServer): string => {
-      if (node === null || tree === null) return `server ${id} is down${error === null ? '' : ` (${error.message})`}`;
+    const stateOf = ({ id, state, node, error, tree }: SimServer): string => {
+      if (node === null || tree === null)
+        return `server ${id} is ${state}${error === null ? '' : ` (${error.message})`}`;
       return `server ${id} is ${node.role}${node.serving ? ', serving' : ''} at ${formatZxid(tree.lastZxid)}`;
     };
-    return [...this.#servers.values()].map(stateOf).join('; ');
+    return this.#ids.map((id) => stateOf(this.#server(id))).join('; ');
   }
 
   /** The tree that a server shows. Throws if its node is down. */
@@ -293,7 +300,13 @@ export class Simulation implements Disposable {
    * `within` simulated ms.
    */
   async start(within = this.#settleTimeout): Promise<void> {
-    for (const server of this.#servers.values()) this.restart(server.id);
+    const voters = this.#fleet?.ensembleId === undefined ? this.#fleet?.settings.voters : 0;
+    if (this.#ids.length < (voters ?? 0))
+      throw new ZabError(
+        'BAD_OPTIONS',
+        `option servers: a new fleet needs as many as fleet.voters, which is ${voters}`,
+      );
+    for (const id of this.#ids) this.restart(id);
     await this.settled(within);
   }
 
@@ -305,7 +318,8 @@ export class Simulation implements Disposable {
     const isSettled = (): boolean => {
       const { leader } = this;
       return [...this.#servers.values()].every(
-        ({ id, node }) => node === null || (leader !== undefined && this.serves(id, leader)),
+        ({ id, state, isLeaving }) =>
+          state === 'down' || (state === 'running' && !isLeaving && leader !== undefined && this.serves(id, leader)),
       );
     };
     await this.kernel.until(
@@ -376,12 +390,16 @@ export class Simulation implements Disposable {
     if (this.network.serverAt(called) !== 0) throw new RangeError(`another machine already has the name ${called}`);
     const chance = this.#root.fork(`client ${number}`);
     const machine = this.#newMachine(FIRST_CLIENT + number - 1, chance);
+    const servers = (): readonly number[] => this.#ids;
     const client = new SimClient({
       name: called,
       machine,
       sockets: this.network.attach(machine, called),
       chance,
-      servers: this.servers,
+      get servers() {
+        return servers();
+      },
+      ensemble: this.#fleet === null ? undefined : ENSEMBLE_NAME,
       addresses: (servers) => this.#addresses(servers),
       serverAt: (host) => this.network.serverAt(host),
       did: (event) => this.#probes.did(machine.id, event),
@@ -408,14 +426,23 @@ export class Simulation implements Disposable {
 
   // ---- processes ----
 
+  /** Runs a program on every server, including those that are added later. */
+  spawn(program: (program: Program) => unknown): void;
   /**
    * Runs a program in a server's process: immediately if the server is up, and again with each node that starts there.
-   * The node might not be serving yet; `await program.node.start()` waits for that. The program ends with its process.
-   * If it throws, the simulation fails, unless the error only says that its node has stopped.
+   * The program ends with its process. If it throws, the simulation fails, unless the error only says that its node has
+   * stopped.
+   *
+   * In a fleet it begins when `createEnsembleNode` would resolve, and an instance that a fault starts in place of this
+   * one runs it too. The node of a static member might not be serving yet; `await program.node.start()` waits for that.
    */
-  spawn(id: number, program: (program: Program) => unknown): void {
-    const server = this.#server(id);
-    server.install((context) => void this.#scopes.program(server.machine, () => this.#begin(context, program)));
+  spawn(id: number, program: (program: Program) => unknown): void;
+  spawn(target: number | ((program: Program) => unknown), own?: (program: Program) => unknown): void {
+    const isShared = typeof target === 'function';
+    const run = (context: Program): void =>
+      void this.#scopes.program(this.machine(context.server), () => this.#begin(context, isShared ? target : own!));
+    if (isShared) this.#programs.push(run);
+    for (const id of isShared ? this.#ids : [target]) this.#present(id).install(run);
   }
 
   async #begin(context: Program, program: (program: Program) => unknown): Promise<void> {
@@ -458,11 +485,25 @@ export class Simulation implements Disposable {
    */
   async stop(id: number, options: { node?: boolean } = {}): Promise<void> {
     const server = this.#server(id);
-    if (server.node !== null) {
-      this.#probes.stopping(id);
-      await this.node(id).stop();
-    }
+    if (server.state !== 'down') await this.#end(server, () => server.stop());
     if (!options.node) this.crash(id);
+  }
+
+  /**
+   * Does what an application does on SIGTERM: awaits `node.shutdown(options)` and exits. A paused process begins when it
+   * wakes. Rejects with {@link ProcessDied} if the process is killed first.
+   */
+  async shutdown(id: number, options: { timeout?: number } = {}): Promise<void> {
+    const server = this.#present(id);
+    if (server.state !== 'down') {
+      this.kernel.note(id, 'gets SIGTERM');
+      await this.#end(server, () => server.shutdown(options));
+    }
+    this.crash(id);
+  }
+
+  #end({ machine }: SimServer, end: () => Promise<void>): Promise<void> {
+    return awaitable({ end }, this.kernel, machine).end();
   }
 
   /**
@@ -472,10 +513,10 @@ export class Simulation implements Disposable {
   restart(id: number, options: { node?: boolean } = {}): void {
     const client = this.#clientAt(id);
     if (client !== undefined) return client.restart();
-    const server = this.#server(id);
-    if (server.node !== null) return;
+    const server = this.#present(id);
+    if (server.state !== 'down') return;
     if (server.error !== null && !options.node) this.crash(id);
-    this.#scopes.boot(server.machine, () => (server.machine.up ? server.startNode() : server.boot()));
+    this.#scopes.boot(server.machine, () => server.start());
   }
 
   /**
@@ -484,9 +525,10 @@ export class Simulation implements Disposable {
    */
   guide(id: number, { version, servers }: Members): void {
     const server = this.#server(id);
+    if (!(server instanceof StaticMember)) throw new RangeError('the instances of a fleet find the members themselves');
     const isMember = servers.some((member) => member.id === id);
     // An older version than the ensemble's, so that the server adopts the ensemble's.
-    server.operatorMembers = isMember
+    server.members = isMember
       ? { servers, configVersion: version }
       : { servers: [...servers, { ...server.setup.spec, role: 'observer' }], configVersion: version.sub(1) };
     this.kernel.note(id, 'gets the current membership from its operator');
@@ -577,6 +619,13 @@ export class Simulation implements Disposable {
   /** Calls `close()`. */
   [Symbol.dispose](): void {
     this.close();
+  }
+
+  /** A server that has not been deleted. */
+  #present(id: number): SimServer {
+    const server = this.#server(id);
+    if (this.#ids.includes(id)) return server;
+    throw new RangeError(`server ${id} has been deleted, as by a deployment; sim.servers is now ${this.servers}`);
   }
 
   #server(id: number): SimServer {

@@ -1,11 +1,8 @@
 import { expect } from 'vitest';
+import { assembleApplication, assembleReplicaThread } from '../../src/assembly/assemble.ts';
 import type { EnsembleNode, Logger, PortableNodeOptions, ServerSpec, Storage, Transport } from '../../src/index.ts';
 import { createNode, MemoryNetwork, memoryStorage, systemClock, systemRandom } from '../../src/index.ts';
-import { LocalNode } from '../../src/node/ensemble-node.ts';
-import { resolveOptions } from '../../src/replica/options.ts';
-import { Replica } from '../../src/replica/replica.ts';
-import { inTwoThreads } from '../../src/testing/threads.ts';
-import { applicationOptions } from '../../src/thread/application-options.ts';
+import { openThread } from '../../src/testing/threads.ts';
 import { contents, eventually, Writer, within } from './client.ts';
 
 export interface RigOptions extends Partial<PortableNodeOptions> {
@@ -168,12 +165,9 @@ export class Rig {
 export const making = { threads: false };
 
 function threadedNode(options: PortableNodeOptions): EnsembleNode {
-  const resolved = resolveOptions(options);
-  const engine = inTwoThreads(resolved, {
-    engine: (hooks) => new Replica(resolved, hooks),
-    delay: options.clock.defer,
-  });
-  return new LocalNode(applicationOptions(resolved), engine);
+  const form = 'member';
+  const open = () => openThread(options.clock.defer, (link) => assembleReplicaThread(options, { form, link }));
+  return assembleApplication(options, { form, open }).node;
 }
 
 function memoryServers(voters: number, observers = 0): ServerSpec[] {

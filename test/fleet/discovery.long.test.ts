@@ -1,25 +1,26 @@
 import { expect, test } from 'vitest';
 import type { Sockets } from '../../src/seams/sockets.ts';
-import { type SimInstance, World } from '../sim/fleet/world.ts';
+import type { SimInstance } from '../../src/testing/fleet/instance.ts';
+import { FleetRig } from './fleet-rig.ts';
 
 /* How instances find each other and their own addresses, in simulated time. */
 
-async function started(size: number, seed = 1, prepare = (_instance: SimInstance): void => {}): Promise<World> {
-  const world = new World({ seed, voters: 3, writes: true });
-  const instances = Array.from({ length: size }, () => world.add());
+async function started(size: number, seed = 1, prepare = (_instance: SimInstance): void => {}): Promise<FleetRig> {
+  const rig = new FleetRig({ seed, voters: 3, writes: true });
+  const instances = Array.from({ length: size }, () => rig.add());
   instances.forEach(prepare);
-  for (const instance of instances) world.boot(instance);
-  await world.settle();
-  return world;
+  for (const instance of instances) rig.boot(instance);
+  await rig.settle();
+  return rig;
 }
 
-const until = (world: World, condition: () => boolean, within = 60_000) =>
-  world.kernel.until(condition, within, () => `${condition}`);
-const hasLine = (world: World, pattern: RegExp): boolean => world.lines.some((line) => pattern.test(line));
-const follower = (world: World): SimInstance => world.instances.find(({ node }) => node?.role === 'following')!;
+const until = (rig: FleetRig, condition: () => boolean, within = 60_000) =>
+  rig.kernel.until(condition, within, () => `${condition}`);
+const hasLine = (rig: FleetRig, pattern: RegExp): boolean => rig.lines.some((line) => pattern.test(line));
+const follower = (rig: FleetRig): SimInstance => rig.instances.find(({ node }) => node?.role === 'following')!;
 
 /** The hosts to which an instance connects from its next start on. */
-function dialledBy({ sockets }: SimInstance): string[] {
+function dialledBy({ setup: { sockets } }: SimInstance): string[] {
   const hosts: string[] = [];
   const { connect } = sockets;
   sockets.connect = (host, ...rest) => {
@@ -30,173 +31,168 @@ function dialledBy({ sockets }: SimInstance): string[] {
 }
 
 test('30 instances form one ensemble without a reconfiguration', async () => {
-  using world = new World({ seed: 1, voters: 3 });
-  for (let i = 0; i < 30; i++) world.boot(world.add());
-  await world.settle(3000);
-  expect(world.proposals).toEqual([]);
+  using rig = new FleetRig({ seed: 1, voters: 3 });
+  for (let i = 0; i < 30; i++) rig.boot(rig.add());
+  await rig.settle(3000);
+  expect(rig.proposals).toEqual([]);
 });
 
 test.each([1, 2, 3, 4, 5, 6])(
   '10 instances that start at random times all tolerate a failure soon (seed %i)',
   async (seed) => {
-    using world = new World({ seed, voters: 3 });
+    using rig = new FleetRig({ seed, voters: 3 });
     for (let i = 0; i < 10; i++) {
-      const instance = world.add();
-      world.kernel.after(world.chance.below(300), null, 'start', () => world.boot(instance));
+      const instance = rig.add();
+      rig.kernel.after(rig.sim.chance.below(300), null, 'start', () => rig.boot(instance));
     }
-    await world.settle(3000);
+    await rig.settle(3000);
   },
 );
 
 test('a refused clone does not become the address of its original', async () => {
-  using world = await started(3);
-  const original = follower(world);
-  const clone = world.clone(original);
+  using rig = await started(3);
+  const original = follower(rig);
   const errors: Error[] = [];
-  world.boot(clone, (error) => errors.push(error));
-  await world.kernel.sleep(3000);
+  rig.outsider(original, (error) => errors.push(error)).start();
+  await rig.kernel.sleep(3000);
   expect(errors).toMatchObject([{ code: 'FOREIGN' }]);
-  expect(world.proposals).toEqual([]);
+  expect(rig.proposals).toEqual([]);
   // The election needs the original's address.
-  world.destroy(world.leader!);
-  await until(world, () => world.leader !== undefined, 1000);
+  rig.destroy(rig.leader!);
+  await until(rig, () => rig.leader !== undefined, 1000);
 });
 
 /** Starts a fleet, and a single instance of another with the same name and secret. */
-async function twoFleets(): Promise<{ world: World; own: string[]; stranger: SimInstance; dialled: string[] }> {
-  const world = await started(3);
-  const own = world.instances.map(({ address }) => address);
-  const stranger = world.add();
+async function twoFleets(): Promise<{ rig: FleetRig; own: string[]; stranger: SimInstance; dialled: string[] }> {
+  const rig = await started(3);
+  const own = rig.instances.map(({ address }) => address);
+  const stranger = rig.outsider();
   const dialled = dialledBy(stranger);
-  world.instances.pop();
-  world.dns = (instance) => (instance === stranger ? [stranger.address] : own);
-  const { ensembleId } = world;
-  // The invariants of the world are those of one ensemble.
-  const fail = world.kernel.fail.bind(world.kernel);
-  world.kernel.fail = (error) => void (/OneEnsemble|OneLeader/.test(error.message) || fail(error));
-  world.voters = 1;
-  world.boot(stranger);
-  await until(world, () => stranger.isReady);
-  world.voters = 3;
+  rig.dns = (instance) => (instance === stranger ? [stranger.address] : own);
+  const { ensembleId } = rig.fleet;
+  rig.voters = 1;
+  stranger.start();
+  await until(rig, () => stranger.isReady);
+  rig.voters = 3;
   expect(stranger.node!.ensembleId).not.toBe(ensembleId);
-  return { world, own, stranger, dialled };
+  return { rig, own, stranger, dialled };
 }
 
 test('a new instance joins the ensemble at most of its addresses, and the two fleets forget each other', async () => {
-  const { world, own, stranger, dialled } = await twoFleets();
-  using _ = world;
-  const fresh = world.add();
-  const accurate = world.dns;
-  world.dns = (instance) => (instance === fresh ? [stranger.address, ...own] : accurate(instance));
+  const { rig, own, stranger, dialled } = await twoFleets();
+  using _ = rig;
+  const fresh = rig.add();
+  const accurate = rig.dns;
+  rig.dns = (instance) => (instance === fresh ? [stranger.address, ...own] : accurate(instance));
   // The stranger responds first.
-  for (const { machine } of world.instances.slice(0, 3)) machine.pause(300);
-  world.boot(fresh);
-  await until(world, () => fresh.isReady);
-  expect(fresh.node!.ensembleId).toBe(world.ensembleId);
+  for (const { machine } of rig.instances.slice(0, 3)) machine.pause(300);
+  rig.boot(fresh);
+  await until(rig, () => fresh.isReady);
+  expect(fresh.node!.ensembleId).toBe(rig.fleet.ensembleId);
 
-  world.dns = accurate;
-  await world.kernel.sleep(70_000);
+  rig.dns = accurate;
+  await rig.kernel.sleep(70_000);
   dialled.length = 0;
-  await world.kernel.sleep(25_000);
+  await rig.kernel.sleep(25_000);
   expect(new Set(dialled)).toEqual(new Set([stranger.address]));
 });
 
 test('a new instance waits while its addresses are divided between two ensembles', async () => {
-  const { world, own, stranger } = await twoFleets();
-  using _ = world;
-  const fresh = world.add();
-  const accurate = world.dns;
-  world.dns = (instance) => (instance === fresh ? [stranger.address, own[0]] : accurate(instance));
-  world.boot(fresh);
-  await until(world, () => hasLine(world, /waiting to start: discovery leads to the ensembles \w+ and \w+/));
+  const { rig, own, stranger } = await twoFleets();
+  using _ = rig;
+  const fresh = rig.add();
+  const accurate = rig.dns;
+  rig.dns = (instance) => (instance === fresh ? [stranger.address, own[0]] : accurate(instance));
+  rig.boot(fresh);
+  await until(rig, () => hasLine(rig, /waiting to start: discovery leads to the ensembles \w+ and \w+/));
   expect(fresh.node).toBeNull();
-  world.dns = accurate;
-  await until(world, () => fresh.isReady);
-  expect(fresh.node!.ensembleId).toBe(world.ensembleId);
+  rig.dns = accurate;
+  await until(rig, () => fresh.isReady);
+  expect(fresh.node!.ensembleId).toBe(rig.fleet.ensembleId);
 });
 
 test('a new instance with a slow lookup does not join a fleet that remembers its address', async () => {
-  const { world, stranger } = await twoFleets();
-  using _ = world;
-  const fresh = world.add();
-  const accurate = world.dns;
-  world.dns = (instance) => [...accurate(instance)!, ...(instance === stranger ? [fresh.address] : [])];
-  fresh.lookupDelay = 7000;
-  world.boot(fresh);
-  await until(world, () => fresh.node !== null);
-  await until(world, () => fresh.isReady);
-  expect(fresh.node!.ensembleId).toBe(world.ensembleId);
+  const { rig, stranger } = await twoFleets();
+  using _ = rig;
+  const fresh = rig.add();
+  const accurate = rig.dns;
+  rig.dns = (instance) => [...accurate(instance)!, ...(instance === stranger ? [fresh.address] : [])];
+  rig.of(fresh).lookupDelay = 7000;
+  rig.boot(fresh);
+  await until(rig, () => fresh.node !== null);
+  await until(rig, () => fresh.isReady);
+  expect(fresh.node!.ensembleId).toBe(rig.fleet.ensembleId);
 });
 
 /** Makes every incoming connection of an instance arrive from `source`, as behind a proxy on its machine. */
 const behindProxy =
   (source: (instance: SimInstance) => string) =>
   (instance: SimInstance): void => {
-    const { listen, connect } = instance.sockets;
+    const { listen, connect } = instance.setup.sockets;
     const proxied: Pick<Sockets, 'listen' | 'connect'> = {
       listen: (host, port, accept, ...rest) =>
         listen(host, port, (socket) => accept(Object.assign(socket, { remote: `${source(instance)}:40000` })), ...rest),
       connect: (...route) => Object.assign(connect(...route), { localAddress: instance.address }),
     };
-    Object.assign(instance.sockets, proxied);
+    Object.assign(instance.setup.sockets, proxied);
   };
 
 test.each([
   ['loopback', behindProxy(() => '127.0.0.6')],
   ['the address of their receiver', behindProxy(({ address }) => address)],
 ])('unlisted instances join at their own addresses if connections arrive from %s', async (_, prepare) => {
-  using world = await started(3, 1, prepare);
-  const listed = world.instances.map(({ address }) => address);
-  world.dns = () => listed;
+  using rig = await started(3, 1, prepare);
+  const listed = rig.instances.map(({ address }) => address);
+  rig.dns = () => listed;
   // The server with the lower id asks the other to connect to it.
-  const lowest = Math.min(...world.instances.map(({ id }) => id!));
+  const lowest = Math.min(...rig.instances.map(({ id }) => id!));
   do {
-    const instance = world.add();
+    const instance = rig.add();
     prepare(instance);
-    world.boot(instance);
-    await world.settle(5000);
-  } while (world.instances.at(-1)!.id! > lowest);
+    rig.boot(instance);
+    await rig.settle(5000);
+  } while (rig.instances.at(-1)!.id! > lowest);
 });
 
 test.each([30_000, 31_000, 32_000, 33_000, 34_000, 120_500])(
   'voters that have moved during an outage of %i ms write within 3 s, beside a dead address',
   async (outage) => {
-    using world = await started(3);
-    const accurate = world.dns;
-    world.network.backoff = true;
-    world.dns = (instance) => [...accurate(instance)!, '10.9.9.9'];
-    for (const instance of world.instances) {
-      world.crash(instance, 'power');
-      world.move(instance, world.newAddress());
-      world.network.isolate(instance.machine.id);
-      world.boot(instance);
+    using rig = await started(3);
+    const accurate = rig.dns;
+    rig.network.backoff = true;
+    rig.dns = (instance) => [...accurate(instance)!, '10.9.9.9'];
+    for (const instance of rig.instances) {
+      rig.crash(instance, 'power');
+      rig.fleet.move(instance);
+      rig.network.isolate(instance.id);
+      rig.boot(instance);
     }
-    await world.kernel.sleep(outage);
-    world.network.heal();
-    const before = world.acknowledged.length;
-    await until(world, () => world.acknowledged.length > before, 3000);
+    await rig.kernel.sleep(outage);
+    rig.network.heal();
+    const before = rig.acknowledged.length;
+    await until(rig, () => rig.acknowledged.length > before, 3000);
   },
 );
 
 test('an announcement that is lost is repeated', async () => {
-  using world = await started(4);
-  const observer = world.instances.find(({ node }) => node?.role === 'observing')!;
+  using rig = await started(4);
+  const observer = rig.instances.find(({ node }) => node?.role === 'observing')!;
   const tolerated = () => observer.node!.metrics().failuresTolerated;
-  const victim = follower(world);
-  world.crash(victim);
-  await until(world, () => tolerated() === 0);
-  world.blocked.add(`${observer.address}:2880`);
-  world.boot(victim);
-  await until(world, () => world.leader!.node!.metrics().failuresTolerated === 1);
-  await world.kernel.sleep(100);
-  world.blocked.clear();
-  await until(world, () => tolerated() === 1, 1000);
+  const victim = follower(rig);
+  rig.crash(victim);
+  await until(rig, () => tolerated() === 0);
+  rig.blocked.add(`${observer.address}:2880`);
+  rig.boot(victim);
+  await until(rig, () => rig.leader!.node!.metrics().failuresTolerated === 1);
+  await rig.kernel.sleep(100);
+  rig.blocked.clear();
+  await until(rig, () => tolerated() === 1, 1000);
 });
 
 test('a serving instance logs that discovery hangs, and that it has recovered', async () => {
-  using world = await started(3);
-  world.dnsDelay = () => 1e9;
-  await until(world, () => hasLine(world, /^discovery finds no instances: discover is not returning$/));
-  world.dnsDelay = () => 1;
-  await until(world, () => hasLine(world, /^discovery works again$/));
+  using rig = await started(3);
+  rig.dnsDelay = () => 1e9;
+  await until(rig, () => hasLine(rig, /^discovery finds no instances: discover is not returning$/));
+  rig.dnsDelay = () => 1;
+  await until(rig, () => hasLine(rig, /^discovery works again$/));
 });

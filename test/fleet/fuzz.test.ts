@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Address, MAX_PORT } from '../../src/fleet/status.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
-import { World } from '../sim/fleet/world.ts';
+import { FleetRig } from './fleet-rig.ts';
 import { type Conversation, framed, PORT, Stranger } from './stranger.ts';
 
 /* Bad input on the discovery ports of a simulated fleet. `SEEDS=200` runs more seeds. */
@@ -36,17 +36,17 @@ const BAD_CONFIGS = [
   [...members(1), 'x'.repeat(256 << 10)],
 ].map(configOf);
 
-async function fleet(seed: number, size: number): Promise<World> {
-  const world = new World({ seed, voters: 3, writes: true });
-  for (let i = 0; i < size; i++) world.boot(world.add());
-  await (size < 3 ? world.kernel.sleep(2000) : world.settle());
-  return world;
+async function fleet(seed: number, size: number): Promise<FleetRig> {
+  const rig = new FleetRig({ seed, voters: 3, writes: true });
+  for (let i = 0; i < size; i++) rig.boot(rig.add());
+  await (size < 3 ? rig.kernel.sleep(2000) : rig.settle());
+  return rig;
 }
 
 /** Waits for the instance to close the connection, and returns whether it has responded. */
-async function isAnswered(world: World, conversation: Conversation): Promise<boolean> {
+async function isAnswered(rig: FleetRig, conversation: Conversation): Promise<boolean> {
   const isClosed = (): boolean => conversation.isClosed;
-  await world.kernel.until(isClosed, 5000, () => 'the connection closes');
+  await rig.kernel.until(isClosed, 5000, () => 'the connection closes');
   return conversation.received.some(({ length }) => length > 0);
 }
 
@@ -68,17 +68,17 @@ function mutated(chance: Chance, original: Uint8Array): Uint8Array {
  * A status whose fields are extreme, or contradict each other and the real instances. It names a usable ensemble only
  * if one exists: an empty instance has to believe a holder of the secret who says that there is one.
  */
-function oddStatus(world: World, chance: Chance, own: Address): Uint8Array {
+function oddStatus(rig: FleetRig, chance: Chance, own: Address): Uint8Array {
   const maybe = <T>(make: () => T, p = 0.4): T | undefined => (chance.chance(p) ? make() : undefined);
-  const id = (): number => chance.pick([0, 7, 0xffffffff, ...world.instances.flatMap(({ id }) => id ?? [])]);
-  const real = (): string => chance.pick(world.instances).address;
+  const id = (): number => chance.pick([0, 7, 0xffffffff, ...rig.instances.flatMap(({ id }) => id ?? [])]);
+  const real = (): string => chance.pick(rig.instances).address;
   const host = (): string => chance.pick([own.host, own.host, real(), '::', '127.0.0.1', '%', 'x'.repeat(255)]);
   const port = (): number => chance.pick([PORT, PORT, PORT, PORT + 1, PORT + 2, 1, MAX_PORT]);
   const ballot = () => ({ round: chance.pick([1, 2, 2 ** 31, 2 ** 32 - 1, 2 ** 32, MAX - 1, MAX]), by: id() });
   const ensemble = () =>
-    world.ensembleId === undefined || chance.chance(0.3)
+    rig.fleet.ensembleId === undefined || chance.chance(0.3)
       ? { id: FOREIGN, config: chance.pick(BAD_CONFIGS) }
-      : { id: chance.pick([FOREIGN, world.ensembleId]), config: configOf(members(chance.pick([1, 3, 1000]))) };
+      : { id: chance.pick([FOREIGN, rig.fleet.ensembleId]), config: configOf(members(chance.pick([1, 3, 1000]))) };
   const count = (): number => chance.pick([0, 1, 3, 3, 3, 1001]);
   const status = {
     id: id(),
@@ -100,29 +100,29 @@ function oddStatus(world: World, chance: Chance, own: Address): Uint8Array {
   return framed(JSON.stringify({ ...status, ...wrong }));
 }
 
-async function sendOddStatuses(world: World, stranger: Stranger): Promise<void> {
-  const chance = world.chance.fork('statuses');
-  const next = (): Uint8Array => oddStatus(world, chance, stranger.address);
+async function sendOddStatuses(rig: FleetRig, stranger: Stranger): Promise<void> {
+  const chance = rig.sim.chance.fork('statuses');
+  const next = (): Uint8Array => oddStatus(rig, chance, stranger.address);
   stranger.listen(next);
   for (let i = 0; i < 60; i++) {
-    await isAnswered(world, stranger.send(chance.pick(world.instances), next()));
-    await world.kernel.sleep(chance.below(200));
+    await isAnswered(rig, stranger.send(chance.pick(rig.instances), next()));
+    await rig.kernel.sleep(chance.below(200));
   }
   stranger.vanish();
 }
 
 /** Nothing that an instance has stored may prevent its next start. */
-async function restart(world: World): Promise<void> {
-  for (const instance of world.instances) world.crash(instance);
-  for (const instance of world.instances) world.boot(instance);
-  await world.settle();
+async function restart(rig: FleetRig): Promise<void> {
+  for (const instance of rig.instances) rig.crash(instance);
+  for (const instance of rig.instances) rig.boot(instance);
+  await rig.settle();
 }
 
 test('a status within the limits is answered, and one beyond them only closes its connection', async () => {
-  using world = await fleet(1, 3);
-  const stranger = new Stranger(world);
+  using rig = await fleet(1, 3);
+  const stranger = new Stranger(rig);
   const answers = (fields: object, size = 0): Promise<boolean> =>
-    isAnswered(world, stranger.send(world.leader!, framed(JSON.stringify({ ...PLAIN, ...fields }).padEnd(size))));
+    isAnswered(rig, stranger.send(rig.leader!, framed(JSON.stringify({ ...PLAIN, ...fields }).padEnd(size))));
   const known = (count: number) => times(count, (i) => ({ ...deadAddress(i), age: MAX }));
   const leader = (count: number) => ({ failuresTolerated: 0, needed: times(count, (i) => i) });
   const later = (depth: number): unknown => JSON.parse('['.repeat(depth) + ']'.repeat(depth));
@@ -137,20 +137,20 @@ test('a status within the limits is answered, and one beyond them only closes it
     ...BAD_CONFIGS.map((config) => ({ ensemble: { id: FOREIGN, config } })),
   ];
   for (const fields of excesses) expect(await answers(fields), JSON.stringify(fields).slice(0, 100)).toBe(false);
-  expect(world.defect).toBeNull();
+  expect(rig.fleet.defect).toBeNull();
 });
 
 test.each(SEEDS)('bad bytes before, during and after authentication disturb no instance: seed %i', async (seed) => {
-  using world = await fleet(seed, 3);
-  const [stranger, chance] = [new Stranger(world), new Chance(seed, 'bytes')];
+  using rig = await fleet(seed, 3);
+  const [stranger, chance] = [new Stranger(rig), new Chance(seed, 'bytes')];
   const text = JSON.stringify(PLAIN);
   const status = framed(text);
   const lengths = [-(2 ** 31), -1, 0, 1, text.length - 1, text.length + 1, 1 << 20, 2 ** 31 - 1];
   const sometimes = (bytes: Uint8Array): Uint8Array => (chance.chance(0.5) ? mutated(chance, bytes) : bytes);
-  const history = (): unknown => world.instances.map(({ interruptions, node }) => [interruptions, node!.members]);
+  const history = (): unknown => rig.instances.map((one) => [rig.of(one).interruptions, one.node!.members]);
   const before = history();
   const conversations = times(200, () => {
-    const to = chance.pick(world.instances);
+    const to = chance.pick(rig.instances);
     return chance.pick([
       () => stranger.sendUnauthenticated(to, sometimes(status)),
       () => stranger.sendTampered(to, status, sometimes),
@@ -159,33 +159,32 @@ test.each(SEEDS)('bad bytes before, during and after authentication disturb no i
       () => stranger.send(to, framed(text, chance.pick(lengths))),
     ])();
   });
-  for (const conversation of conversations) await isAnswered(world, conversation);
-  expect(await isAnswered(world, stranger.send(world.leader!, status))).toBe(true);
+  for (const conversation of conversations) await isAnswered(rig, conversation);
+  expect(await isAnswered(rig, stranger.send(rig.leader!, status))).toBe(true);
   expect(history()).toEqual(before);
-  await world.settle();
+  await rig.settle();
 });
 
 test.each(SEEDS)('unusual statuses interrupt no member, and prevent no later join: seed %i', async (seed) => {
-  using world = await fleet(seed, 3);
-  await sendOddStatuses(world, new Stranger(world));
-  expect(world.instances.map(({ interruptions }) => interruptions)).toEqual([0, 0, 0]);
-  world.boot(world.add());
-  await world.settle();
-  await restart(world);
+  using rig = await fleet(seed, 3);
+  await sendOddStatuses(rig, new Stranger(rig));
+  expect(rig.instances.map((one) => rig.of(one).interruptions)).toEqual([0, 0, 0]);
+  rig.boot(rig.add());
+  await rig.settle();
+  await restart(rig);
 });
 
 test('a ballot with the highest possible round leaves no record that prevents a start', async () => {
-  using world = new World({ seed: 1, voters: 3 });
-  const instances = [world.add(), world.add(), world.add()];
-  world.boot(instances[0]);
-  await world.kernel.sleep(100);
+  using rig = new FleetRig({ seed: 1, voters: 3 });
+  const instances = [rig.add(), rig.add(), rig.add()];
+  rig.boot(instances[0]);
+  await rig.kernel.sleep(100);
   const status = { ...PLAIN, host: instances[0].address, promised: { round: MAX, by: 7 } };
-  await isAnswered(world, new Stranger(world).send(instances[0], framed(JSON.stringify(status))));
-  for (const instance of instances) world.boot(instance);
-  await world.kernel.sleep(5000);
-  for (const instance of instances) world.crash(instance);
-  const failures: Error[] = [];
-  for (const instance of instances) world.boot(instance, (error) => failures.push(error));
-  await world.kernel.sleep(1000);
-  expect(failures).toEqual([]);
+  await isAnswered(rig, new Stranger(rig).send(instances[0], framed(JSON.stringify(status))));
+  for (const instance of instances) rig.boot(instance);
+  await rig.kernel.sleep(5000);
+  for (const instance of instances) rig.crash(instance);
+  for (const instance of instances) rig.boot(instance);
+  await rig.kernel.sleep(1000);
+  expect(instances.map(({ error }) => error)).toEqual([null, null, null]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { World } from '../sim/fleet/world.ts';
+import { FleetRig } from './fleet-rig.ts';
 
 /* An overloaded instance looks like a silent one. So silence must not multiply the work of a large fleet. */
 
@@ -7,11 +7,11 @@ const SIZE = 30;
 const SECONDS = 10;
 
 async function started(seed = 1) {
-  const world = new World({ seed, voters: 3 });
-  world.network.backoff = true;
-  for (let i = 0; i < SIZE; i++) world.boot(world.add());
-  await world.settle();
-  return world;
+  const rig = new FleetRig({ seed, voters: 3 });
+  rig.network.backoff = true;
+  for (let i = 0; i < SIZE; i++) rig.boot(rig.add());
+  await rig.settle();
+  return rig;
 }
 
 /** The traffic per second and instance, once the instances have noticed a fault. */
@@ -34,56 +34,56 @@ function healsInTime({ network, kernel, instances }) {
 }
 
 test('silent instances are not retried all to all, and serve within 3 s of the outage', async () => {
-  using world = await started();
-  for (const { machine } of world.instances) world.network.isolate(machine.id);
+  using rig = await started();
+  for (const { machine } of rig.instances) rig.network.isolate(machine.id);
   // Two ports of each voter, every 2 s, account for 3.
-  expect((await trafficOf(world)).connections).toBeLessThan(3.5);
-  await healsInTime(world);
+  expect((await trafficOf(rig)).connections).toBeLessThan(3.5);
+  await healsInTime(rig);
 });
 
 test.each([1, 2, 3])('instances that have all moved during an outage serve within 3 s (seed %i)', async (seed) => {
-  using world = await started(seed);
-  for (const instance of world.instances) {
-    world.crash(instance, 'power');
-    world.move(instance, world.newAddress());
-    world.network.isolate(instance.machine.id);
-    world.boot(instance);
+  using rig = await started(seed);
+  for (const instance of rig.instances) {
+    rig.crash(instance, 'power');
+    rig.fleet.move(instance);
+    rig.network.isolate(instance.id);
+    rig.boot(instance);
   }
-  await world.kernel.sleep(10_000 + 700 * seed);
-  await healsInTime(world);
+  await rig.kernel.sleep(10_000 + 700 * seed);
+  await healsInTime(rig);
 });
 
 test('observers probe voters without a leader at a reduced rate', async () => {
-  using world = await started();
-  const voters = world.instances.filter(({ node }) => node.role !== 'observing').map(({ machine }) => machine.id);
-  for (const [i, id] of voters.entries()) world.network.partition([id], voters.slice(i + 1));
-  expect((await trafficOf(world)).bytes).toBeLessThan(45_000);
-  await healsInTime(world);
+  using rig = await started();
+  const voters = rig.instances.filter(({ node }) => node.role !== 'observing').map(({ machine }) => machine.id);
+  for (const [i, id] of voters.entries()) rig.network.partition([id], voters.slice(i + 1));
+  expect((await trafficOf(rig)).bytes).toBeLessThan(45_000);
+  await healsInTime(rig);
 });
 
 test('a slow proposer does not turn another founder into a candidate', async () => {
-  using world = new World({ seed: 1, voters: 3 });
-  const accurate = world.dns;
-  world.dns = (instance) => [...accurate(instance), '10.9.9.9'];
-  for (let i = 0; i < SIZE; i++) world.boot(world.add());
-  await world.kernel.sleep(3000);
-  for (const { machine } of world.instances) world.network.isolate(machine.id);
-  const before = world.network.traffic.connections;
-  await world.kernel.sleep(20_000);
-  expect((world.network.traffic.connections - before) / 20 / SIZE).toBeLessThan(2);
+  using rig = new FleetRig({ seed: 1, voters: 3 });
+  const accurate = rig.dns;
+  rig.dns = (instance) => [...accurate(instance), '10.9.9.9'];
+  for (let i = 0; i < SIZE; i++) rig.boot(rig.add());
+  await rig.kernel.sleep(3000);
+  for (const { machine } of rig.instances) rig.network.isolate(machine.id);
+  const before = rig.network.traffic.connections;
+  await rig.kernel.sleep(20_000);
+  expect((rig.network.traffic.connections - before) / 20 / SIZE).toBeLessThan(2);
 });
 
 test.each([1, 2, 3])('founders agree while all queries are slow and some time out (seed %i)', async (seed) => {
-  using world = new World({ seed, voters: 3 });
-  const { network, kernel, instances } = world;
+  using rig = new FleetRig({ seed, voters: 3 });
+  const { network, kernel } = rig;
   const { latency } = network;
   network.latency = { min: 100, max: 800 };
-  for (let i = 0; i < SIZE; i++) world.boot(world.add());
+  for (let i = 0; i < SIZE; i++) rig.boot(rig.add());
   await kernel.until(
-    () => instances.some(({ server }) => server),
+    () => rig.instances.some(({ server }) => server),
     120_000,
     () => 'no instance has started its replica',
   );
   network.latency = latency;
-  await world.settle();
+  await rig.settle();
 });

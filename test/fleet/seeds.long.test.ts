@@ -1,16 +1,11 @@
 import { expect, test } from 'vitest';
-import { runLiveness } from '../sim/fleet/liveness.ts';
-import { runFleet } from '../sim/fleet/run.ts';
+import { report, runSeed } from 'zab-ensemble/testing';
+import { runOf } from '../sim/plans.ts';
 
-test('a seed of a fleet replays with the same digest', async () => {
-  const [first, second] = [await runFleet(7), await runFleet(7)];
-  expect(first.failure, first.story).toBeNull();
-  expect(first.counts['acknowledged writes']).toBeGreaterThan(0);
-  expect(second.digest).toBe(first.digest);
-});
-
-test('a seed of the liveness mode replays with the same digest', async () => {
-  const [first, second] = [await runLiveness(4), await runLiveness(4)];
-  expect(first.failure, first.story).toBeNull();
+test.each(['fleet', 'fleet-liveness'] as const)('a seed of the plan %s replays with the same digest', async (plan) => {
+  const options = runOf(7, plan);
+  const [first, second] = [await runSeed(7, options), await runSeed(7, options)];
+  expect(first.failure, report(first).join('\n')).toBeNull();
+  expect(first.transitions.get('applied create2')).toBeGreaterThan(0);
   expect(second.digest).toBe(first.digest);
 });

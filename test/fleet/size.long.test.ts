@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { runLarge } from '../sim/fleet/large.ts';
+import { runSeed } from 'zab-ensemble/testing';
+import { largeFleet } from '../sim/fleet/large.ts';
 
 test('the connections and bytes of a fleet grow linearly with its size', async () => {
-  const [small, large] = [await runLarge(1, 10), await runLarge(1, 30)];
-  expect(small.failure, small.story).toBeNull();
-  expect(large.failure, large.story).toBeNull();
-  const growth = (name: string): number => large.counts[name] / small.counts[name];
+  const [small, large] = [await runSeed(1, largeFleet(10)()), await runSeed(1, largeFleet(30)())];
+  expect([small.failure, large.failure]).toEqual([null, null]);
+  const growth = (name: string): number => large.counts.get(name)! / small.counts.get(name)!;
   // Quadratic growth would be 9.
   expect(growth('founding, connections')).toBeLessThan(4.5);
   expect(growth('idle, connections')).toBeLessThan(4);

@@ -1,9 +1,10 @@
 import type { Address } from '../../src/fleet/status.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../src/seams/sockets.ts';
+import type { SimInstance } from '../../src/testing/fleet/instance.ts';
+import { encrypting } from '../../src/testing/fleet/secret-sockets.ts';
 import { FleetSockets } from '../../src/transport/fleet-sockets.ts';
 import { QuorumHandshake } from '../../src/transport/quorum-handshake.ts';
-import { encrypting } from '../sim/fleet/secret-sockets.ts';
-import type { SimInstance, World } from '../sim/fleet/world.ts';
+import type { FleetRig } from './fleet-rig.ts';
 
 export const PORT = 2880;
 const LOGIN = { username: 'shop', password: 'secret' };
@@ -24,16 +25,16 @@ export interface Conversation {
 
 /** A machine that `discover` does not list, and that sends any bytes to discovery ports. */
 export class Stranger {
-  readonly #world: World;
+  readonly #rig: FleetRig;
   readonly #host: SimInstance;
   readonly #sockets: Sockets;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#host = world.clone(world.instances[0]);
+  constructor(rig: FleetRig) {
+    this.#rig = rig;
+    this.#host = rig.outsider();
     this.#host.machine.boot();
     const login = { name: LOGIN.username, secrets: [LOGIN.password] };
-    this.#sockets = new FleetSockets(login).over(encrypting(this.#host.sockets, this.#host.machine.clock));
+    this.#sockets = new FleetSockets(login).over(encrypting(this.#host.setup.sockets, this.#host.machine.clock));
   }
 
   get address(): Address {
@@ -71,7 +72,7 @@ export class Stranger {
   }
 
   vanish(): void {
-    this.#world.crash(this.#host);
+    this.#rig.crash(this.#host);
   }
 
   #converse(
@@ -108,7 +109,7 @@ export class Stranger {
     message: () => Uint8Array,
     receive: (chunk: Uint8Array) => void,
   ): (chunk: Uint8Array) => void {
-    const random = this.#world.chance;
+    const random = this.#rig.sim.chance;
     const auth = { login: LOGIN, users: new Map([[LOGIN.username, LOGIN.password]]), isRequired: true, random };
     let isDone = false;
     const done = (error: string | null, rest: Uint8Array): void => {

@@ -14,11 +14,10 @@ export interface Mutant {
   readonly seeds: number;
   /**
    * The plan whose runs search for it. A fault that shows only in rare circumstances needs a plan that produces them.
-   * `fleet-liveness` selects the runs of `npm run sim:fleet -- --liveness`.
    *
    * @default two dense runs, then the general exploration
    */
-  readonly plan?: PlanName | 'fleet-liveness';
+  readonly plan?: PlanName;
   /** The recipe rule that searches for it, as `ROOM/RULE`. @default the runs of `plan` */
   readonly rule?: string;
 }

@@ -1,5 +1,4 @@
 import { runSeed } from '../../src/testing/explore/run.ts';
-import { runLiveness } from '../sim/fleet/liveness.ts';
 import { type PlanName, planNamed, planOf, runOf } from '../sim/plans.ts';
 import type { Report } from './hunt.ts';
 
@@ -14,8 +13,7 @@ function planFor(seed: number): PlanName {
 }
 
 for (const seed of seeds.map(Number)) {
-  const run = name === 'fleet-liveness' ? runLiveness(seed) : runSeed(seed, runOf(seed, planFor(seed)));
-  const { failure } = await run;
+  const { failure } = await runSeed(seed, runOf(seed, planFor(seed)));
   const report: Report = { seed, failure: failure === null ? null : failure.message };
   console.log(JSON.stringify(report));
 }

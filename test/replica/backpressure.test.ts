@@ -9,7 +9,7 @@ import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { callRequest } from '../../src/tree/procedure-call.ts';
 import { requestBody } from '../../src/wire/requests.ts';
 import { Packet } from '../../src/zab/messages.ts';
-import { World } from '../sim/fleet/world.ts';
+import { FleetRig } from '../fleet/fleet-rig.ts';
 
 const MIB = 1 << 20;
 const id = (n) => Long.fromNumber(n, true);
@@ -191,14 +191,14 @@ it('the close of an expired session is proposed once, and before its revalidatio
 });
 
 it('the proposal window counts a multi by its parts', async () => {
-  using world = new World({ seed: 1, voters: 3 });
-  for (let i = 0; i < 3; i++) world.boot(world.add());
-  await world.settle();
-  const { node } = world.leader;
-  const session = await world.kernel.keepRunning(node.openSession());
+  using rig = new FleetRig({ seed: 1, voters: 3 });
+  for (let i = 0; i < 3; i++) rig.boot(rig.add());
+  await rig.settle();
+  const { node } = rig.leader;
+  const session = await rig.kernel.keepRunning(node.openSession());
   const parts = new Array(200).fill({ type: 'check', path: '/', version: -1 });
   // Less than 1 MiB in all.
   const multis = Array.from({ length: 200 }, () => session.multi(parts));
   expect(node.metrics().queued).toBeGreaterThan(40);
-  await world.kernel.keepRunning(Promise.all(multis));
+  await rig.kernel.keepRunning(Promise.all(multis));
 });

@@ -60,7 +60,7 @@ interface Consumer {
   index: number | undefined;
 }
 
-class Streams {
+export class Streams {
   readonly #sim: Simulation;
   readonly #history: ChangeHistory;
   readonly #positions: Pick<ChangeSet, 'zxid' | 'position'>[] = [];
@@ -85,7 +85,7 @@ class Streams {
     });
     for (const id of sim.servers) {
       // A snapshot of the first synchronisation precedes this probe.
-      this.#installed.set(id, sim.treeOf(id).lastZxid.add(1));
+      if (sim.isUp(id)) this.#installed.set(id, sim.treeOf(id).lastZxid.add(1));
       sim.spawn(id, (program) => Promise.all([this.#stay(program), this.#visit(program)]));
     }
   }
@@ -187,7 +187,7 @@ class Streams {
     const oldest = this.#saved.get(server)?.toSorted(compareZxid).at(-RETAINED) ?? ZXID_NONE;
     const reason = Object.entries({
       restore: later.some(({ isRestore }) => isRestore),
-      'snapshot from the leader': last.zxid.lt(this.#installed.get(server)!),
+      'snapshot from the leader': last.zxid.lt(this.#installed.get(server) ?? ZXID_NONE),
       'corrupt file': this.#sim.disk(server).counts.rot > 0,
       purge: last.zxid.lt(oldest),
       'truncated list of ephemerals': later.some(({ isUnlisted }) => isUnlisted),

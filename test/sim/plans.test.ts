@@ -2,15 +2,15 @@ import { afterEach, expect, test } from 'vitest';
 import { runSeed } from '../../src/testing/explore/run.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { THRESHOLDS } from '../../src/util/thresholds.ts';
-import { PLANS, planNamed, planOf, runOf } from './plans.ts';
+import { PLANS, planNamed, planOf, runOf, SEPARATE } from './plans.ts';
 import { drawThresholds, resetThresholds, withThresholds } from './tiny-sizes.ts';
 
 const SEEDS = Array.from({ length: 2000 }, (_, seed) => seed);
 
 afterEach(resetThresholds);
 
-test('every plan but the liveness mode gets some of the general seeds', () => {
-  expect(new Set([...SEEDS.map(planOf), 'liveness'])).toEqual(new Set(Object.keys(PLANS)));
+test('every plan but the separate ones gets some of the general seeds', () => {
+  expect(new Set([...SEEDS.map(planOf), ...Object.keys(SEPARATE)])).toEqual(new Set(Object.keys(PLANS)));
 });
 
 test('an unknown plan is refused with the known names', () => {

@@ -15,6 +15,9 @@ import {
 import { dense, memberChurn } from './dense-plans.ts';
 import { descriptorShortages } from './descriptor-plan.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
+import { largeFleet } from './fleet/large.ts';
+import { fleetLiveness } from './fleet/liveness.ts';
+import { fleet } from './fleet/plan.ts';
 import { grayFailures, hungLeaders, partialPartitions, silentLeaders, slowEnsembles } from './gray-plans.ts';
 import { liveness } from './liveness/plan.ts';
 import { absentVoters, demotions, overtakenFollowers } from './member-plans.ts';
@@ -35,6 +38,9 @@ import { restores } from './restores.ts';
 import { bitRot, diskFailures, doubleCrashes, fuzzySnapshots, movingLogs, snapshotSyncs } from './storage-plans.ts';
 import { resetThresholds, tinySizes } from './tiny-sizes.ts';
 import { historyFetches, slowTransfers } from './transfer-plans.ts';
+
+/** The plans that get none of the general seeds, because they have their own. */
+export const SEPARATE = { liveness, fleet, 'fleet-liveness': fleetLiveness, 'largest-fleet': largeFleet(200) };
 
 /** Every plan by its name, for `npm run sim -- --plan NAME` and for the `plan` of a mutant. */
 export const PLANS = {
@@ -95,14 +101,13 @@ export const PLANS = {
   'change-streams': changeStreams,
   bursts,
   'link-order': (seed) => proof(seed, { linkOrder: true }),
-  liveness,
+  ...SEPARATE,
 } satisfies Record<string, Plan>;
 
 export type PlanName = keyof typeof PLANS;
 
 const NAMES = Object.keys(PLANS) as PlanName[];
-/** The liveness mode has its own seeds. */
-const MIXED = NAMES.filter((name) => name !== 'liveness');
+const MIXED = NAMES.filter((name) => !(name in SEPARATE));
 
 /** Checks a name from the command line. */
 export function planNamed(name: string): PlanName {
@@ -111,8 +116,8 @@ export function planNamed(name: string): PlanName {
 }
 
 /**
- * The plan of a seed in the general exploration. The broad plans get 70% of the seeds, and all but the liveness
- * mode share the rest.
+ * The plan of a seed in the general exploration. The broad plans get 70% of the seeds, and all but the separate
+ * ones share the rest.
  */
 export function planOf(seed: number): PlanName {
   const chance = new Chance(seed, 'which plan');

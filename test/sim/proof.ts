@@ -41,6 +41,8 @@ export interface Variation {
   /** Whether cuts drop packets, and TCP backs off. @default in some runs without a `script` */
   readonly backoff?: boolean;
   readonly workload?: Partial<WorkloadPlan>;
+  /** About how many calls the clients make at most. */
+  readonly calls?: number;
   /** How many processes have their sessions over the wire. */
   readonly clients?: number;
   /** The servers that have clients in their own processes. */
@@ -130,16 +132,11 @@ function drawPlaces(sim: Simulation): readonly number[] {
   return [chance.chance(0.7) ? Math.max(...sim.participants) : chance.pick(sim.servers)];
 }
 
-async function run(
-  sim: Simulation,
-  control: RunControl,
-  variation: Variation,
-  patience: number,
-): Promise<Map<string, number>> {
-  const { reconfigEnabled: changesMembers = false, containerCheckInterval = 60_000 } = variation.ensemble ?? {};
+/** Starts the clients, and the checks that only this library's runs have. */
+export function startWorkload(sim: Simulation, duration: number, variation: Variation): Workload {
   const workload = new Workload({
     chance: new Chance(sim.seed, 'workload'),
-    plan: { ...drawBounded(sim, control.duration), ...variation.workload },
+    plan: { ...drawBounded(sim, duration, variation), ...variation.workload },
     now: () => sim.now,
     report: (violation) => sim.kernel.fail(violation),
     tickTime: sim.tickTime,
@@ -152,6 +149,17 @@ async function run(
   for (const id of sim.servers) sim.disk(id).chainsWrites = new Chance(sim.seed, `chained writes ${id}`).chance(0.3);
   for (const id of (variation.places ?? drawPlaces)(sim)) sim.spawn(id, (program) => workload.boot(program));
   for (const client of sim.clients) client.spawn((program) => workload.bootClient(program));
+  return workload;
+}
+
+async function run(
+  sim: Simulation,
+  control: RunControl,
+  variation: Variation,
+  patience: number,
+): Promise<Map<string, number>> {
+  const { reconfigEnabled: changesMembers = false } = variation.ensemble ?? {};
+  const workload = startWorkload(sim, control.duration, variation);
   await Promise.all([sim.advance(control.duration), variation.script?.(sim, new Chance(sim.seed, 'script'), control)]);
   await core(sim, control, changesMembers, patience);
   control.calm();
@@ -170,6 +178,17 @@ async function run(
     );
     await within(sim, patience, 'everybody serves after gray failures', allServe);
   }
+  return finishWorkload(sim, workload, variation, patience);
+}
+
+/** Lets the clients run without faults, ends them, and returns their counts. */
+export async function finishWorkload(
+  sim: Simulation,
+  workload: Workload,
+  variation: Variation,
+  patience: number,
+): Promise<Map<string, number>> {
+  const { containerCheckInterval = 60_000 } = variation.ensemble ?? {};
   // The clients' pauses run out as well.
   workload.calm(Math.max(sim.now, ...sim.clients.map(({ machine }) => machine.pausedUntil)));
   await sim.advance(25 * sim.tickTime);
@@ -232,10 +251,10 @@ function isClean(sim: Simulation, id: number): boolean {
 /** Many small runs find more than a few large ones: clients pause long enough for about so many calls in a run. */
 const CALLS = 1500;
 
-function drawBounded(sim: Simulation, duration: number): WorkloadPlan {
+function drawBounded(sim: Simulation, duration: number, { calls = CALLS }: Variation): WorkloadPlan {
   const plan = drawPlan(new Chance(sim.seed, 'plan'));
   const clients = plan.clientsPerServer * (sim.servers.length + sim.clients.length);
-  const pause = Math.ceil((2 * clients * (duration + 35 * sim.tickTime)) / CALLS);
+  const pause = Math.ceil((2 * clients * (duration + 35 * sim.tickTime)) / calls);
   return { ...plan, pause: [0, Math.max(plan.pause[1], pause)] };
 }
 

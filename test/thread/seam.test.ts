@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import Long from 'long';
 import { afterEach, expect, test } from 'vitest';
+import { assembleApplication } from '../../src/assembly/assemble.ts';
 import type { WatchEvent } from '../../src/index.ts';
 import { Op } from '../../src/model/codes.ts';
-import { LocalNode } from '../../src/node/ensemble-node.ts';
+import type { LocalNode } from '../../src/node/ensemble-node.ts';
 import { resolveOptions } from '../../src/replica/options.ts';
-import { inTwoThreads } from '../../src/testing/threads.ts';
-import { applicationOptions } from '../../src/thread/application-options.ts';
+import { openThread } from '../../src/testing/threads.ts';
+import { ReplicaHost } from '../../src/thread/replica-host.ts';
 import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { CONFIG_PATH } from '../../src/tree/paths.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
@@ -22,21 +23,19 @@ class Threads {
   readonly #waiting: (() => void)[] = [];
 
   constructor(maxUnread?: number, maxRequestBytes?: number) {
-    const options = resolveOptions({ ...nodeOptions(), maxRequestBytes });
+    const options = { ...nodeOptions(), maxRequestBytes };
     const { clock } = options;
     const arrive = (deliver: () => void): void => {
       if (this.isBlocked) this.#waiting.push(deliver);
       else deliver();
     };
-    const remote = inTwoThreads(options, {
-      engine: (hooks) => {
-        this.#replica = new FakeReplica(hooks, maxRequestBytes);
-        return this.#replica;
-      },
-      delay: (deliver, to) => clock.defer(to === 'replica' ? deliver : () => arrive(deliver)),
-      maxUnread,
-    });
-    this.node = new LocalNode(applicationOptions(options), remote);
+    const engine = (hooks) => (this.#replica = new FakeReplica(hooks, maxRequestBytes));
+    const open = () =>
+      openThread(
+        (deliver, to) => clock.defer(to === 'replica' ? deliver : () => arrive(deliver)),
+        (link) => new ReplicaHost(resolveOptions(options), { link, engine, maxUnread }),
+      );
+    this.node = assembleApplication(options, { form: 'member', open }).node;
   }
 
   get replica(): FakeReplica {

@@ -29,6 +29,7 @@ export const COMMITTED = new WeakMap<Checks, readonly Proposal[]>();
  */
 export class Checks extends ProbeFanOut {
   readonly #ledger: Ledger;
+  readonly #quorum: Electorate;
 
   /** @param report receives every violation immediately; later ones can be consequences of the first */
   constructor(servers: readonly Pick<ServerSpec, 'id' | 'role' | 'weight' | 'group'>[], report: Report) {
@@ -55,7 +56,13 @@ export class Checks extends ProbeFanOut {
       new SessionRules(ledger, deliveries),
     ]);
     this.#ledger = ledger;
+    this.#quorum = quorum;
     COMMITTED.set(this, deliveries.committed);
+  }
+
+  /** Sets the first members of a fleet, which are not known at the start. */
+  founded(servers: readonly ServerSpec[]): void {
+    this.#quorum.found(servers);
   }
 
   /**

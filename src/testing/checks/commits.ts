@@ -3,10 +3,9 @@ import type { Txn } from '../../model/records.ts';
 import { formatZxid } from '../../model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import type { VoterSet } from '../../zab/quorum.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Deliveries } from './deliveries.ts';
-import type { Electorate } from './electorate.ts';
+import type { Electorate, ServerSet } from './electorate.ts';
 import type { Ledger } from './ledger.ts';
 import type { Proposal } from './proposal.ts';
 
@@ -105,14 +104,14 @@ export class Commits extends NoopProbe {
     this.#violated(`server ${server} has ${how} and lost`, committed[before]);
   }
 
-  #holders(proposal: Proposal): VoterSet {
-    let set = 0;
+  #holders(proposal: Proposal): ServerSet {
+    let set = 0n;
     for (const id of this.#quorum.ids) if (this.#ledger.log(id).has(proposal)) set |= this.#quorum.bit(id);
     return set;
   }
 
   /** A disk that has just lost the entry may have had it when its server acknowledged it. */
-  #acknowledging(proposal: Proposal): VoterSet {
+  #acknowledging(proposal: Proposal): ServerSet {
     let set = this.#holders(proposal);
     for (const id of this.#quorum.ids) if (this.#ledger.isForgetful(id)) set |= this.#quorum.bit(id);
     return set;

@@ -1,9 +1,8 @@
 import { Op } from '../../model/codes.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
-import type { VoterSet } from '../../zab/quorum.ts';
 import { NoopProbe } from '../probes/probe.ts';
-import type { Electorate } from './electorate.ts';
+import type { Electorate, ServerSet } from './electorate.ts';
 import type { Ledger } from './ledger.ts';
 
 /** A leader's end of the link with a learner: PINGs sent, and PINGs answered. */
@@ -28,7 +27,7 @@ export class Confirmations extends NoopProbe {
   readonly #pulses = new Map<number, Map<number, Pulse>>();
   readonly #pending = new Map<number, Map<number, Pending[]>>();
   /** Answers that the members known at the time do not justify. */
-  readonly #doubtful: { readonly leader: number; readonly learner: number; readonly set: VoterSet }[] = [];
+  readonly #doubtful: { readonly leader: number; readonly learner: number; readonly set: ServerSet }[] = [];
 
   constructor(ledger: Ledger, quorum: Electorate) {
     super();

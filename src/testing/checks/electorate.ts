@@ -5,20 +5,25 @@ import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { octetsToText } from '../../util/bytes.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
-import { QuorumRules, type VoterSet } from '../../zab/quorum.ts';
+import { QuorumRules } from '../../zab/quorum.ts';
 import { NoopProbe } from '../probes/probe.ts';
 
 export type Member = Pick<ServerSpec, 'id' | 'role' | 'weight' | 'group'>;
+
+/** A bit mask. A fleet has more servers over time than a number has bits. */
+export type ServerSet = bigint;
 
 /**
  * The participants, according to the latest configuration that any server has delivered or adopted. A set of servers
  * has the same bits for the whole run, regardless of membership.
  */
 export class Electorate extends NoopProbe {
-  readonly #bits = new Map<number, number>();
+  /** A fleet begins without members. */
+  readonly isFleet: boolean;
+  readonly #bits = new Map<number, ServerSet>();
   readonly #voted = new Set<number>();
   readonly #changed: () => void;
-  readonly #first: readonly Member[];
+  #first: readonly Member[] = [];
   /** What each server shows. */
   readonly #trees = new Map<number, ZnodeTree>();
   /** The most recently parsed text. Usually all servers have the same. */
@@ -30,6 +35,12 @@ export class Electorate extends NoopProbe {
   constructor(servers: readonly Member[], changed: () => void) {
     super();
     this.#changed = changed;
+    this.isFleet = servers.length === 0;
+    if (!this.isFleet) this.found(servers);
+  }
+
+  /** Sets the first members, before any server has a replica. */
+  found(servers: readonly Member[]): void {
     this.#first = servers;
     this.#take(servers);
   }
@@ -39,9 +50,9 @@ export class Electorate extends NoopProbe {
     return this.#rules.ids;
   }
 
-  bit(id: number): VoterSet {
+  bit(id: number): ServerSet {
     let bit = this.#bits.get(id);
-    if (bit === undefined) this.#bits.set(id, (bit = 1 << this.#bits.size));
+    if (bit === undefined) this.#bits.set(id, (bit = 1n << BigInt(this.#bits.size)));
     return bit;
   }
 
@@ -54,7 +65,7 @@ export class Electorate extends NoopProbe {
     return this.#voted.has(id);
   }
 
-  isQuorum(set: VoterSet): boolean {
+  isQuorum(set: ServerSet): boolean {
     let voters = 0;
     for (const id of this.#rules.ids) if (set & this.bit(id)) voters |= this.#rules.bit(id);
     return this.#rules.isQuorum(voters);
@@ -68,7 +79,7 @@ export class Electorate extends NoopProbe {
   }
 
   /** The participants in a set, for messages. */
-  names(set: VoterSet): string {
+  names(set: ServerSet): string {
     return this.ids.filter((id) => set & this.bit(id)).join(', ') || 'no server';
   }
 

@@ -7,6 +7,7 @@ import { NoopProbe, Violation } from '../probes/probe.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
 import { whoIs } from '../time/trace.ts';
+import { exempt } from './exemptions.ts';
 
 /** How much faster than a holder's clock a leader's can run before the promise of a hold ends. */
 const MAX_DRIFT = 2;
@@ -55,9 +56,9 @@ export class Holds extends NoopProbe {
     }
   }
 
-  /** A paused process needs some time to find out. */
   #isExcused({ machine, timeout }: ClearHold): boolean {
-    if (machine.pausedUntil > 0 && this.#kernel.now <= machine.pausedUntil + timeout / 3) return true;
-    return this.#machines.some(({ rates }) => rates.max >= MAX_DRIFT * machine.rates.min);
+    const awakeFor = machine.pausedUntil > 0 ? this.#kernel.now - machine.pausedUntil : Number.POSITIVE_INFINITY;
+    if (awakeFor <= timeout / 3 && exempt(awakeFor <= 0 ? 'paused-holder' : 'grace-after-pause')) return true;
+    return this.#machines.some(({ rates }) => rates.max >= MAX_DRIFT * machine.rates.min) && exempt('clock-drift');
   }
 }

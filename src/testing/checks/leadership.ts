@@ -2,10 +2,10 @@ import type { Role } from '../../api/node.ts';
 import { counterOf, epochOf, formatZxid } from '../../model/zxid.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
-import type { VoterSet } from '../../zab/quorum.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import { isTransferOffer } from './acks.ts';
-import type { Electorate } from './electorate.ts';
+import type { Electorate, ServerSet } from './electorate.ts';
+import { exempt } from './exemptions.ts';
 import type { Ledger } from './ledger.ts';
 
 /**
@@ -43,7 +43,7 @@ export class Leadership extends NoopProbe {
   /** Epochs of the servers that lead now. */
   readonly #leading = new Map<number, number>();
   /** The participants that have made an epoch their current one. */
-  readonly #supporters = new Map<number, VoterSet>();
+  readonly #supporters = new Map<number, ServerSet>();
 
   /** By server: whether it observes over the link with this number. */
   readonly #observing = new Map<number, Map<number, boolean>>();
@@ -64,7 +64,8 @@ export class Leadership extends NoopProbe {
   }
 
   override epoch(server: number, which: 'accepted' | 'current', epoch: number): void {
-    if (which === 'current') this.#supporters.set(epoch, (this.#supporters.get(epoch) ?? 0) | this.#quorum.bit(server));
+    if (which === 'current')
+      this.#supporters.set(epoch, (this.#supporters.get(epoch) ?? 0n) | this.#quorum.bit(server));
   }
 
   /** A promise counts when it arrives: a leader knows nothing of a lost one. */
@@ -84,6 +85,7 @@ export class Leadership extends NoopProbe {
     else if (
       message.type === Packet.ACK &&
       counterOf(message.zxid) !== 0 &&
+      !(this.#quorum.isFleet && exempt('observer-progress')) &&
       this.#observing.get(from)?.get(link) === true
     )
       this.#ledger.violated('NoObserverVotes', `server ${from}, an observer, acknowledges ${formatZxid(message.zxid)}`);
@@ -111,7 +113,7 @@ export class Leadership extends NoopProbe {
   }
 
   /** The servers that have promised the epoch to this leader, itself included. */
-  #followers(leader: number, epoch: number): VoterSet {
+  #followers(leader: number, epoch: number): ServerSet {
     let set = this.#quorum.bit(leader);
     for (const [server, to] of this.#promises.get(epoch) ?? []) if (to === leader) set |= this.#quorum.bit(server);
     return set;
@@ -166,7 +168,7 @@ export class Leadership extends NoopProbe {
   override serving(server: number, serving: boolean): void {
     const epoch = this.#leading.get(server);
     if (!serving || epoch === undefined) return;
-    const supporters = this.#supporters.get(epoch) ?? 0;
+    const supporters = this.#supporters.get(epoch) ?? 0n;
     if (this.#quorum.isQuorum(supporters)) return;
     this.#ledger.violated(
       'Leadership2',

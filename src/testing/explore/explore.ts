@@ -47,6 +47,7 @@ const RULES: OptionRules<ExploreOptions> = {
   seeds: typed('a count from 0 or an iterable of seeds', isSeeds),
   scenario: callback,
   simulateGlobals: boolean,
+  fleet: checkedOnUse,
   simulation: checkedOnUse,
   setup: checkedOnUse,
   faults: checkedOnUse,

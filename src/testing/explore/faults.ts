@@ -21,6 +21,12 @@ import { FIRST_CLIENT, whoIs } from '../time/trace.ts';
  * - `members` reconfigures the ensemble, and needs `reconfigEnabled`.
  * - `hungDisk` blocks all operations of a disk.
  * - `dnsOutage` makes all server names unresolvable.
+ *
+ * A fleet has other defaults, and further kinds:
+ *
+ * - `deploy` restarts or replaces every instance. `scaleOut` adds instances, and `scaleIn` shuts some down together.
+ * - `lostDisk` replaces an instance by an empty one without a shutdown. `newAddress` restarts instances elsewhere.
+ * - `machineLoss` cuts the power of one of the three machines that the instances share.
  */
 export const FAULT_KINDS = [
   'crash',
@@ -53,6 +59,14 @@ export const MEMBERS = 'members' as string as FaultKind;
 export const HUNG_DISK = 'hungDisk' as string as FaultKind;
 export const DNS_OUTAGE = 'dnsOutage' as string as FaultKind;
 
+/** The kinds that need a fleet. */
+export const FLEET_KINDS = ['deploy', 'scaleOut', 'scaleIn', 'lostDisk', 'machineLoss', 'newAddress'] as const;
+export type FleetFaultKind = (typeof FLEET_KINDS)[number];
+export const isFleetKind = (kind: string): kind is FleetFaultKind => (FLEET_KINDS as readonly string[]).includes(kind);
+
+/** The kinds that need static members, because their limits depend on who votes. */
+export const STATIC_KINDS: readonly Fault['kind'][] = [MEMBERS, 'lyingDisk', 'bitRot'];
+
 /** The kinds that can also hit a client. */
 const CLIENT_KINDS: readonly FaultKind[] = [
   'crash',
@@ -73,12 +87,23 @@ const CLIENT_KINDS: readonly FaultKind[] = [
 export interface Fault {
   /** Simulated ms since the start of the plan. */
   readonly at: number;
-  /** The last three are not in {@link FaultKind}, so a program that handles every default kind need not know them. */
-  readonly kind: FaultKind | 'members' | 'hungDisk' | 'dnsOutage';
+  /** The others are not in {@link FaultKind}, so a program that handles every default kind need not know them. */
+  readonly kind:
+    | FaultKind
+    | 'members'
+    | 'hungDisk'
+    | 'dnsOutage'
+    | 'deploy'
+    | 'scaleOut'
+    | 'scaleIn'
+    | 'lostDisk'
+    | 'machineLoss'
+    | 'newAddress';
   /**
    * The targets: one server, one side of a partition, or the two ends of a link. 0 stands for the current leader, -1
    * for the first client, -2 for the second, and so on, wrapping around. The other side of a partition consists of the
-   * servers not listed. `members` starts listed servers that do not exist yet.
+   * servers not listed. `members` starts listed servers that do not exist yet. `deploy` begins with the listed ones, and
+   * `scaleOut` adds a copy of each. In a fleet, the id of a replaced instance stands for its replacement.
    */
   readonly servers: readonly number[];
   /** How long it lasts, or how long the process stays down, ms. @default 1000 */
@@ -104,6 +129,11 @@ export interface Fault {
    * - `oneWay`: `from` holds back what the listed servers send, `to` what is sent to them
    * - `members`: the listed servers become participants (`add`) or observers (`observe`), leave (`remove`), get other
    * ports (`move`), or become the only members (`only`)
+   * - `deploy`: `rolling` restarts one instance at a time with its disk. `surge` starts an empty one before it shuts an
+   * old one down and deletes it, and `blueGreen` does that with all at once
+   * - `lostDisk`: `process` or `power`
+   * - `machineLoss`: `temporary`, or `permanent`, which replaces its instances by empty ones
+   * - `newAddress`: `new`, or `swap` among the listed instances
    */
   readonly how?: string;
 }
@@ -124,12 +154,16 @@ const AMOUNTS: Partial<Record<FaultKind, number>> = {
   slowDisk: 50,
 };
 /** The possible values of `how`. The first is the default. */
-const WAYS: Partial<Record<FaultKind, readonly string[]>> = {
+const WAYS: Partial<Record<Fault['kind'], readonly string[]>> = {
   crashAtStep: ['before', 'torn', 'after'].flatMap((when) => [`${when} process`, `${when} power`]),
   diskError: ['EIO', 'ENOSPC'],
   crashAll: ['process', 'power'],
   oneWay: ['from', 'to'],
   [MEMBERS]: ['add', 'observe', 'remove', 'only', 'move'],
+  deploy: ['rolling', 'surge', 'blueGreen'],
+  lostDisk: ['process', 'power'],
+  machineLoss: ['temporary', 'permanent'],
+  newAddress: ['new', 'swap'],
 };
 
 /** Fills in the defaults of a fault. Throws a RangeError if the fault is not valid. */
@@ -139,7 +173,7 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
   const refuse = (what: string): never => {
     throw new RangeError(`fault ${JSON.stringify(fault)}: ${what}`);
   };
-  const kinds: readonly FaultKind[] = [...FAULT_KINDS, MEMBERS, HUNG_DISK, DNS_OUTAGE];
+  const kinds: readonly string[] = [...FAULT_KINDS, MEMBERS, HUNG_DISK, DNS_OUTAGE, ...FLEET_KINDS];
   if (!kinds.includes(kind)) refuse(`the kind must be one of ${kinds.join(', ')}`);
   if (!(at >= 0 && ms >= 0)) refuse('at and ms must be 0 or more');
   const isMachine = (id: number): boolean =>
@@ -228,12 +262,18 @@ function drawOne(
   return { at, kind, ms, servers: drawServers(chance, servers, kind), ...drawDetail(chance, kind) };
 }
 
-function drawServers(chance: Chance, servers: readonly number[], kind: FaultKind): number[] {
+function drawServers(chance: Chance, servers: readonly number[], kind: Fault['kind']): number[] {
   // The leader matters most, so it is hit more often than the others.
   const mixed = chance.chance(0.3) ? [0, ...chance.shuffle(servers)] : chance.shuffle(servers);
   switch (kind) {
     case 'crashAll':
+    case 'deploy':
       return mixed;
+    case 'newAddress':
+      return mixed.slice(0, chance.pick([1, mixed.length]));
+    case 'scaleOut':
+      return mixed.slice(0, chance.between(1, 2));
+    case 'scaleIn':
     case 'partition':
     case 'oneWay':
       return mixed.slice(0, chance.between(1, Math.max(1, servers.length - 1)));
@@ -277,7 +317,7 @@ function drawDetail(chance: Chance, kind: FaultKind): { amount: number; how: str
     case MEMBERS:
       return { amount: 0, how: chance.pick(['add', 'observe', 'remove', 'only']) };
     default:
-      return { amount: 0, how: '' };
+      return { amount: 0, how: WAYS[kind] === undefined ? '' : chance.pick(WAYS[kind]) };
   }
 }
 

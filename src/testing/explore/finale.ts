@@ -3,6 +3,7 @@ import { compareZxid, formatZxid, zxidEquals } from '../../model/zxid.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import { versionOf } from '../../zab/ensemble-config.ts';
 import { compareTrees } from '../checks/compare.ts';
+import { FLEETS, RESTORE_TIME } from '../fleet/fleet.ts';
 import { Violation } from '../probes/probe.ts';
 import type { Simulation } from '../simulation.ts';
 import { recoverFrom } from './disk-check.ts';
@@ -10,14 +11,17 @@ import { recoverFrom } from './disk-check.ts';
 /**
  * The final check of a run, after all faults have ended. All servers must converge within a time limit, with trees that
  * are equal in every field, in memory and on disk. If clients keep writing, so that the states are never all equal, the
- * servers must keep up with the leader instead.
+ * servers must keep up with the leader instead. A fleet must first have all its voters and members again.
  *
  * @param within simulated ms until all must serve the same state; the default is far longer than an election and a
  * synchronisation take
  */
 export async function finale(sim: Simulation, within = 60 * sim.tickTime): Promise<void> {
   // All faults end at once, except pauses.
-  const began = Math.max(sim.now, ...sim.servers.map((id) => sim.machine(id).pausedUntil));
+  const awake = (): number => Math.max(sim.now, ...sim.servers.map((id) => sim.machine(id).pausedUntil));
+  const fleet = FLEETS.get(sim);
+  if (fleet !== undefined) await fleet.restored(awake() - sim.now + Math.max(within, RESTORE_TIME));
+  const began = awake();
   const inTime = async (condition: () => boolean, ms: number): Promise<boolean> => {
     try {
       await sim.until(condition, ms);

@@ -1,9 +1,11 @@
 import type { MembersChange, ServerSpec } from '../../api/members.ts';
 import { QuorumRules } from '../../zab/quorum.ts';
 import type { DiskLatency } from '../disk/disk.ts';
+import { FLEETS } from '../fleet/fleet.ts';
+import { Operations } from '../fleet/operations.ts';
 import type { Simulation } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
-import { DNS_OUTAGE, describeFault, HUNG_DISK, MEMBERS, type WholeFault } from './faults.ts';
+import { DNS_OUTAGE, describeFault, HUNG_DISK, isFleetKind, MEMBERS, STATIC_KINDS, type WholeFault } from './faults.ts';
 
 /** The polling interval for servers whose node has failed, in ms. Such a server stays down at most this long. */
 const POLL_INTERVAL = 200;
@@ -38,10 +40,21 @@ export class Nemesis {
   /** Whether the plan includes reconfigurations. No disk loses data then, because a new quorum might depend on it. */
   #changesMembers = false;
   #active = true;
+  /** Undefined unless the servers are a fleet. */
+  readonly #operations: Operations | undefined;
 
   constructor(sim: Simulation) {
     this.#sim = sim;
     this.#chance = new Chance(sim.seed, 'nemesis');
+    const fleet = FLEETS.get(sim);
+    this.#operations =
+      fleet &&
+      new Operations(sim, fleet, {
+        isActive: () => this.#active,
+        hold: (id) => void this.#down.add(id),
+        restartAfter: (id, ms) => (this.#active ? this.#keepDown(id, ms) : this.#restart(id)),
+        count: (what) => this.#count(what),
+      });
   }
 
   /** False while a server has not recovered from a disk that lost data. */
@@ -49,8 +62,12 @@ export class Nemesis {
     return this.#losingData === null;
   }
 
-  /** Starts a plan. */
+  /** Starts a plan. Throws a RangeError for a fault that needs the other form of ensemble. */
   begin(faults: readonly WholeFault[]): void {
+    const isFleet = this.#operations !== undefined;
+    const wrong = faults.find(({ kind }) => (isFleet ? STATIC_KINDS.includes(kind) : isFleetKind(kind)));
+    if (wrong !== undefined)
+      throw new RangeError(`the fault ${wrong.kind} ${isFleet ? 'is not available with' : 'needs'} the option fleet`);
     this.#changesMembers = faults.some(({ kind }) => kind === MEMBERS);
     for (const fault of faults) this.#later(fault.at, () => this.#inject(fault));
     this.#supervise();
@@ -72,8 +89,16 @@ export class Nemesis {
       this.#down.add(id);
       this.#sim.crash(id);
     }
-    for (const id of servers) if (!this.#down.has(id)) this.#sim.restart(id);
+    for (const id of servers) this.#restart(id);
     for (const client of this.#sim.clients) client.restart();
+  }
+
+  #restart(id: number): void {
+    if (!this.#down.has(id) && this.#sim.servers.includes(id)) this.#sim.restart(id);
+  }
+
+  #count(what: string): void {
+    this.injected.set(what, (this.injected.get(what) ?? 0) + 1);
   }
 
   #later(ms: number, run: () => void): void {
@@ -119,7 +144,7 @@ export class Nemesis {
     }
     if (!this.#execute(fault)) return;
     this.#sim.kernel.note(0, () => `fault: ${describeFault(fault)}`);
-    this.injected.set(fault.kind, (this.injected.get(fault.kind) ?? 0) + 1);
+    this.#count(fault.kind);
   }
 
   /**
@@ -128,12 +153,15 @@ export class Nemesis {
   #machineOf(planned: number): number | undefined {
     const { leader, servers, clients } = this.#sim;
     if (planned === 0) return leader ?? servers[0];
-    return planned > 0 ? planned : clients[(-planned - 1) % clients.length]?.id;
+    if (planned < 0) return clients[(-planned - 1) % clients.length]?.id;
+    const fleet = FLEETS.get(this.#sim);
+    return fleet === undefined ? planned : (fleet.current(planned)?.id ?? servers[planned % servers.length]);
   }
 
   /** Returns false if the fault found nothing to hit. */
   #execute(fault: WholeFault): boolean {
     const { servers, kind } = fault;
+    if (isFleetKind(kind)) return this.#operations!.execute(kind, fault);
     switch (kind) {
       case 'crash':
       case 'powerLoss':
@@ -183,7 +211,7 @@ export class Nemesis {
     this.#down.add(id);
     this.#last(ms, () => {
       this.#down.delete(id);
-      this.#sim.restart(id);
+      this.#restart(id);
     });
   }
 

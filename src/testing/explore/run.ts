@@ -1,3 +1,5 @@
+import { drawFleetFaults, FLEET_DURATION } from '../fleet/default-faults.ts';
+import { FLEETS } from '../fleet/fleet.ts';
 import { Coverage } from '../probes/coverage.ts';
 import { createSimulation, type Simulation, type SimulationOptions } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
@@ -45,17 +47,27 @@ export interface RunOptions {
    * creates.
    */
   readonly setup?: (sim: Simulation) => Promise<unknown>;
+  /** Short for {@link SimulationOptions.fleet} in `simulation`. It also selects the default faults of a fleet. */
+  readonly fleet?: SimulationOptions['fleet'];
   /** Short for {@link SimulationOptions.simulateGlobals} in `simulation`. */
   readonly simulateGlobals?: boolean;
   /** How to generate faults, an explicit plan, or false for none. @default generated from the default kinds */
   readonly faults?: FaultMix | readonly Fault[] | false;
-  /** How long faults happen after the setup, simulated ms. @default 20000 */
+  /** How long faults happen after the setup, simulated ms. @default 20000, and 60000 for a fleet */
   readonly duration?: number;
   /**
    * Starts together with the faults. When it has ended, the faults end too, and all servers must
    * reach the same state.
    */
   readonly scenario: Scenario;
+}
+
+/** The options of this library's own runs. */
+export interface OwnRunOptions extends RunOptions {
+  /** Replaces {@link Simulation.start}, for example to let the faults hit a founding. */
+  readonly start?: (sim: Simulation) => Promise<unknown>;
+  /** Whether the scenario causes all faults, and also restarts the servers itself. */
+  readonly isUnsupervised?: boolean;
 }
 
 /** The result of a run. */
@@ -95,9 +107,10 @@ export async function runWatched(
   options: RunOptions,
   watch: (sim: Simulation) => void,
 ): Promise<RunResult> {
-  const { simulation = {}, duration = 20_000, simulateGlobals } = options;
+  const { simulation = {}, simulateGlobals, fleet } = options;
   const drawn = typeof simulation === 'function' ? simulation(seed) : simulation;
-  using sim = createSimulation({ simulateGlobals, ...drawn, seed });
+  using sim = createSimulation({ simulateGlobals, fleet, ...drawn, seed });
+  const { duration = FLEETS.has(sim) ? FLEET_DURATION : 20_000 } = options;
   const coverage = new Coverage();
   sim.addProbe(coverage);
   watch(sim);
@@ -136,13 +149,15 @@ function givenPlan(sim: Simulation, faults: RunOptions['faults'] = {}): readonly
 }
 
 function drawPlan(sim: Simulation, duration: number, mix?: FaultMix): readonly WholeFault[] {
-  return drawFaults(new Chance(sim.seed, 'faults'), sim.servers, duration, mix, sim.clients.length);
+  const chance = new Chance(sim.seed, 'faults');
+  if (FLEETS.has(sim)) return drawFleetFaults(chance, sim, duration, mix);
+  return drawFaults(chance, sim.servers, duration, mix, sim.clients.length);
 }
 
-async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duration: number, options: RunOptions) {
-  await sim.start();
+async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duration: number, options: OwnRunOptions) {
+  await (options.start?.(sim) ?? sim.start());
   if (options.setup !== undefined) await sim.run(() => options.setup!(sim));
-  begin();
+  if (!options.isUnsupervised) begin();
   const control: RunControl = {
     duration,
     calm: () => nemesis.end(),

@@ -44,8 +44,8 @@ export interface Tapped {
   readonly id: number;
   readonly kernel: Kernel;
   readonly probe: Probe;
-  /** The id of the server on a host. */
-  readonly idOfHost: (host: string) => number;
+  /** The id of the server on a host. Null in a fleet, where addresses change hands and a learner proves its id. */
+  readonly idOfHost: ((host: string) => number) | null;
   readonly filter: () => SendFilter | null;
   readonly voteFilter: () => VoteFilter | null;
 }
@@ -79,7 +79,7 @@ function tapHandler(handler: TransportHandler, tapped: Tapped, ends: Ends): Tran
   const { id, kernel, probe } = tapped;
   return {
     incoming(link) {
-      const outer = new TappedLink(tapped, tapped.idOfHost(nameOf(link.remote)), ends.next());
+      const outer = new TappedLink(tapped, tapped.idOfHost?.(nameOf(link.remote)) ?? 0, ends.next());
       outer.link = link;
       outer.handler = handler.incoming(outer);
       return outer;
@@ -142,7 +142,7 @@ class TappedLink implements QuorumLink, QuorumLinkHandler {
 
   constructor(
     readonly tapped: Tapped,
-    readonly peer: number,
+    public peer: number,
     readonly end: number,
   ) {}
 
@@ -174,6 +174,8 @@ class TappedLink implements QuorumLink, QuorumLinkHandler {
   messages(batch: readonly QuorumMessage[]): void {
     const { id, kernel, probe } = this.tapped;
     for (const message of batch) {
+      const isInfo = message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO;
+      if (isInfo && this.tapped.idOfHost === null) this.peer = message.serverId;
       if (message.type !== Packet.PING)
         kernel.detail(id, () => `gets ${describeMessage(message)} from server ${this.peer}`);
       probe.received(this.peer, id, this.end, message);

@@ -1,5 +1,7 @@
+import { FORMS } from '../../../src/options/forms.ts';
+import type { SimInstance } from '../../../src/testing/fleet/instance.ts';
 import type { Chance } from '../../../src/testing/time/chance.ts';
-import type { SimInstance, World } from './world.ts';
+import type { Environment } from './environment.ts';
 
 /**
  * What a fault means for an instance's vote:
@@ -35,21 +37,19 @@ const APPLICATION = ['busy application', 'hung application', 'slow lookups'] as 
 export const AILMENTS = [...NETWORK, ...MACHINE, ...APPLICATION];
 export type AilmentName = (typeof AILMENTS)[number];
 
-/** The default without a thread, in ms. */
-const LEADER_TIMEOUT = 1000;
 const DISCOVERY_PORT = 2880;
 const PORTS = [DISCOVERY_PORT, DISCOVERY_PORT + 1, DISCOVERY_PORT + 2];
 
 /** The lasting faults of a fleet, at most one per instance. */
 export class Ailments {
   readonly counts = new Map<string, number>();
-  readonly #world: World;
+  readonly #env: Environment;
   readonly #chance: Chance;
   readonly #active = new Map<SimInstance, Ailment & Course>();
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#chance = world.chance.fork('ailments');
+  constructor(env: Environment) {
+    this.#env = env;
+    this.#chance = env.sim.chance.fork('ailments');
   }
 
   of(instance: SimInstance): Ailment | undefined {
@@ -62,14 +62,14 @@ export class Ailments {
 
   /** Whether a fault of `leader` keeps `instance` from following it. */
   severs(leader: SimInstance | undefined, instance: SimInstance): boolean {
-    return leader !== undefined && this.#active.get(leader)?.severed?.includes(instance.machine.id) === true;
+    return leader !== undefined && this.#active.get(leader)?.severed?.includes(instance.id) === true;
   }
 
   /** Replaces the instance's fault, if it has one. */
   inflict(instance: SimInstance, name: AilmentName): void {
-    const { kernel } = this.#world;
+    const { kernel } = this.#env.sim;
     this.cure(instance);
-    kernel.note(instance.machine.id, `fault: ${name}`);
+    kernel.note(instance.id, `fault: ${name}`);
     const course = this.#begin(instance, name);
     course.cut?.();
     this.#active.set(instance, { ...course, name, since: kernel.now });
@@ -77,30 +77,29 @@ export class Ailments {
   }
 
   cure(instance: SimInstance): void {
-    const { kernel, network } = this.#world;
+    const { kernel, network } = this.#env.sim;
     const ailment = this.#active.get(instance);
     if (ailment === undefined) return;
-    kernel.note(instance.machine.id, `end of fault: ${ailment.name}`);
+    kernel.note(instance.id, `end of fault: ${ailment.name}`);
     this.#active.delete(instance);
     ailment.end?.();
     if (ailment.cut === undefined) return;
-    network.heal(instance.machine.id);
+    network.heal(instance.id);
     for (const other of this.#active.values()) other.cut?.();
   }
 
   /** Starts a copy of the directory of `original` on another machine, again and again. Each start must be refused. */
   clone(original: SimInstance): void {
-    const world = this.#world;
-    const clone = world.clone(original);
+    const env = this.#env;
+    const { sim } = env;
+    const clone = env.outsider(original, (error) => {
+      if (!/has the same id/.test(error.message)) sim.kernel.fail(error);
+      else sim.clock.setTimer(this.#chance.between(500, 4000), start);
+    });
     this.#count('cloned directory');
     const start = (): void => {
       // An instance that does not respond cannot expose its clone.
-      if (!original.isReady || original.application.isBlocked) return;
-      world.boot(clone, (error) => {
-        if (!/has the same id/.test(error.message)) return world.kernel.fail(error);
-        world.crash(clone);
-        world.kernel.after(this.#chance.between(500, 4000), null, 'fault', start);
-      });
+      if (original.isReady && !env.of(original).application!.isBlocked) clone.start();
     };
     start();
   }
@@ -110,13 +109,11 @@ export class Ailments {
   }
 
   #begin(instance: SimInstance, name: AilmentName): Course {
-    const world = this.#world;
-    const { network } = world;
+    const env = this.#env;
+    const { network } = env.sim;
     const chance = this.#chance;
     const { id } = instance.machine;
-    const others = chance.shuffle(
-      world.instances.filter((other) => other !== instance).map(({ machine }) => machine.id),
-    );
+    const others = chance.shuffle(env.instances.filter((other) => other !== instance).map(({ machine }) => machine.id));
     switch (name) {
       case 'isolation':
         return { harm: 'total', cut: () => network.isolate(id) };
@@ -135,8 +132,8 @@ export class Ailments {
       }
       case 'crash':
       case 'power loss':
-        world.crash(instance, name === 'crash' ? 'process' : 'power');
-        return { harm: 'total', end: () => world.boot(instance) };
+        env.sim.crash(id, { power: name !== 'crash' });
+        return { harm: 'total', end: () => env.sim.restart(instance.id) };
       case 'hung disk':
         instance.disk.hang();
         return { harm: 'total', end: () => instance.disk.resume() };
@@ -147,30 +144,31 @@ export class Ailments {
       case 'hung application':
         return this.#stall(instance, null);
       case 'slow lookups':
-        instance.lookupDelay = chance.pick([3000, 30_000, 1e9]);
-        return { harm: 'none', end: () => Object.assign(instance, { lookupDelay: 0 }) };
+        env.of(instance).lookupDelay = chance.pick([3000, 30_000, 1e9]);
+        return { harm: 'none', end: () => Object.assign(env.of(instance), { lookupDelay: 0 }) };
     }
   }
 
   #crashLoop(instance: SimInstance): Course {
-    const world = this.#world;
+    const env = this.#env;
     const [downtime, uptime] = [this.#chance.pick([50, 400, 2000]), this.#chance.pick([700, 2000, 4000])];
-    world.crash(instance);
+    env.sim.crash(instance.id);
     const stop = this.#repeat(downtime, () => {
-      if (instance.machine.up) world.crash(instance);
-      else world.boot(instance);
+      if (instance.machine.up) env.sim.crash(instance.id);
+      else env.sim.restart(instance.id);
       return instance.machine.up ? uptime : downtime;
     });
     const end = (): void => {
       stop();
-      world.boot(instance);
+      env.sim.restart(instance.id);
     };
     return { harm: 'unsteady', end };
   }
 
   /** The application's loop turns once every `slice` ms, or never. Without a thread, that is the replica's loop too. */
-  #stall({ machine, application, isReady }: SimInstance, slice: number | null): Course {
-    if (this.#world.hasThreads) {
+  #stall({ id, machine, hasThread, isReady }: SimInstance, slice: number | null): Course {
+    if (hasThread) {
+      const application = this.#env.of({ id }).application!;
       // The application's own code runs only once the start has resolved.
       if (!isReady) return { harm: 'none' };
       application.block();
@@ -191,12 +189,14 @@ export class Ailments {
       return period;
     });
     if (slice === null) return { harm: 'total', end };
-    return slice > LEADER_TIMEOUT ? { harm: 'unsteady', end } : { harm: 'partial', turn: slice, end };
+    return slice > FORMS.fleet.defaults.leaderTimeout
+      ? { harm: 'unsteady', end }
+      : { harm: 'partial', turn: slice, end };
   }
 
   /** Calls `step` after `delay` ms, and then after the ms that it returns. Returns a function that ends this. */
   #repeat(delay: number, step: () => number): () => void {
-    const { kernel } = this.#world;
+    const { kernel } = this.#env.sim;
     const run = (): void => {
       next = kernel.after(step(), null, 'fault', run);
     };

@@ -9,12 +9,15 @@ interface Timer {
 
 /** The event loop of an application whose replica has its own thread. It can stall while the rest of the process runs. */
 export class ApplicationThread {
+  readonly clock: Clock;
   readonly #machine: Machine;
   /** The events that wait for the loop; null while it is not blocked. */
   #waiting: (() => void)[] | null = null;
 
   constructor(machine: Machine) {
     this.#machine = machine;
+    // The machine's clock also carries the observer of holds.
+    this.clock = { ...machine.clock, ...this.#timers };
   }
 
   get isBlocked(): boolean {
@@ -44,9 +47,7 @@ export class ApplicationThread {
     });
   }
 
-  readonly clock: Clock = {
-    now: () => this.#machine.clock.now(),
-    wall: () => this.#machine.clock.wall(),
+  readonly #timers: Omit<Clock, 'now' | 'wall'> = {
     setTimer: (ms, fn) => {
       const expired = (): void => this.run(() => timer.isCleared || fn());
       const timer: Timer = { handle: this.#machine.clock.setTimer(ms, expired), isCleared: false };

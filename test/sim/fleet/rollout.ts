@@ -1,5 +1,6 @@
+import type { SimInstance } from '../../../src/testing/fleet/instance.ts';
 import type { Chance } from '../../../src/testing/time/chance.ts';
-import type { Deployment, SimInstance, World } from './world.ts';
+import type { Deployment, Environment } from './environment.ts';
 
 /** The deployments that take a fleet from the secret `from` to `to`. */
 export const rotation = (from: string, to: string): Deployment[] => [
@@ -21,40 +22,35 @@ const STAGES: readonly Deployment[] = [
  * instance has the options of an earlier one.
  */
 export class Rollout {
-  readonly #world: World;
+  readonly #env: Environment;
   readonly #chance: Chance;
-  readonly #restart: (instance: SimInstance) => void;
   #stage: number;
 
-  constructor(world: World, restart: (instance: SimInstance) => void) {
-    this.#world = world;
-    this.#chance = world.chance.fork('rollout');
-    this.#restart = restart;
+  constructor(env: Environment) {
+    this.#env = env;
+    this.#chance = env.sim.chance.fork('rollout');
     this.#stage = this.#chance.chance(0.4) ? 0 : 1;
-    world.deployment = STAGES[this.#stage];
+    env.deployment = STAGES[this.#stage];
   }
 
-  /** Continues until `until`, and calls `count` for each round that has reached every running instance. */
-  async run(until: number, count: (name: string) => void): Promise<void> {
-    const world = this.#world;
-    const gap = this.#chance.pick([500, 2000, 6000]);
-    await world.kernel.sleep(this.#chance.below(until / 2));
-    while (world.kernel.now < until) {
+  /** Kills instances for `duration` ms, which the supervisor restarts. Counts the rounds that it has begun. */
+  async run(duration: number): Promise<[string, number][]> {
+    const { sim } = this.#env;
+    const [until, first, gap] = [sim.now + duration, this.#stage, this.#chance.pick([500, 2000, 6000])];
+    await sim.advance(this.#chance.below(duration / 2));
+    while (sim.now < until) {
       const outdated = this.#outdated;
-      if (outdated.length > 0) this.#restart(this.#chance.pick(outdated));
-      else if (this.#stage + 1 < STAGES.length) {
-        if (this.#stage > 0) count(Array.isArray(world.deployment.secret) ? 'round of a rotation' : 'deployment');
-        world.deployment = STAGES[++this.#stage];
-      }
-      await world.kernel.sleep(this.#chance.below(gap));
+      if (outdated.length > 0) sim.crash(this.#chance.pick(outdated).id);
+      else if (this.#stage + 1 < STAGES.length) this.#env.deployment = STAGES[++this.#stage];
+      await sim.advance(this.#chance.below(gap));
     }
     // A rotation can stay unfinished. An old instance cannot, because the others might have removed and forgotten it.
-    if (this.#stage === 1) for (const instance of this.#outdated) this.#restart(instance);
+    if (this.#stage === 1) for (const { id } of this.#outdated) sim.crash(id);
+    return [['rounds of an upgrade or a rotation', this.#stage - first]];
   }
 
   get #outdated(): SimInstance[] {
-    return this.#world.instances.filter(
-      ({ machine, deployment }) => machine.up && deployment !== this.#world.deployment,
-    );
+    const env = this.#env;
+    return env.instances.filter((instance) => instance.machine.up && env.of(instance).deployment !== env.deployment);
   }
 }

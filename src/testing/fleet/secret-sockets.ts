@@ -1,34 +1,33 @@
-import { createHash } from 'node:crypto';
-import type { TlsFault } from '../../../src/model/errors.ts';
-import type { Clock } from '../../../src/seams/clock.ts';
+import type { TlsFault } from '../../model/errors.ts';
+import type { Clock } from '../../seams/clock.ts';
 import {
   type EncryptingSockets,
   OTHER_SECRET,
+  type SecretSocket,
+  type SecretSockets,
   type SharedSecrets,
   WITH_SECRETS,
-} from '../../../src/seams/secret-sockets.ts';
-import type { ByteSocket, SocketHandler, Sockets } from '../../../src/seams/sockets.ts';
+} from '../../seams/secret-sockets.ts';
+import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
+import { sha1 } from '../../tree/sha1.ts';
+import { type Octets, octetsFromBytes, octetsToBytes, toHex } from '../../util/bytes.ts';
 
 /*
  * A model of the TLS handshake with a secret. Like the real one, it takes a round trip through the event loop of the
  * accepting side, and a port without it sees garbage. It hides nothing, because no simulated fault reads the bytes.
  */
 
-const TLS_HANDSHAKE = 0x16;
+const TLS_HANDSHAKE = '\x16';
 const HELLO_BYTES = 17;
 const HANDSHAKE_TIMEOUT = 10_000;
 
-const helloOf = (fingerprint: string): Buffer => Buffer.from(`\x16${fingerprint}`, 'latin1');
-const fingerprintIn = (hello: Buffer): string => hello.toString('latin1', 1, HELLO_BYTES);
+const bytesOf = (octets: string): Uint8Array => octetsToBytes(octets as Octets);
+const helloOf = (fingerprint: string): Uint8Array => bytesOf(TLS_HANDSHAKE + fingerprint);
+const fingerprintIn = (hello: string): string => hello.slice(1, HELLO_BYTES);
 
 export function encrypting(sockets: Sockets, clock: Clock, isBroken = () => false): EncryptingSockets {
-  const encrypt = ({ scope, secrets }: SharedSecrets) => {
-    const fingerprints = secrets.map((secret) =>
-      createHash('sha256')
-        .update(`${scope} ${secret.trim()}`)
-        .digest('hex')
-        .slice(0, HELLO_BYTES - 1),
-    );
+  const encrypt = ({ scope, secrets }: SharedSecrets): SecretSockets => {
+    const fingerprints = secrets.map((secret) => toHex(sha1(`${scope} ${secret.trim()}`)).slice(0, HELLO_BYTES - 1));
     const connect: Sockets['connect'] = (host, port, handler) =>
       dial(sockets, host, port, fingerprints[0], isBroken, handler);
     const listen: Sockets['listen'] = (host, port, accept, done, refused) =>
@@ -38,14 +37,8 @@ export function encrypting(sockets: Sockets, clock: Clock, isBroken = () => fals
   return { ...sockets, [WITH_SECRETS]: encrypt };
 }
 
-/** The sockets of release 0.3.0. */
-export const notEncrypting = (sockets: Sockets): EncryptingSockets => ({
-  ...sockets,
-  [WITH_SECRETS]: ({ secrets }) => ({ ...sockets, fingerprints: secrets }),
-});
-
 /** `run` can hold a call back until the end of the handshake. */
-function secured(socket: ByteSocket, secretIndex: number, run = (call: () => void) => call()) {
+function secured(socket: ByteSocket, secretIndex: number, run = (call: () => void) => call()): SecretSocket {
   return {
     secretIndex,
     isSecure: true,
@@ -73,7 +66,7 @@ function dial(
   handler: SocketHandler,
 ): ByteSocket {
   let held: (() => void)[] | null = [];
-  let input = Buffer.alloc(0);
+  let input = '';
   let isConnected = false;
   let fault: TlsFault | undefined;
   const fail = (code: TlsFault): void => {
@@ -88,7 +81,7 @@ function dial(
     },
     data(chunk) {
       if (held === null) return handler.data(chunk);
-      input = Buffer.concat([input, chunk]);
+      input += octetsFromBytes(chunk);
       if (input[0] !== TLS_HANDSHAKE) return fail('TLS_PLAIN_PORT');
       if (input.length < HELLO_BYTES) return;
       if (fingerprintIn(input) !== fingerprint) return fail('TLS_UNKNOWN_AUTHORITY');
@@ -96,7 +89,7 @@ function dial(
       held = null;
       for (const call of calls) call();
       handler.opened();
-      if (input.length > HELLO_BYTES) handler.data(input.subarray(HELLO_BYTES));
+      if (input.length > HELLO_BYTES) handler.data(bytesOf(input.slice(HELLO_BYTES)));
     },
     ended: () => (held === null ? handler.ended() : fail('TLS_PLAIN_PORT')),
     closed(reason) {
@@ -115,10 +108,10 @@ function answer(
   clock: Clock,
 ): SocketHandler {
   let handler: SocketHandler | undefined;
-  let input: Buffer | null = Buffer.alloc(0);
+  let input: string | null = '';
   const timer = clock.setTimer(HANDSHAKE_TIMEOUT, () => socket.destroy());
   const clear = (): void => clock.clearTimer(timer);
-  const handOver = (ready: ByteSocket, rest: Buffer): void => {
+  const handOver = (ready: ByteSocket, rest: string): void => {
     let isDestroyed = false;
     const destroy = ready.destroy.bind(ready);
     ready.destroy = () => {
@@ -127,18 +120,18 @@ function answer(
     };
     clear();
     handler = accept(ready);
-    if (rest.length > 0 && !isDestroyed) handler.data(rest);
+    if (rest.length > 0 && !isDestroyed) handler.data(bytesOf(rest));
   };
   return {
     opened() {},
     data(chunk) {
       if (handler !== undefined || input === null) return handler?.data(chunk);
-      input = Buffer.concat([input, chunk]);
+      input += octetsFromBytes(chunk);
       if (input[0] !== TLS_HANDSHAKE) return handOver(socket, input);
       if (input.length < HELLO_BYTES) return;
       const index = fingerprints.indexOf(fingerprintIn(input));
       socket.write(helloOf(fingerprints[index] ?? '?'.repeat(HELLO_BYTES - 1)));
-      if (index >= 0) return handOver(secured(socket, index), input.subarray(HELLO_BYTES));
+      if (index >= 0) return handOver(secured(socket, index), input.slice(HELLO_BYTES));
       input = null;
       refused('it has a different secret');
     },

@@ -1,0 +1,145 @@
+import type { EnsembleNode } from '../../api/node.ts';
+import { type InstanceHost, type InstanceOptions, startInstance } from '../../fleet/instance.ts';
+import { type FleetSettings, resolveFleet } from '../../fleet/options.ts';
+import { clientOf } from '../../node/joining/join.ts';
+import type { Service, ServiceHost } from '../../node/service.ts';
+import { withFleetDefaults } from '../../options/forms.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
+import type { Sockets } from '../../seams/sockets.ts';
+import { tcpTransport } from '../../transport/tcp.ts';
+import { Violation } from '../probes/probe.ts';
+import { tapTransport } from '../probes/taps.ts';
+import { DATA_DIR, type ServerSetup, SimServer } from '../server.ts';
+import type { Chance } from '../time/chance.ts';
+import { encrypting } from './secret-sockets.ts';
+
+/** What one start of an instance gets from its surroundings. */
+export interface Launch {
+  readonly settings: FleetSettings;
+  /** @default the machine's */
+  readonly sockets?: Sockets;
+  /** @default `encrypting` */
+  readonly secure?: (sockets: Sockets, clock: Clock) => Sockets;
+  /** The event loop of an application whose replica has its own thread. @default the machine's */
+  readonly loop?: { readonly clock: Clock; sockets(inner: Sockets): Sockets };
+  /** Gets the lines that go into the trace. */
+  readonly logger?: Logger;
+}
+
+/** What an instance needs from its fleet. */
+export interface InstanceOwner {
+  launch(instance: SimInstance): Launch;
+  /** The instance has decided on an ensemble. */
+  decided(instance: SimInstance, options: InstanceOptions): void;
+  /** The node that has its replica is starting. */
+  opened(node: EnsembleNode): void;
+}
+
+/** A simulated server that boots as an instance of a fleet. Its server id is its number in the simulation. */
+export class SimInstance extends SimServer {
+  address = '';
+  /** The number of the physical machine, which it can share with other instances. */
+  placement = 0;
+  /** The instance that was started to replace it. */
+  successor: SimInstance | undefined;
+  /** What the HTTP ports of its process would see. */
+  host: ServiceHost | undefined;
+  /** Whether its last shutdown has logged a problem. */
+  hasShutdownWarning = false;
+  readonly #owner: InstanceOwner;
+  #logger: Logger | undefined;
+  #hasHadNode = false;
+  #abortStart: () => Promise<unknown> = async () => {};
+
+  constructor(setup: ServerSetup, owner: InstanceOwner) {
+    super(setup);
+    this.#owner = owner;
+  }
+
+  /** Whether its start has resolved. */
+  get isReady(): boolean {
+    return this.state === 'running';
+  }
+
+  /** The node that has its replica: with a thread, the one in that thread. */
+  get server(): EnsembleNode | null {
+    return (this.node && this.host?.node) ?? null;
+  }
+
+  /** An application that has no node yet aborts the start. */
+  protected override async end(how: (node: EnsembleNode) => Promise<void>): Promise<void> {
+    if (!this.isReady) await this.#abortStart();
+    return super.end(how);
+  }
+
+  protected startNode(random: Chance): void {
+    const { machine } = this;
+    const { life } = machine;
+    const launch = this.#owner.launch(this);
+    const abort = new AbortController();
+    this.state = 'starting';
+    this.host = undefined;
+    this.hasShutdownWarning = false;
+    this.#logger = launch.logger;
+    const fleet = resolveFleet(launch.settings, () => {});
+    const started = startInstance(fleet, this.#hostOf(launch, random, abort.signal)).then(
+      (node) => machine.life === life && this.run(node),
+      (error: Error) => machine.life === life && this.ended(abort.signal.aborted ? null : error),
+    );
+    this.#abortStart = () => {
+      abort.abort();
+      return started;
+    };
+  }
+
+  protected override log(...line: Parameters<Logger>): void {
+    const [level, text] = line;
+    super.log(...line);
+    if (level !== 'debug') this.#logger?.(...line);
+    this.hasShutdownWarning ||= level === 'warn' && text.startsWith('the shutdown');
+  }
+
+  #hostOf(launch: Launch, random: Chance, signal: AbortSignal): InstanceHost {
+    const { settings, sockets = this.setup.sockets, secure = encrypting, loop } = launch;
+    const options = withFleetDefaults({ ...this.setup.shared, storage: this.storage }, this.hasThread);
+    const { clock } = loop ?? this.machine;
+    const observer: Service = {
+      open: (host) => {
+        this.host = host;
+        this.#owner.opened(host.node);
+      },
+      close: async () => {},
+    };
+    const create: InstanceHost['create'] = (own, service) => {
+      const tcp = tcpTransport({ sockets: secure(sockets, this.machine.clock), listenHost: own.listenHost });
+      this.#hasHadNode = true;
+      this.#owner.decided(this, own);
+      return this.assemble(
+        { ...options, ...own, random, transport: tapTransport(tcp, this.tapped) },
+        { form: 'fleet', services: [service], replicaServices: [observer], applicationClock: clock },
+      );
+    };
+    return {
+      ...options,
+      dataDir: DATA_DIR,
+      fs: this.disk,
+      sockets: secure(loop?.sockets(sockets) ?? sockets, clock),
+      listenHost: settings.listenHost,
+      client: clientOf(options),
+      logger: (...line) => this.log(...line),
+      newId: () => this.#newId(),
+      clock,
+      random,
+      signal,
+      create,
+    };
+  }
+
+  #newId(): number {
+    const advice = 'To replace a disk, use removeServer and addServer';
+    if (this.#hasHadNode)
+      this.machine.kernel.fail(new Violation('StableIdentity', `server ${this.id} has lost its id. ${advice}`));
+    return this.id;
+  }
+}

@@ -1,0 +1,30 @@
+import type { ServerSpec } from '../api/members.ts';
+import type { PortableNodeOptions } from '../api/node-options.ts';
+import type { Transport } from '../seams/transport.ts';
+import { tcpTransport } from '../transport/tcp.ts';
+import { tapTransport } from './probes/taps.ts';
+import { type ServerSetup, SimServer } from './server.ts';
+import type { Chance } from './time/chance.ts';
+
+/** A simulated server that has the members in its options. */
+export class StaticMember extends SimServer {
+  /** What its operator has written there. */
+  members: Pick<PortableNodeOptions, 'servers' | 'configVersion'>;
+  #transport!: Transport;
+
+  constructor(setup: ServerSetup, servers: readonly ServerSpec[]) {
+    super(setup);
+    this.members = { servers };
+  }
+
+  protected override createSeams(): void {
+    const { simulation, sockets } = this.setup;
+    this.#transport = tapTransport(simulation.transport?.(this.parts) ?? tcpTransport({ sockets }), this.tapped);
+    super.createSeams();
+  }
+
+  protected startNode(random: Chance): void {
+    const options = { ...this.setup.shared, ...this.members, id: this.id, transport: this.#transport, random };
+    this.run(this.assemble(options, { form: 'member' }).node);
+  }
+}
