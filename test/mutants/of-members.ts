@@ -6,7 +6,36 @@ const peer = 'src/zab/peer.ts';
 const quorum = 'src/zab/quorum.ts';
 const state = 'src/replica/replica-state.ts';
 
+export const skippedPredecessor: Mutant = {
+  name: 'members: a logged change does not prove its predecessor',
+  why: 'the voters between two logged changes might have a quorum of their own',
+  file: peer,
+  find: 'previous !== null && ensemble.canAdopt(previous)',
+  replace: 'false',
+  seeds: 5,
+  plan: 'skipped-changes',
+};
+
 const faults: readonly Mutant[] = [
+  skippedPredecessor,
+  {
+    name: 'members: a recovery remembers only the last logged change',
+    why: 'the one before it is committed, and might not be stored',
+    file: 'src/replica/tree-recovery.ts',
+    find: 'this.configs.with(this.state.configOf(entry))',
+    replace: 'new LoggedConfigs(configIn(this.tree))',
+    seeds: 10,
+    plan: 'skipped-changes',
+  },
+  {
+    name: 'members: a logged change still counts after its truncation',
+    why: 'a new leader would activate a membership that is in no log',
+    file: 'src/zab/learner.ts',
+    find: 'history.loadedConfigs.upTo(zxid)',
+    replace: 'history.loadedConfigs',
+    seeds: 5,
+    plan: 'truncated-changes',
+  },
   {
     name: 'members: either the old or the new quorum is enough',
     why: 'either configuration can turn out to be the valid one, so a commit needs both',

@@ -1,6 +1,7 @@
 import type { ServerSpec } from '../../src/api/members.ts';
 import type { EnsembleNode } from '../../src/api/node.ts';
-import type { Simulation } from '../../src/testing/simulation.ts';
+import { type Simulation, Violation } from '../../src/testing/simulation.ts';
+import { Packet } from '../../src/zab/messages.ts';
 import { narrow, only, reboot, rounds, TICK } from './plan-kit.ts';
 import type { Plan, Variation } from './proof.ts';
 
@@ -83,4 +84,55 @@ export const absentVoters: Plan = changes(async (sim, chance, leader, [absent, o
   await sim.advance(2 * TICK);
   await change(sim, chance.pick([[absent], [absent, leader], [absent, other]]));
   sim.heal();
+});
+
+/** A voter logs two changes in a synchronisation that never ends, and then has only its own history to go by. */
+export const skippedChanges: Plan = changes(
+  async (sim, chance, leader, [late, other]) => {
+    let resume: (() => void) | undefined;
+    sim.filterSends((from, to, { type }, send) => {
+      if (from !== late || type !== Packet.ACKEPOCH) return to !== late || type !== Packet.UPTODATE;
+      resume = send;
+      return false;
+    });
+    reboot(sim, late);
+    await sim.until(() => resume !== undefined, 100 * TICK);
+    await change(sim, [leader, other]);
+    const first = sim.node(leader).members.version;
+    await change(sim, sim.servers);
+    const second = sim.node(leader).members.version;
+    resume!();
+    await sim.until(() => sim.durable.of(late).gte(second), 100 * TICK);
+    sim.isolate(late);
+    sim.filterSends(null);
+    if (chance.chance(0.5)) reboot(sim, late);
+    await sim.advance(15 * TICK);
+    if (sim.node(late).members.version.lt(first))
+      throw new Violation('NoSkippedMembership', `server ${late} has logged two changes, and adopted neither`);
+    sim.heal();
+  },
+  // A snapshot would have only the second change.
+  { ensemble: { initLimit: 10, commitLogCount: 10_000, snapCount: 100_000 } },
+);
+
+/** A restarted leader has to truncate a change that only it has logged. It then stands for election with that history. */
+export const truncatedChanges: Plan = narrow({
+  ensemble: { reconfigEnabled: true, skipAcl: true, commitLogCount: 500 },
+  places: () => [],
+  script: rounds(async (sim, _chance, leader, others) => {
+    const session = await sim.openSession(leader);
+    await sim.advance(TICK);
+    sim.filterSends((_from, _to, { type }) => type !== Packet.PROPOSAL);
+    session.reconfigure({ remove: [others[0]] }).catch(() => {});
+    await sim.advance(TICK);
+    sim.crash(leader);
+    sim.filterSends(null);
+    await sim.settled(100 * TICK);
+    await sim.start();
+    sim.crash(sim.leader!);
+    await sim.settled(100 * TICK);
+    if (votersOf(sim.node(leader)).length < sim.servers.length)
+      throw new Violation('TruncationIsFinal', `server ${leader} has activated a change that is in no log`);
+    await sim.start();
+  }),
 });

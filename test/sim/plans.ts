@@ -20,7 +20,7 @@ import { fleetLiveness } from './fleet/liveness.ts';
 import { fleet } from './fleet/plan.ts';
 import { grayFailures, hungLeaders, partialPartitions, silentLeaders, slowEnsembles } from './gray-plans.ts';
 import { liveness } from './liveness/plan.ts';
-import { absentVoters, demotions, overtakenFollowers } from './member-plans.ts';
+import { absentVoters, demotions, overtakenFollowers, skippedChanges, truncatedChanges } from './member-plans.ts';
 import { type Plan, proof } from './proof.ts';
 import {
   earlyCommits,
@@ -54,6 +54,8 @@ export const PLANS = {
   'member-churn': memberChurn,
   'overtaken-followers': overtakenFollowers,
   demotions,
+  'skipped-changes': skippedChanges,
+  'truncated-changes': truncatedChanges,
   'absent-voters': absentVoters,
   'tiny-sizes': tinySizes,
   'longer-history': longerHistory,
