@@ -30,9 +30,11 @@ const program = (name: string) => () => findProgram(name) !== undefined;
 const PREREQUISITES = {
   bash: program('bash'),
   curl: program('curl'),
+  gcc: program('gcc'),
   git: program('git'),
   mkfifo: program('mkfifo'),
   openssl: program('openssl'),
+  spin: program('spin'),
   tar: program('tar'),
   chromium: () => findBrowser() !== undefined,
   nginx: () => findNginx() !== undefined,
