@@ -1,0 +1,34 @@
+import { execFile } from 'node:child_process';
+import { expect, onTestFinished, test } from 'vitest';
+import { buildWith } from '../mutants/build.ts';
+import { skippedPredecessor } from '../mutants/of-members.ts';
+import { parseCase, runCase } from './case.ts';
+import { SITUATIONS } from './situations.ts';
+
+const run = (...args: string[]) =>
+  new Promise<{ code: unknown; stdout: string }>((resolve) =>
+    execFile(process.execPath, args, (error, stdout) => resolve({ code: error?.code ?? 0, stdout })),
+  );
+
+test.each(Object.keys(SITUATIONS))('a fault in the situation %s changes only the steps after it', async (name) => {
+  const plain = await runCase(parseCase(`${name}:1`));
+  const faulty = await runCase(parseCase(`${name}:1:blackout@20`));
+  expect([plain.failure, faulty.failure]).toEqual([null, null]);
+  expect(faulty.steps.slice(0, 21)).toEqual(plain.steps.slice(0, 21));
+  expect(faulty.steps).not.toEqual(plain.steps);
+});
+
+test('a case fails if its fault was never injected', async () => {
+  expect((await runCase(parseCase('reconfiguration:1:kill@9999'))).failure?.message).toMatch(/has only \d+ steps/);
+});
+
+test('single faults expose a server that skips a membership', { timeout: 600_000 }, async () => {
+  const storedLate = { file: 'src/replica/replica.ts', find: 'this.#ensemble.version !== version', replace: 'false' };
+  const { file, dispose } = await buildWith('test/search/main.ts', [skippedPredecessor, storedLate]);
+  onTestFinished(dispose);
+  const { code, stdout } = await run(file, '--situation', 'two-reconfigurations', '--bail');
+  expect([code, stdout]).toEqual([1, expect.stringContaining('Leadership1')]);
+  const [, found] = /--case (\S+)/.exec(stdout)!;
+  expect((await run(file, '--case', found)).stdout).toContain('Leadership1');
+  expect((await runCase(parseCase(found))).failure).toBeNull();
+});
