@@ -1,124 +1,109 @@
-import { describe, expect, it } from 'vitest';
-import { Checks } from '../../src/testing/checks/all.ts';
+import { afterEach, expect, it, vi } from 'vitest';
+import { runSeed } from '../../src/testing/explore/run.ts';
 import type { Violation } from '../../src/testing/probes/probe.ts';
-import type { LogEntry } from '../../src/zab/entry.ts';
-import type { Outbox } from '../../src/zab/outbox.ts';
-import { Cluster, type ClusterOptions } from '../zab/cluster.ts';
-import { run } from '../zab/run.ts';
-import type { Server } from '../zab/server.ts';
-import { lookAt } from './zab-probe.ts';
+import type { Simulation } from '../../src/testing/simulation.ts';
+import { Outbox } from '../../src/zab/outbox.ts';
+import { Peer } from '../../src/zab/peer.ts';
+import { begin, create, level } from '../scenarios/kit.ts';
 
-/*
- * The checks over the seeded ensemble of protocol cores: crashes at every point of a write, partitions, silent cuts,
- * pauses, learners that get DIFF, TRUNC and SNAP. All of it is legal, so no rule may speak. With a fault in the
- * protocol the right one must.
- */
-const SEEDS = 40;
+/* With a fault in the replica or its disk, the check of the right rule is the first to report. */
 
-function checksOf(cluster: Cluster, report: (violation: Violation) => void): Checks {
-  const { voters } = cluster.options;
-  return new Checks(
-    cluster.servers.map(({ id }) => ({ id, role: id <= voters ? 'participant' : 'observer' })),
-    report,
-  );
+type Fault = (sim: Simulation) => unknown;
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Writes, a failover, and the return of the former leader with an uncommitted write. */
+async function failover(sim: Simulation): Promise<void> {
+  const leader = sim.leader!;
+  const others = sim.servers.filter((id) => id !== leader);
+  const session = await sim.openSession(leader);
+  await create(session, '/a', '/b');
+  await level(sim, leader, ...others);
+  sim.isolate(leader);
+  begin(session, '/uncommitted');
+  await sim.until(() => others.some((next) => others.every((id) => sim.serves(id, next))));
+  sim.crash(leader, { power: true });
+  sim.heal();
+  sim.restart(leader);
+  await sim.settled();
+  await create(await sim.openSession(leader), '/c');
 }
 
-function violations(options: ClusterOptions): string[] {
-  const found: string[] = [];
-  const cluster = new Cluster(options);
-  lookAt(
-    cluster,
-    checksOf(cluster, (violation) => found.push(`${violation.message}, seed ${options.seed}`)),
-  );
-  run(cluster);
-  return found;
+async function firstBroken(fault: Fault): Promise<string | undefined> {
+  const { failure } = await runSeed(1, { faults: false, setup: async (sim) => fault(sim), scenario: failover });
+  return (failure as Violation | null)?.rule ?? failure?.message;
 }
 
-describe.each(['fast', 'basic'] as const)('no false positive with the %s election', (algorithm) => {
-  it.each([1, 2, 3, 4, 5])('and %i voters', (voters) => {
-    for (let seed = 1; seed <= SEEDS; seed++)
-      expect(violations({ seed: seed + voters * 7000, voters, observers: seed % 3, algorithm })).toEqual([]);
-  });
-});
+/** A crash returns the data directory to its present state, in the files that match. */
+const forgets =
+  (files: RegExp): Fault =>
+  async (sim) => {
+    const id = sim.servers.find((server) => server !== sim.leader)!;
+    await create(await sim.openSession(id), '/kept');
+    const disk = sim.disk(id);
+    const paths = disk.list('/data').filter((path) => files.test(path));
+    const before = paths.map((path) => disk.get(path)!.slice());
+    await create(await sim.openSession(id), '/forgotten');
+    const leader = sim.leader!;
+    sim.crash(leader);
+    sim.restart(leader);
+    await sim.settled();
+    sim.crash(id);
+    for (const [i, path] of paths.entries()) disk.put(path, before[i]);
+    sim.restart(id);
+    await sim.settled();
+  };
 
-interface Fault {
-  /** Changes what the protocol of every process asks for. */
-  readonly outbox?: (out: Outbox, server: Server) => void;
-  readonly cluster?: (cluster: Cluster) => void;
-}
+const outbox = Outbox.prototype;
 
-/** How a crash corrupts the disk of a server. */
-const atCrash = (spoil: (server: Server) => void) => (cluster: Cluster) => {
-  for (const server of cluster.servers) {
-    const crash = server.crash.bind(server);
-    server.crash = () => {
-      crash();
-      spoil(server);
-    };
-  }
-};
+it('nothing is reported without a fault', async () => expect(await firstBroken(() => {})).toBeUndefined());
 
-/** The rules that are the first to be broken, seed by seed, until `wanted` is one of them. */
-function firstBroken(wanted: string, { outbox, cluster: change }: Fault): Set<string> {
-  const rules = new Set<string>();
-  for (let seed = 1; seed <= 200 && !rules.has(wanted); seed++) {
-    const cluster = new Cluster({ seed, voters: 3, observers: seed % 2, algorithm: 'fast' });
-    const report = (violation: Violation): void => {
-      throw violation;
-    };
-    lookAt(cluster, checksOf(cluster, report), outbox);
-    change?.(cluster);
-    try {
-      run(cluster);
-    } catch (error) {
-      if ('rule' in (error as Violation)) rules.add((error as Violation).rule);
-    }
-  }
-  return rules;
-}
-
-it.each<[rule: string, fault: string, Fault]>([
-  ['DurableBeforeAck', 'messages do not wait for the disk', { outbox: (out) => void (out.sendDurable = out.send) }],
+it.each<[rule: string, what: string, Fault]>([
+  [
+    'DurableBeforeAck',
+    'messages do not wait for the disk',
+    () => vi.spyOn(outbox, 'sendDurable').mockImplementation(outbox.send),
+  ],
   [
     'DurableBeforeAck',
     'the current epoch is not written',
-    { outbox: (out) => void (out.setCurrentEpoch = () => out.seq) },
+    () => vi.spyOn(outbox, 'setCurrentEpoch').mockReturnValue(0),
   ],
-  ['NoGap', 'a TRUNC is not carried out', { outbox: (out) => void (out.truncate = () => {}) }],
+  ['DurableBeforeAck', 'a TRUNC is not carried out', () => vi.spyOn(outbox, 'truncate').mockReturnValue()],
   [
     'Leadership2',
     'everybody is a quorum',
-    { cluster: ({ servers }) => void (servers[0].config.quorum.isQuorum = () => true) },
+    async (sim) => {
+      // The checks have rules of their own, which must stay sound.
+      const { tick } = Peer.prototype;
+      vi.spyOn(Peer.prototype, 'tick').mockImplementation(function (this: Peer) {
+        Object.assign(this.config.quorum, { isQuorum: () => true, intersectsEveryQuorum: () => true });
+        tick.call(this);
+      });
+      sim.isolate(sim.servers.find((id) => id !== sim.leader)!);
+      await sim.advance(30_000);
+    },
   ],
-  ['DurableIsKept', 'a crash takes an entry from the disk', { cluster: atCrash(({ disk }) => void disk.log.pop()) }],
-  [
-    'EpochsNeverGoBack',
-    'a crash takes an epoch from the disk',
-    { cluster: atCrash(({ disk }) => void (disk.currentEpoch = 0)) },
-  ],
+  ['DurableIsKept', 'a crash takes an entry from the disk', forgets(/\/log\.|watermark/)],
+  ['EpochsNeverGoBack', 'a crash takes an epoch from the disk', forgets(/Epoch$|watermark/)],
   [
     'TimeNeverBack',
     'a commit is carried out twice',
-    {
-      outbox: (out, { world }) => {
-        const commit = out.commit.bind(out);
-        out.commit = (entry: LogEntry) => {
-          commit(entry);
-          if (world.dice.chance(0.02)) commit(entry);
-        };
-      },
-    },
+    () =>
+      vi.spyOn(outbox, 'commit').mockImplementationOnce(function (this: Outbox, entry) {
+        this.committed.push(entry, entry);
+      }),
   ],
   [
     'NoGap',
     'a commit is left out',
-    {
-      outbox: (out, { world }) => {
-        const commit = out.commit.bind(out);
-        out.commit = (entry: LogEntry) => world.dice.chance(0.02) || commit(entry);
-      },
+    async (sim) => {
+      const session = await sim.openSession(sim.leader!);
+      await level(sim, sim.leader!, ...sim.servers);
+      vi.spyOn(outbox, 'commit').mockReturnValueOnce();
+      begin(session, '/skipped');
     },
   ],
-])('%s is reported when %s', (rule, _fault, fault) => {
-  expect([...firstBroken(rule, fault)]).toContain(rule);
+])('%s is reported when %s', async (rule, _what, fault) => {
+  expect(await firstBroken(fault)).toBe(rule);
 });

@@ -5,9 +5,16 @@ import { makeZxid, ZXID_NONE } from '../../src/model/zxid.ts';
 import { Checks } from '../../src/testing/checks/all.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
-import type { LogEntry } from '../../src/zab/entry.ts';
+import { JuteWriter } from '../../src/wire/jute.ts';
+import { encodeTxn } from '../../src/wire/txn.ts';
+import { LogEntry } from '../../src/zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../src/zab/messages.ts';
-import { entryOf } from './zab-probe.ts';
+
+function entryOf(txn: Txn): LogEntry {
+  const writer = new JuteWriter();
+  encodeTxn(writer, txn);
+  return new LogEntry(txn.header.zxid, writer.buf.slice(0, writer.pos), txn);
+}
 
 /** A transaction of some session, by default one that writes to the root. */
 export function write(
