@@ -1,11 +1,12 @@
-import type { RunControl } from '../../src/testing/explore/run.ts';
+import type { OwnRunOptions } from '../../src/testing/explore/run.ts';
+import { FLEETS, RESTORE_TIME } from '../../src/testing/fleet/fleet.ts';
 import { NoopProbe, Violation } from '../../src/testing/probes/probe.ts';
-import type { Simulation } from '../../src/testing/simulation.ts';
+import type { SharedOptions, Simulation } from '../../src/testing/simulation.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { Packet, type QuorumMessage } from '../../src/zab/messages.ts';
 import { majorityCommits } from './majority-commits.ts';
 import { narrow, rounds, TICK } from './plan-kit.ts';
-import type { Plan, Variation } from './proof.ts';
+import { finishWorkload, type Plan, startWorkload, type Variation } from './proof.ts';
 
 const INIT_TIME = 10 * TICK;
 /** What a server misses, in bytes. */
@@ -57,27 +58,46 @@ function demand(holds: boolean, rule: string, transfers: readonly Transfer[]): v
   if (!holds) throw new Violation(rule, `the transfers were ${JSON.stringify(transfers)}`);
 }
 
-/** A plan that repeats `round`, and counts the completed fetches and slow transfers. */
+const CLIENTS: Variation = {
+  workload: { clientsPerServer: 1, pause: [TICK, 4 * TICK], large: 0, timeout: [10, 20] },
+  places: (sim) => sim.servers,
+};
+
+/** A plan that repeats `round`, in a third of the seeds on a fleet. It counts the completed fetches and slow transfers. */
 const transferPlan =
   (
-    vary: (chance: Chance) => Pick<Variation, 'simulation' | 'ensemble'>,
-    round: (transfers: Transfers, chance: Chance, control: RunControl) => Promise<void>,
+    sizes: readonly number[],
+    options: SharedOptions,
+    round: (transfers: Transfers, chance: Chance) => Promise<void>,
   ): Plan =>
-  (seed) => {
-    const { simulation, ensemble } = vary(new Chance(seed, 'transfers'));
-    let transfers: Transfers;
-    const run = narrow({
-      simulation,
-      ensemble: { initLimit: INIT_TIME / TICK, ...ensemble },
-      workload: { clientsPerServer: 1, pause: [TICK, 4 * TICK] },
+  (seed): OwnRunOptions => {
+    const servers = new Chance(seed, 'voters').pick(sizes);
+    const isFleet = seed % 3 === 0;
+    const variation: Variation = {
+      simulation: { servers, ...(isFleet && { fleet: { voters: servers }, storage: undefined }) },
+      ensemble: {
+        initLimit: INIT_TIME / TICK,
+        ...options,
+        ...(isFleet && { election: 'fast', leaderTimeout: 3 * TICK }),
+      },
       ticks: 60,
-      script: (sim, chance, control) => rounds(() => round(transfers, chance, control))(sim, chance, control),
-    })(seed);
+      backoff: false,
+    };
     return {
-      ...run,
+      ...narrow(variation)(seed),
+      isUnsupervised: true,
       async scenario(sim, control) {
-        sim.addProbe((transfers = new Transfers(sim)));
-        const counts = (await run.scenario(sim, control)) as Map<string, number>;
+        const transfers = new Transfers(sim);
+        sim.addProbe(transfers);
+        const workload = startWorkload(sim, control.duration, CLIENTS);
+        await rounds(async (_sim, chance) => {
+          await round(transfers, chance);
+          sim.heal();
+          for (const id of sim.servers) sim.restart(id);
+          await FLEETS.get(sim)?.restored(RESTORE_TIME);
+        })(sim, new Chance(seed, 'script'), control);
+        await sim.settled(BOUND);
+        const counts = await finishWorkload(sim, workload, variation, BOUND);
         for (const { kind, isFetch, took } of transfers.all) {
           if (took === undefined || !(isFetch || took > INIT_TIME)) continue;
           const what = `${took > INIT_TIME ? 'slow ' : ''}${isFetch ? 'fetch' : 'synchronisation'} by ${kind} completed`;
@@ -89,13 +109,11 @@ const transferPlan =
   };
 
 /** Takes a server down and writes what it will lack. A leader can keep uncommitted writes. Resolves to the others. */
-async function outdate(sim: Simulation, chance: Chance, control: RunControl, victim: number): Promise<number[]> {
+async function outdate(sim: Simulation, chance: Chance, victim: number): Promise<number[]> {
   const others = sim.servers.filter((id) => id !== victim);
   sim.isolate(victim);
   await sim.advance(2 * TICK);
   sim.crash(victim, { power: true });
-  control.calmExcept([victim]);
-  sim.isolate(victim);
   await sim.advance(INIT_TIME);
   await sim.until(() => sim.leader !== undefined && others.every((id) => sim.serves(id, sim.leader!)), BOUND);
   const session = await sim.openSession(sim.leader!);
@@ -104,6 +122,7 @@ async function outdate(sim: Simulation, chance: Chance, control: RunControl, vic
   await session.close();
   const { lastZxid } = sim.treeOf(sim.leader!);
   await sim.until(() => others.every((id) => sim.durable.of(id).gte(lastZxid)), BOUND);
+  sim.heal();
   return chance.shuffle(others);
 }
 
@@ -127,29 +146,25 @@ function throttle({ network }: Simulation, chance: Chance, id: number): () => vo
  * - TransferCompletes: once that transfer is under way, no server has to begin another.
  * - StallEnds: if the rest of the transfer never arrives, another one begins.
  */
-export const slowTransfers: Plan = transferPlan(
-  (chance) => ({ simulation: { servers: chance.pick([3, 5]) } }),
-  async (transfers, chance, control) => {
-    const { sim } = transfers;
-    const victim = chance.pick([sim.leader!, ...sim.servers]);
-    const others = await outdate(sim, chance, control, victim);
-    const down = others.splice(others.length / 2);
-    control.calmExcept([victim, ...down]);
-    await sim.until(() => sim.leader === undefined, BOUND);
-    const end = throttle(sim, chance, victim);
-    if (chance.chance(0.3)) await stall(transfers, victim);
-    const began = sim.now;
-    sim.restart(victim);
-    await majorityCommits(sim, others, BOUND, `with the slow server ${victim}, and ${down} down`);
-    const slow = transfers.since(began, victim).find(({ took = 0 }) => took > INIT_TIME);
-    const seen = transfers.all.filter((transfer) => transfer.began >= began);
-    const isRepeated = (other: Transfer): boolean =>
-      other.began > slow!.began + INIT_TIME && other.began < slow!.began + slow!.took!;
-    demand(slow !== undefined && !seen.some(isRepeated), 'TransferCompletes', seen);
-    end();
-    control.calm();
-  },
-);
+export const slowTransfers: Plan = transferPlan([3, 5], {}, async (transfers, chance) => {
+  const { sim } = transfers;
+  const victim = chance.pick([sim.leader!, ...sim.servers]);
+  const others = await outdate(sim, chance, victim);
+  const down = others.splice(others.length / 2);
+  for (const id of down) sim.crash(id);
+  await sim.until(() => sim.leader === undefined, BOUND);
+  const end = throttle(sim, chance, victim);
+  if (chance.chance(0.3)) await stall(transfers, victim);
+  const began = sim.now;
+  sim.restart(victim);
+  await majorityCommits(sim, others, BOUND, `with the slow server ${victim}, and ${down} down`);
+  const slow = transfers.since(began, victim).find(({ took = 0 }) => took > INIT_TIME);
+  const seen = transfers.all.filter((transfer) => transfer.began >= began);
+  const isRepeated = (other: Transfer): boolean =>
+    other.began > slow!.began + INIT_TIME && other.began < slow!.began + slow!.took!;
+  demand(slow !== undefined && !seen.some(isRepeated), 'TransferCompletes', seen);
+  end();
+});
 
 /** Starts the server, and withholds the contents of its transfer until it begins another. It is down afterwards. */
 async function stall(transfers: Transfers, victim: number): Promise<void> {
@@ -171,28 +186,24 @@ async function stall(transfers: Transfers, victim: number): Promise<void> {
  *
  * - FetchCompletes: it has done so, and a slow fetch has outlasted `initLimit`.
  */
-export const historyFetches: Plan = transferPlan(
-  () => ({ simulation: { servers: 5 }, ensemble: { election: 'fast' } }),
-  async (transfers, chance, control) => {
-    const { sim } = transfers;
-    const centre = chance.pick([sim.leader!, ...sim.servers]);
-    const leaves = await outdate(sim, chance, control, centre);
-    const down = leaves.splice(chance.between(2, 4));
-    control.calmExcept([centre, ...down]);
-    for (const [i, id] of leaves.entries()) sim.partition([id], leaves.slice(i + 1));
-    await sim.until(() => sim.leader === undefined, BOUND);
-    await sim.advance(2 * INIT_TIME);
-    const end = chance.chance(0.5) ? throttle(sim, chance, centre) : undefined;
-    const began = sim.now;
-    sim.restart(centre);
-    await majorityCommits(sim, [centre, ...leaves], BOUND, `with only the outdated ${centre} reaching ${leaves}`);
-    const seen = transfers.since(began, centre);
-    demand(
-      seen.some(({ isFetch, took = -1 }) => isFetch && took >= (end ? INIT_TIME : 0)),
-      'FetchCompletes',
-      seen,
-    );
-    end?.();
-    control.calm();
-  },
-);
+export const historyFetches: Plan = transferPlan([5], { election: 'fast' }, async (transfers, chance) => {
+  const { sim } = transfers;
+  const centre = chance.pick([sim.leader!, ...sim.servers]);
+  const leaves = await outdate(sim, chance, centre);
+  const down = leaves.splice(chance.between(2, 4));
+  for (const id of down) sim.crash(id);
+  for (const [i, id] of leaves.entries()) sim.partition([id], leaves.slice(i + 1));
+  await sim.until(() => sim.leader === undefined, BOUND);
+  await sim.advance(2 * INIT_TIME);
+  const end = chance.chance(0.5) ? throttle(sim, chance, centre) : undefined;
+  const began = sim.now;
+  sim.restart(centre);
+  await majorityCommits(sim, [centre, ...leaves], BOUND, `with only the outdated ${centre} reaching ${leaves}`);
+  const seen = transfers.since(began, centre);
+  demand(
+    seen.some(({ isFetch, took = -1 }) => isFetch && took >= (end ? INIT_TIME : 0)),
+    'FetchCompletes',
+    seen,
+  );
+  end?.();
+});
