@@ -24,7 +24,7 @@ export interface MembershipHost {
   readonly fleet: ResolvedFleet;
   readonly node: EnsembleNode;
   readonly replica: Guided;
-  readonly peers: Peers;
+  readonly peers: Pick<Peers, 'all' | 'get' | 'ownAddress' | 'announce' | 'query' | 'reachesMajority'>;
   readonly clock: Clock;
   readonly logger: Logger;
   /** The ensemble that the instance has stored. */

@@ -4,7 +4,7 @@ import type { AutopilotOptions } from '../replica/guidance.ts';
 /* The autopilot's decisions, as pure functions of what the leader knows. */
 
 /** A voter without a replacement is removed only if this many remain. With fewer, a failure would stop the ensemble. */
-const MIN_VOTERS = 3;
+export const MIN_VOTERS = 3;
 /** How long an instance needs to find out which voters it does not reach, in ms. */
 const CONTACT_TIME = 5000;
 

@@ -7,6 +7,7 @@ import { LISTENER_FAILED } from '../session/listeners.ts';
 import { loggerOf } from '../session/logging.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import { awaitable } from './awaitable.ts';
+import { LISTENERS, tell } from './journal/events.ts';
 import type { CrashKind } from './network/network.ts';
 import type { Deed } from './probes/probe.ts';
 import { WireEvents } from './probes/wire-events.ts';
@@ -109,7 +110,7 @@ export class SimClient {
     const { machine } = this;
     if (!machine.up) return;
     const how = options.power ? 'power' : 'process';
-    machine.kernel.note(this.id, options.power ? 'loses power' : 'process is killed');
+    tell(machine.kernel, this.id, 'process', options.power ? 'loses power' : 'process is killed');
     this.#setup.crashed(how);
     machine.kill();
     this.#setup.did('client is killed');
@@ -136,7 +137,7 @@ export class SimClient {
         ...programTools(machine, this.#setup.chance.fork(`program ${this.#boots}`)),
       });
     } catch (error) {
-      machine.kernel.note(this.id, 'a program throws');
+      tell(machine.kernel, this.id, 'process', 'a program throws');
       this.#setup.failed(error);
     }
   }
@@ -160,6 +161,7 @@ export class SimClient {
         loggerOf(options.logger)?.(level, message, fields);
       },
     });
+    LISTENERS.get(machine.kernel)?.connected(this.id, session.id);
     session.on('state', (state) => {
       if (state === 'expired') events.expired();
     });

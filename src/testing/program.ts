@@ -1,5 +1,6 @@
 import type { EnsembleNode } from '../api/node.ts';
 import type { Clock } from '../seams/clock.ts';
+import { tell } from './journal/events.ts';
 import type { Chance } from './time/chance.ts';
 import type { Machine } from './time/machine.ts';
 
@@ -29,5 +30,5 @@ export const programTools = ({ id, clock, kernel }: Machine, chance: Chance): Pr
   clock,
   sleep: (ms) => new Promise((resolve) => void clock.setTimer(ms, resolve)),
   chance,
-  note: (text) => kernel.note(id, text),
+  note: (text) => tell(kernel, id, 'note', text),
 });

@@ -13,6 +13,7 @@ import { type ClientOptions, SimClient } from './client.ts';
 import type { Remains, SimDisk } from './disk/disk.ts';
 import { FLEETS, SimFleet } from './fleet/fleet.ts';
 import type { SimInstance } from './fleet/instance.ts';
+import { LISTENERS, observeRecipes, tell } from './journal/events.ts';
 import { SimNetwork } from './network/network.ts';
 import { DurableEnds } from './probes/durable.ts';
 import { ProbeFanOut } from './probes/fan-out.ts';
@@ -198,6 +199,7 @@ export class Simulation implements Disposable {
     const machine = new Machine(this.kernel, id, chance.below(1_000_000));
     if (this.#options.simulateGlobals) machine.jumpWall(this.now - machine.clock.now());
     this.#holds.observe(machine);
+    observeRecipes(machine);
     return machine;
   }
 
@@ -220,7 +222,7 @@ export class Simulation implements Disposable {
 
   /** Writes a line to the run's trace. */
   note(text: string): void {
-    this.kernel.note(0, text);
+    tell(this.kernel, 0, 'note', text);
   }
 
   /** The last lines of the run's trace, as text. */
@@ -459,7 +461,7 @@ export class Simulation implements Disposable {
       if (error === fatal || (error instanceof ZabError && error.code === 'NODE_STOPPED'))
         this.kernel.note(server, 'a program has ended with its node');
       else {
-        this.kernel.note(server, 'a program throws');
+        tell(this.kernel, server, 'process', 'a program throws');
         this.kernel.fail(error);
       }
     }
@@ -496,7 +498,7 @@ export class Simulation implements Disposable {
   async shutdown(id: number, options: { timeout?: number } = {}): Promise<void> {
     const server = this.#present(id);
     if (server.state !== 'down') {
-      this.kernel.note(id, 'gets SIGTERM');
+      tell(this.kernel, id, 'process', 'gets SIGTERM');
       await this.#end(server, () => server.shutdown(options));
     }
     this.crash(id);
@@ -593,6 +595,7 @@ export class Simulation implements Disposable {
    * @param rule its name, for reports
    */
   always(rule: string, holds: () => boolean): () => void {
+    LISTENERS.get(this.kernel)?.ownsRule(rule);
     return this.kernel.afterEvery(() => {
       try {
         if (!isTrue(holds)) this.kernel.fail(new Violation(rule, `does not hold: ${holds.toString()}`));

@@ -30,6 +30,9 @@ import { type OpenSteps, openAcrossFailovers } from './failover-open.ts';
 import { OutstandingCalls } from './outstanding-calls.ts';
 import { LocalSession, type SessionHost, type SessionSettings } from './session.ts';
 
+/** The timeout of a session that asks for none, such as `node.session`. */
+export const DEFAULT_SESSION_TICKS = 10;
+
 /**
  * An `openSession` in progress. It waits for its createSession transaction, or for the leader's verdict on a session to
  * resume.
@@ -167,7 +170,7 @@ export class Sessions implements SessionHost, SessionHolder {
     if (this.stopped !== null) return Promise.reject(stoppedError('not-done', this.stopped.cause));
     if (signal?.aborted) return Promise.reject(abortError(signal, undefined, 'not-done'));
     const { tickTime, minSessionTimeout, maxSessionTimeout } = this.#options;
-    const wanted = checkedTimeout(options?.timeout ?? 10 * tickTime);
+    const wanted = checkedTimeout(options?.timeout ?? DEFAULT_SESSION_TICKS * tickTime);
     const timeout = Math.min(Math.max(wanted, minSessionTimeout), maxSessionTimeout);
     const defaultAcl = checkedDefaultAcl(options?.defaultAcl, this.#options.auth);
     const transparentFailover = options?.transparentFailover ?? this.#options.transparentFailover;

@@ -2,12 +2,13 @@ import type Long from 'long';
 import type { Session } from '../../api/session.ts';
 import { listenToAbort, unlistenToAbort } from '../../async/abort.ts';
 import { ZabError } from '../../model/errors.ts';
+import { observerOf } from '../activity.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import { type OwnZnode, remove } from '../own-znode.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
-import { onEnd, sessionEndedError } from '../waits.ts';
+import { clockOf, onEnd, sessionEndedError } from '../waits.ts';
 import { whenDeleted } from '../watched-state.ts';
 
 /** Something that a session holds until `release()`, the end of the session, or the deletion of its znode. */
@@ -52,6 +53,7 @@ export class ZnodeHold implements Hold {
     this.#session = session;
     this.#path = path;
     this.#leave = leave;
+    observerOf(clockOf(session))?.({ kind: 'hold', session, path, token: czxid, signal: this.signal, lost: this.lost });
     const shutdown = shutdownSignal(session);
     const listener = { aborted: (): void => this.#doubt.abort(shutdown?.reason) };
     if (shutdown?.aborted) listener.aborted();

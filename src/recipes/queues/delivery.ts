@@ -2,13 +2,14 @@ import type { MultiOperation } from '../../api/operations.ts';
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfOperation } from '../../session/copies.ts';
+import { observerOf } from '../activity.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import type { Hold } from '../locks/hold.ts';
 import { checkedDelay } from '../retries.ts';
 import { delayShutdown } from '../shutdown.ts';
-import { checkedWait, isUnusable } from '../waits.ts';
+import { checkedWait, clockOf, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
 
 /**
@@ -89,6 +90,15 @@ export class ElementDelivery<T> implements Delivery<T> {
     // Handlers destructure a delivery, as in `({ value, done }) => …`.
     for (const name of ['done', 'release', 'setAside'] as const)
       Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true });
+    const { session } = context;
+    observerOf(clockOf(session))?.({
+      kind: 'delivery',
+      session,
+      path: takenPath,
+      value,
+      signal: this.#doubt.signal,
+      lost,
+    });
     const stopListening = onDoubt(context.session, takenPath, (reason) => this.#doubt.abort(reason));
     // A shutdown waits without aborting the signal, which would cost the element an attempt.
     const finished = delayShutdown(context.session);

@@ -1,6 +1,7 @@
 import { anySignal, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { observerOf } from '../activity.ts';
 import type { Term } from '../locks/election.ts';
 
 /** One run of a scheduled job. */
@@ -49,6 +50,7 @@ export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, att
       return term.lost;
     },
   };
+  observerOf(clock)?.({ kind: 'run', path, due });
   try {
     await until(limit.signal, Promise.resolve(job(occurrence, attempt)));
     if (!signal.aborted || !hasSignal) return { status: 'done' };

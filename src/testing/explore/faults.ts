@@ -59,6 +59,10 @@ export const MEMBERS = 'members' as string as FaultKind;
 export const HUNG_DISK = 'hungDisk' as string as FaultKind;
 export const DNS_OUTAGE = 'dnsOutage' as string as FaultKind;
 
+/** The `how` of a fault that aims at a process with a lock or a job. */
+export const HOLDER = 'holder';
+export const DEFAULT_LONGEST = 5000;
+
 /** The kinds that need a fleet. */
 export const FLEET_KINDS = ['deploy', 'scaleOut', 'scaleIn', 'lostDisk', 'machineLoss', 'newAddress'] as const;
 export type FleetFaultKind = (typeof FLEET_KINDS)[number];
@@ -131,6 +135,7 @@ export interface Fault {
    * ports (`move`), or become the only members (`only`)
    * - `deploy`: `rolling` restarts one instance at a time with its disk. `surge` starts an empty one before it shuts an
    * old one down and deletes it, and `blueGreen` does that with all at once
+   * - `pause`, `isolate`: empty, or `holder` to hit a process that holds a lock or a job instead, if one does within 2 s
    * - `lostDisk`: `process` or `power`
    * - `machineLoss`: `temporary`, or `permanent`, which replaces its instances by empty ones
    * - `newAddress`: `new`, or `swap` among the listed instances
@@ -190,9 +195,9 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
 export interface FaultMix {
   /** Kinds to draw from. @default all */
   readonly kinds?: readonly Fault['kind'][];
-  /** Average number of faults in ten simulated seconds. @default 5 */
+  /** Average number of faults in ten simulated seconds. @default 5, and 1 for a fleet */
   readonly density?: number;
-  /** The longest duration of a fault, ms. @default 5000 */
+  /** The longest duration of a fault, ms. @default 5000; a fleet also gets two faults that outlast a session */
   readonly longest?: number;
   /**
    * Additional faults that hit clients, if there are any, as a fraction of `density`. @default 0.5
@@ -208,7 +213,7 @@ export function drawFaults(
   mix: FaultMix = {},
   clients = 0,
 ): WholeFault[] {
-  const { density = 5, longest = 5000 } = mix;
+  const { density = 5, longest = DEFAULT_LONGEST } = mix;
   const kinds = (mix.kinds ?? FAULT_KINDS) as readonly FaultKind[];
   const count = Math.round((duration * density) / 10_000);
   const faults = Array.from({ length: count }, () => drawOne(chance, servers, duration, kinds, longest));
@@ -325,5 +330,6 @@ function drawDetail(chance: Chance, kind: FaultKind): { amount: number; how: str
 export function describeFault({ at, kind, servers, ms, amount, how }: WholeFault): string {
   const more = [how, amount === 0 ? '' : String(amount)].filter((text) => text !== '').join(' ');
   const whom = servers.map((id) => (id < 0 ? `client ${-id}` : id >= FIRST_CLIENT ? whoIs(id) : id)).join(',');
+  if (how === HOLDER) return `${(at / 1000).toFixed(3)} s: ${kind} a holder (or else ${whom}) for ${ms} ms`;
   return `${(at / 1000).toFixed(3)} s: ${kind} ${whom} for ${ms} ms${more === '' ? '' : ` (${more})`}`;
 }

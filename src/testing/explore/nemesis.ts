@@ -3,12 +3,25 @@ import { QuorumRules } from '../../zab/quorum.ts';
 import type { DiskLatency } from '../disk/disk.ts';
 import { FLEETS } from '../fleet/fleet.ts';
 import { Operations } from '../fleet/operations.ts';
+import { LISTENERS, tell } from '../journal/events.ts';
 import type { Simulation } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
-import { DNS_OUTAGE, describeFault, HUNG_DISK, isFleetKind, MEMBERS, STATIC_KINDS, type WholeFault } from './faults.ts';
+import {
+  DNS_OUTAGE,
+  describeFault,
+  HOLDER,
+  HUNG_DISK,
+  isFleetKind,
+  MEMBERS,
+  STATIC_KINDS,
+  type WholeFault,
+} from './faults.ts';
 
 /** The polling interval for servers whose node has failed, in ms. Such a server stays down at most this long. */
 const POLL_INTERVAL = 200;
+
+/** How long a fault waits for a holder, and how often it looks, in ms. */
+const AIM = { patience: 2000, period: 5 };
 
 /** The bit of its ports that a server changes when it moves. */
 const MOVED = 0x2000;
@@ -69,7 +82,8 @@ export class Nemesis {
     if (wrong !== undefined)
       throw new RangeError(`the fault ${wrong.kind} ${isFleet ? 'is not available with' : 'needs'} the option fleet`);
     this.#changesMembers = faults.some(({ kind }) => kind === MEMBERS);
-    for (const fault of faults) this.#later(fault.at, () => this.#inject(fault));
+    for (const fault of faults)
+      this.#later(fault.at, () => (fault.how === HOLDER ? this.#aim(fault) : this.#inject(fault)));
     this.#supervise();
   }
 
@@ -133,6 +147,17 @@ export class Nemesis {
     });
   }
 
+  /** Most holds are brief, so a fault at a random time and place would rarely interrupt one. */
+  #aim(fault: WholeFault, waited = 0): void {
+    const holders = LISTENERS.get(this.#sim.kernel)?.holders() ?? [];
+    if (holders.length > 0) {
+      const id = this.#chance.pick(this.#chance.pick(holders));
+      const client = this.#sim.clients.findIndex((one) => one.id === id);
+      this.#inject({ ...fault, how: '', servers: [client < 0 ? id : -client - 1] });
+    } else if (waited >= AIM.patience) this.#inject({ ...fault, how: '' });
+    else this.#later(AIM.period, () => this.#aim(fault, waited + AIM.period));
+  }
+
   #inject(planned: WholeFault): void {
     const hit = planned.servers.map((id) => this.#machineOf(id));
     // The fault aims at a client, but there is none.
@@ -143,7 +168,7 @@ export class Nemesis {
       return;
     }
     if (!this.#execute(fault)) return;
-    this.#sim.kernel.note(0, () => `fault: ${describeFault(fault)}`);
+    tell(this.#sim.kernel, 0, 'fault', `fault: ${describeFault(fault)}`);
     this.#count(fault.kind);
   }
 
