@@ -27,9 +27,17 @@ export interface TestEnsembleOptions
     | 'secureClientPort'
     | 'secureClientHost'
   > {
-  /** The number of voting nodes, from 1 to 31. Their ids start at 1. @default 3 */
+  /**
+   * Makes the nodes instances of a fleet: sessions have transparent failover, and the autopilot gives the vote of a
+   * stopped or isolated instance to a spare one. `voters` of them vote, by default 3 or all if there are fewer. There is
+   * no discovery, founding or encryption.
+   *
+   * @default false, which means static members
+   */
+  readonly fleet?: boolean | { readonly voters?: number };
+  /** The number of voting nodes, or of a fleet's instances, from 1 to 31. Their ids start at 1. @default 3 */
   readonly size?: number;
-  /** The number of observers, from 0 to 100. Their ids follow those of the voting nodes. @default 0 */
+  /** The number of observers, from 0 to 100. Their ids follow those of the voting nodes. Not with `fleet`. @default 0 */
   readonly observers?: number;
   /** Gives every node a client port on 127.0.0.1. See {@link TestEnsemble.connectString}. @default false */
   readonly clientPorts?: boolean;
@@ -39,8 +47,8 @@ export interface TestEnsembleOptions
  * An ensemble that runs in this process, in real time, with its storage and the links between its nodes in memory.
  *
  * `stop`, `restart`, `isolate` and `heal` resolve when the ensemble has settled: the nodes that can form a quorum serve
- * under one leader and have applied all earlier writes, and the other nodes do not serve. Methods fail with
- * BAD_ARGUMENTS for an unknown node id, and with NODE_STOPPED after `close`.
+ * under one leader and have applied all earlier writes, and the other nodes do not serve. In a fleet, the autopilot has
+ * also made its changes. Methods fail with BAD_ARGUMENTS for an unknown node id, and with NODE_STOPPED after `close`.
  */
 // biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 export interface TestEnsemble<Procedures = any> extends AsyncDisposable {

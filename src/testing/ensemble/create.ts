@@ -1,13 +1,23 @@
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
+import type { ResolvedFleet } from '../../fleet/options.ts';
+import { PORTS_PER_INSTANCE, specOf } from '../../fleet/status.ts';
 import { NODE_RULES } from '../../options/tables.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
-import { boolean, checkedOnUse, checkedOptions, type OptionRules, warnerOf } from '../../session/option-rules.ts';
-import { integerOption } from '../../session/options.ts';
+import {
+  boolean,
+  checkedOnUse,
+  checkedOptions,
+  fields,
+  type OptionRules,
+  warnerOf,
+} from '../../session/option-rules.ts';
+import { badOption, integerOption } from '../../session/options.ts';
 import { memoryStorage } from '../../storage/memory-storage.ts';
 import { MemoryNetwork } from '../../transport/memory.ts';
 import type { TestEnsemble, TestEnsembleOptions } from './api.ts';
 import { MemoryEnsemble } from './ensemble.ts';
+import { MemoryFleet, testFleetOptions } from './fleet.ts';
 import { LOOPBACK, LoopbackPort } from './loopback-port.ts';
 import { Member } from './member.ts';
 
@@ -29,8 +39,11 @@ const OWN_OPTIONS: Record<Exclude<keyof PortableNodeOptions, keyof TestEnsembleO
   secureClientHost: true,
 };
 
+const FLEET_RULE = fields({ voters: checkedOnUse });
+
 const RULES = {
   ...Object.fromEntries(Object.entries(NODE_RULES).filter(([name]) => !(name in OWN_OPTIONS))),
+  fleet: (value, ...rest) => (typeof value === 'object' ? FLEET_RULE : boolean)(value, ...rest),
   size: checkedOnUse,
   observers: checkedOnUse,
   clientPorts: boolean,
@@ -50,13 +63,17 @@ export async function createTestEnsemble<Procedures = any>(
   options: number | TestEnsembleOptions = {},
 ): Promise<TestEnsemble<Procedures>> {
   const given = typeof options === 'number' ? { size: options } : options;
-  const { size = 3, observers = 0, clientPorts = false, ...shared } = checkedOptions(given, RULES, warnerOf(given));
-  const servers = serversOf(integerOption('size', size, 1, 31), integerOption('observers', observers, 0, 100));
+  const checked = checkedOptions(given, RULES, warnerOf(given));
+  const { size = 3, observers = 0, clientPorts = false, fleet: form, ...shared } = checked;
+  integerOption('size', size, 1, 31);
+  integerOption('observers', observers, 0, 100);
+  const fleet = form ? fleetOf(size, observers, form === true ? undefined : form.voters) : undefined;
+  const servers = fleet ? instancesOf(size, fleet.voters) : serversOf(size, observers);
   const ports: LoopbackPort[] = [];
   let ensemble: MemoryEnsemble | undefined;
   try {
     while (clientPorts && ports.length < servers.length) ports.push(await LoopbackPort.open());
-    ensemble = ensembleOf(servers, ports, shared);
+    ensemble = ensembleOf(servers, ports, shared, fleet);
     await ensemble.start();
     return ensemble;
   } catch (error) {
@@ -76,6 +93,19 @@ function serversOf(size: number, observers: number): ServerSpec[] {
   }));
 }
 
+function fleetOf(size: number, observers: number, voters = Math.min(size, 3)): ResolvedFleet {
+  if (observers > 0) throw badOption('observers', 'must be 0 with fleet, where size counts all instances', observers);
+  const fleet = testFleetOptions(voters);
+  if (size < voters) throw badOption('size', `must be at least fleet.voters (${voters})`, size);
+  return fleet;
+}
+
+const instancesOf = (size: number, voters: number): ServerSpec[] =>
+  serversOf(voters, size - voters).map(({ id, host, role }) => ({
+    ...specOf(id, { host, port: 2000 + PORTS_PER_INSTANCE * id }),
+    role,
+  }));
+
 /**
  * A leader notices a lost quorum within half a tick, so short ticks make faults take effect quickly. The timeouts are
  * those of a production node, so that a busy test machine causes no election and no expiry.
@@ -94,6 +124,7 @@ function ensembleOf(
   addresses: readonly ServerSpec[],
   ports: readonly LoopbackPort[],
   shared: TestEnsembleOptions,
+  fleetOptions: ResolvedFleet | undefined,
 ): MemoryEnsemble {
   const clock = systemClock();
   const network = new MemoryNetwork(clock);
@@ -105,6 +136,8 @@ function ensembleOf(
     // All clients of a test have the same address.
     maxClientCnxns: 0,
     fourLetterWords: ['*'],
+    // A fault breaks the links at once, so silence only means that the test machine is busy.
+    leaderTimeout: 0,
     ...(shared.tickTime === undefined && shortTicks(shared)),
     ...shared,
     ...(client && { clientHost: client.host, clientPort: client.port, sockets: ports[i].sockets }),
@@ -115,9 +148,11 @@ function ensembleOf(
     transport: network.transport(),
     storage: memoryStorage(),
   });
+  const fleet = fleetOptions && new MemoryFleet(fleetOptions, servers, clock, shared.ensembleId);
   return new MemoryEnsemble({
+    fleet,
     network,
     ports,
-    members: (changed) => servers.map((server, i) => new Member(optionsOf(server, i), changed)),
+    members: (changed) => servers.map((server, i) => new Member(optionsOf(server, i), changed, fleet)),
   });
 }

@@ -1,20 +1,26 @@
 import Long from 'long';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session, SessionOptions } from '../../api/session.ts';
+import { voterIds } from '../../fleet/policy.ts';
 import { ZabError } from '../../model/errors.ts';
 import { formatZxid, type LongInput } from '../../model/zxid.ts';
 import { badArgument, checkedLong } from '../../session/arguments.ts';
 import type { MemoryNetwork } from '../../transport/memory.ts';
 import { clearTimeout, setTimeout } from '../../util/host-timers.ts';
 import type { TestEnsemble } from './api.ts';
+import { isAtRest } from './at-rest.ts';
+import type { MemoryFleet } from './fleet.ts';
 import { LOOPBACK, type LoopbackPort } from './loopback-port.ts';
 import type { Member } from './member.ts';
 
 /** How long `close` waits for the jobs of recipes to end, in ms. */
 const DRAIN_TIMEOUT = 250;
+/** How often to look for an answer of the autopilot, in ms. */
+const POLL_PERIOD = 10;
 
 export interface EnsembleParts {
   readonly network: MemoryNetwork;
+  readonly fleet: MemoryFleet | undefined;
   /** Empty without the option `clientPorts`. */
   readonly ports: readonly LoopbackPort[];
   /** Creates the members, which call `changed` whenever their state changes. */
@@ -29,6 +35,8 @@ export class MemoryEnsemble implements TestEnsemble {
   #waiting: (() => void)[] = [];
   /** The end of the stops and restarts that are in progress. They run one at a time. */
   #lifecycle: Promise<unknown> = Promise.resolve();
+  /** Whether nothing has changed since the ensemble last settled. */
+  #isUnchanged = false;
   #closed: Promise<void> | null = null;
 
   constructor(parts: EnsembleParts) {
@@ -38,6 +46,7 @@ export class MemoryEnsemble implements TestEnsemble {
 
   async start(): Promise<void> {
     await Promise.all(this.#members.map((member) => member.start()));
+    if (this.#parts.fleet !== undefined) await this.#settled();
   }
 
   get nodes(): EnsembleNode[] {
@@ -59,7 +68,11 @@ export class MemoryEnsemble implements TestEnsemble {
   }
 
   async followers(): Promise<EnsembleNode[]> {
-    return (await this.#quorum()).map(({ node }) => node).filter(({ role }) => role === 'following');
+    const nodes = (await this.#quorum()).map(({ node }) => node);
+    // An instance also follows while it waits to become a member again.
+    const votes = (id: number): boolean =>
+      this.#parts.fleet === undefined || voterIds(nodes[0].members.servers).includes(id);
+    return nodes.filter(({ id, role }) => role === 'following' && votes(id));
   }
 
   async openSession(options?: SessionOptions): Promise<Session> {
@@ -166,6 +179,8 @@ export class MemoryEnsemble implements TestEnsemble {
   }
 
   #changed(): void {
+    this.#isUnchanged = false;
+    this.#parts.fleet?.changed();
     for (const wake of this.#waiting.splice(0)) wake();
   }
 
@@ -194,10 +209,27 @@ export class MemoryEnsemble implements TestEnsemble {
       );
       if (this.#closed !== null) break;
       const quorum = settledQuorum(this.#members);
-      if (quorum === null || !(await areSynced(quorum))) await changed;
-      else if (!hasChanged && lifecycle === this.#lifecycle) return quorum;
+      if (quorum !== null && !(await this.#autopilotRests(quorum, () => hasChanged))) continue;
+      if (quorum === null || !(await Promise.race([areSynced(quorum), changed]))) await changed;
+      else if (!hasChanged && lifecycle === this.#lifecycle) {
+        this.#isUnchanged = true;
+        return quorum;
+      }
     }
     return [];
+  }
+
+  /** Waits until the autopilot, if there is one, has nothing to do. False if a member changes first. */
+  async #autopilotRests(quorum: readonly Member[], hasChanged: () => boolean): Promise<boolean> {
+    if (this.#parts.fleet === undefined || quorum.length === 0 || this.#isUnchanged) return true;
+    const ids = quorum.map(({ id }) => id);
+    for (let answer = quorum[0].inquire(); !hasChanged(); ) {
+      const health = answer();
+      if (health === undefined) await new Promise<void>((resolve) => setTimeout(resolve, POLL_PERIOD));
+      else if (isAtRest(health, ids)) return true;
+      else answer = quorum[0].inquire();
+    }
+    return false;
   }
 }
 

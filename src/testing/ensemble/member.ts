@@ -6,6 +6,8 @@ import { Op } from '../../model/codes.ts';
 import type { LocalNode } from '../../node/ensemble-node.ts';
 import type { Service } from '../../node/service.ts';
 import type { Replica } from '../../replica/replica.ts';
+import type { FleetHealth } from '../../zab/extension.ts';
+import type { MemoryFleet } from './fleet.ts';
 
 /** One server of a test ensemble, across its restarts. */
 export class Member {
@@ -15,14 +17,16 @@ export class Member {
   isRunning = false;
   readonly #options: PortableNodeOptions;
   readonly #changed: () => void;
+  readonly #fleet: MemoryFleet | undefined;
   /** Every node so far, the current one last. Recipes can still be waiting on the sessions of a stopped one. */
   readonly #nodes: LocalNode[] = [];
   #replica!: Replica;
 
   /** `changed` is called when the node's role or state has changed. Throws BAD_OPTIONS. */
-  constructor(options: PortableNodeOptions, changed: () => void) {
+  constructor(options: PortableNodeOptions, changed: () => void, fleet?: MemoryFleet) {
     this.id = options.id;
-    this.#options = options;
+    this.#options = fleet?.optionsOf(options) ?? options;
+    this.#fleet = fleet;
     this.#changed = changed;
     this.renew();
   }
@@ -42,7 +46,11 @@ export class Member {
         this.#changed();
       },
     };
-    const { node, replica } = assembleNode(this.#options, { form: 'member', services: [observer] });
+    const { node, replica } = assembleNode(this.#options, {
+      form: this.#fleet ? 'fleet' : 'member',
+      services: [observer],
+    });
+    this.#fleet?.attach(this, { node, replica });
     this.#replica = replica;
     this.#nodes.push(node);
   }
@@ -56,6 +64,11 @@ export class Member {
   stop(): Promise<void> {
     this.isRunning = false;
     return this.node.stop();
+  }
+
+  /** For the leader of a fleet. The function returns what the autopilot sees, once that has looked again. */
+  inquire(): () => FleetHealth | undefined {
+    return this.#replica.surveyed.reports.inquire();
   }
 
   hasSession(id: Long): boolean {
