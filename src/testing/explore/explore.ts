@@ -14,7 +14,8 @@ import { Violation } from '../probes/probe.ts';
 import { formatLine } from '../time/trace.ts';
 import { warnOnce } from '../warn-once.ts';
 import { describeFault, type Fault } from './faults.ts';
-import { type RunOptions, type RunResult, runSeed } from './run.ts';
+import { OBSERVATIONS, type RunOptions, type RunResult, runSeed } from './run.ts';
+import { ShortFaults } from './short-faults.ts';
 
 /** Options of {@link explore}. */
 export interface ExploreOptions extends RunOptions {
@@ -85,14 +86,26 @@ export class ExplorationFailed extends Error {
   }
 }
 setErrorName(ExplorationFailed, 'ExplorationFailed');
+// Without this, Vitest prints every property, including those of getters.
+Object.defineProperty(ExplorationFailed.prototype, 'toJSON', {
+  value(this: Error): object {
+    const { name, message, stack, cause } = this;
+    // The properties of a violation only repeat the message, and its stack is the simulator's.
+    const isViolation = cause instanceof Violation;
+    return { name, message, stack, cause: isViolation ? { name: cause.name, message: cause.message } : cause };
+  },
+  writable: true,
+  configurable: true,
+});
 
 const summary = ({ faults }: RunResult): string =>
   faults.length === 1 ? 'with 1 fault' : `with ${faults.length} faults`;
 
 /**
  * Runs a scenario with many seeds, each with different timings and faults. For the first failing seed it shrinks the
- * fault plan, prints a report with the last events, and rejects with {@link ExplorationFailed}. With `stopAtFirst:
- * false` it continues instead.
+ * fault plan, prints a report, and rejects with {@link ExplorationFailed}. With `stopAtFirst: false` it continues
+ * instead. The report shows the application's locks, jobs, writes and notes, or is that of {@link report} if one of the
+ * library's own invariants was violated.
  *
  * A failing run is first replayed. If any event differs, the report says so: the code under test then takes time or
  * random numbers from outside the simulation.
@@ -101,22 +114,25 @@ export async function explore(options: ExploreOptions): Promise<Exploration> {
   checkedOptions(options, RULES, warnOnce, ['seeds']);
   const { seeds, stopAtFirst = true, shrinkRuns = 100, print = (line: string) => console.log(line), onRun } = options;
   const failures: RunResult[] = [];
+  const shortFaults = new ShortFaults(options);
   let [runs, events, simulatedMs] = [0, 0, 0];
   for (const seed of typeof seeds === 'number' ? counting(seeds) : seeds) {
     const result = await runSeed(seed, options);
     runs++;
     events += result.events;
     simulatedMs += result.simulatedMs;
+    shortFaults.add(result);
     onRun?.(result);
     if (result.failure === null) continue;
     const isSame = (await runSeed(seed, options)).digest === result.digest;
     const least = isSame && shrinkRuns > 0 ? await shrink(result, options, shrinkRuns) : result;
-    for (const line of report(least)) print(line);
+    for (const line of applicationReport(least) ?? report(least)) print(line);
     if (!isSame) print(NOT_REPEATABLE);
     if (options.player !== false) print(await savePlayer(least, options));
     failures.push(least);
     if (stopAtFirst) throw new ExplorationFailed(least);
   }
+  shortFaults.warn();
   return { runs, events, simulatedMs, failures };
 }
 
@@ -188,12 +204,9 @@ function ruleOf({ failure }: RunResult): string {
  * `lines` lines without the messages between servers, then the last ones with them.
  */
 export function report(result: RunResult, lines = 40): string[] {
-  const { seed, failure, faults, events, digest, simulatedMs, story } = result;
+  const { failure, faults, story } = result;
   return [
-    `seed ${seed} failed after ${(simulatedMs / 1000).toFixed(3)} simulated seconds (${events} events, digest ${digest})`,
-    ...describeFailure(failure).map((line) => `  ${line}`),
-    `faults needed to reproduce it: ${faults.length}`,
-    ...faults.map((fault) => `  ${describeFault(fault)}`),
+    ...heading(result, describeFailure(failure), faults.length),
     'the last events:',
     ...story
       .filter(({ isDetail }) => !isDetail)
@@ -201,6 +214,30 @@ export function report(result: RunResult, lines = 40): string[] {
       .map(formatLine),
     'the very last events, with every message:',
     ...story.slice(-Math.ceil(lines / 2)).map(formatLine),
+  ];
+}
+
+/** The most faults, and the most lines of an error, in the application's report. */
+const SHOWN = 4;
+
+function applicationReport(result: RunResult): string[] | undefined {
+  const explanation = OBSERVATIONS.get(result)?.explanation;
+  const error = describeFailure(result.failure).filter((line) => !/^\s+at .*(?:node_modules|node:)/.test(line));
+  return (
+    explanation && [...heading(result, error.slice(0, SHOWN), SHOWN), 'what led to it (an excerpt):', ...explanation]
+  );
+}
+
+function heading(
+  { seed, faults, events, digest, simulatedMs }: RunResult,
+  error: string[],
+  mostFaults: number,
+): string[] {
+  return [
+    `seed ${seed} failed after ${(simulatedMs / 1000).toFixed(3)} simulated seconds (${events} events, digest ${digest})`,
+    ...error.map((line) => `  ${line}`),
+    `faults needed to reproduce it: ${faults.length}${faults.length > mostFaults ? ', beginning with' : ''}`,
+    ...faults.slice(0, mostFaults).map((fault) => `  ${describeFault(fault)}`),
   ];
 }
 

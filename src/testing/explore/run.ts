@@ -1,5 +1,6 @@
-import { drawFleetFaults, FLEET_DURATION } from '../fleet/default-faults.ts';
+import { drawFleetFaults, fleetDuration } from '../fleet/default-faults.ts';
 import { FLEETS } from '../fleet/fleet.ts';
+import { Journal } from '../journal/journal.ts';
 import { Coverage } from '../probes/coverage.ts';
 import { createSimulation, type Simulation, type SimulationOptions } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
@@ -53,7 +54,11 @@ export interface RunOptions {
   readonly simulateGlobals?: boolean;
   /** How to generate faults, an explicit plan, or false for none. @default generated from the default kinds */
   readonly faults?: FaultMix | readonly Fault[] | false;
-  /** How long faults happen after the setup, simulated ms. @default 20000, and 60000 for a fleet */
+  /**
+   * How long faults happen after the setup, simulated ms.
+   *
+   * @default 20000. For a fleet it follows from the session timeout, and is 90000 with the default one
+   */
   readonly duration?: number;
   /**
    * Starts together with the faults. When it has ended, the faults end too, and all servers must
@@ -91,7 +96,15 @@ export interface RunResult {
   readonly story: readonly TraceLine[];
 }
 
-const isPlan = (faults: FaultMix | readonly Fault[]): faults is readonly Fault[] => Array.isArray(faults);
+/** What `explore` needs to know of a run besides its result. */
+interface Observations extends Pick<Journal, 'shortestHolderTimeout' | 'hasExpiredHolder'> {
+  /** A failure of the application, in its own terms. */
+  readonly explanation: readonly string[] | undefined;
+}
+
+export const OBSERVATIONS = new WeakMap<RunResult, Observations>();
+
+export const isPlan = (faults: FaultMix | readonly Fault[]): faults is readonly Fault[] => Array.isArray(faults);
 
 /**
  * Runs a scenario once. A failure of the run is part of the result. Rejects only if the options are
@@ -110,9 +123,10 @@ export async function runWatched(
   const { simulation = {}, simulateGlobals, fleet } = options;
   const drawn = typeof simulation === 'function' ? simulation(seed) : simulation;
   using sim = createSimulation({ simulateGlobals, fleet, ...drawn, seed });
-  const { duration = FLEETS.has(sim) ? FLEET_DURATION : 20_000 } = options;
+  const { duration = FLEETS.has(sim) ? fleetDuration(sim) : 20_000 } = options;
   const coverage = new Coverage();
   sim.addProbe(coverage);
+  const journal = new Journal(sim);
   watch(sim);
   const nemesis = new Nemesis(sim);
   const given = givenPlan(sim, options.faults);
@@ -128,7 +142,7 @@ export async function runWatched(
   } catch (error) {
     failure = error instanceof Error ? error : new Error(String(error));
   }
-  return {
+  const result: RunResult = {
     seed,
     failure: sim.failure ?? failure,
     digest: sim.digest,
@@ -140,6 +154,10 @@ export async function runWatched(
     counts,
     story: sim.kernel.trace.lines(),
   };
+  const { shortestHolderTimeout, hasExpiredHolder } = journal;
+  const explanation = result.failure === null ? undefined : journal.explain(result.failure);
+  OBSERVATIONS.set(result, { shortestHolderTimeout, hasExpiredHolder, explanation });
+  return result;
 }
 
 /** The plan in the options; null if the plan has to be drawn. */

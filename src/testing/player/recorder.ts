@@ -196,10 +196,13 @@ export class Recorder extends NoopProbe {
   }
 
   #lanes(): Recording['lanes'] {
-    const { servers, clients } = this.#sim;
+    const { specs, clients } = this.#sim;
     return [
       { id: 0, name: 'network and faults' },
-      ...[...servers].sort((a, b) => a - b).map((id) => ({ id, name: `server ${id}` })),
+      ...specs
+        .map(({ id }) => id)
+        .sort((a, b) => a - b)
+        .map((id) => ({ id, name: `server ${id}` })),
       ...clients.map(({ id, name }) => ({ id, name })),
     ];
   }

@@ -1,0 +1,214 @@
+import type Long from 'long';
+import { Op } from '../../model/codes.ts';
+import type { Txn } from '../../model/records.ts';
+import { compareZxid } from '../../model/zxid.ts';
+import type { Activity } from '../../recipes/activity.ts';
+import { outer, parentOf } from '../../tree/paths.ts';
+import type { ZnodeTree } from '../../tree/tree.ts';
+import { InvariantError } from '../../util/assert.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
+import { Violation } from '../probes/probe.ts';
+import type { Simulation } from '../simulation.ts';
+import type { Kernel } from '../time/kernel.ts';
+import type { Machine } from '../time/machine.ts';
+import { formatLine, whoIs } from '../time/trace.ts';
+import { type ApplicationListener, LISTENERS } from './events.ts';
+import { brief, type Entry, excerpt } from './excerpt.ts';
+import { writesOf } from './writes.ts';
+
+/** The least number of entries that are retained. */
+const KEPT = 10_000;
+
+type Holding = Extract<Activity, { readonly lost: AbortSignal }>;
+
+/** Something that a process has not given up yet. */
+interface OpenHold {
+  readonly machine: Machine;
+  readonly life: number;
+  readonly sessionId: Long;
+  readonly recipe: string;
+  readonly start: Entry;
+  /** The expiry of its session, and the first time that another process took its place. */
+  expiry?: Entry;
+  takeover?: Entry;
+}
+
+/** Records a run in the application's terms: its locks, jobs and writes, beside the faults and its own notes. */
+export class Journal implements ApplicationListener {
+  /** The shortest timeout of a session that has held a lock or a job, in ms. */
+  shortestHolderTimeout = Number.POSITIVE_INFINITY;
+  /** Whether such a session has expired under a running process. */
+  hasExpiredHolder = false;
+  readonly #kernel: Kernel;
+  readonly #entries: (Entry & { readonly path?: string })[] = [];
+  readonly #open = new Set<OpenHold>();
+  /** The latest start of each job. */
+  readonly #starts = new Map<string, Entry>();
+  /** The latest end of a process on each machine. */
+  readonly #deaths = new Map<number, Entry>();
+  /** The client of each network session. */
+  readonly #clients = new Map<string, number>();
+  /** The paths of locks and schedules, whose children are bookkeeping. */
+  readonly #recipes = new Set<string>();
+  readonly #ownRules = new Set(['RealTimer', 'RealIo']);
+  #lastZxid: Long | undefined;
+  #count = 0;
+
+  constructor(sim: Simulation) {
+    this.#kernel = sim.kernel;
+    LISTENERS.set(sim.kernel, this);
+    sim.addProbe({
+      applied: (_, txn, tree) => this.#applied(txn, tree),
+      died: (server) => void this.#deaths.set(server, this.#add({ server, kind: 'process', text: 'is killed' })),
+    });
+  }
+
+  /** The lines that explain a failure; undefined if the library has failed, which only the trace can explain. */
+  explain(failure: Error): string[] | undefined {
+    if (failure instanceof InvariantError || (failure instanceof Violation && !this.#ownRules.has(failure.rule)))
+      return undefined;
+    const entries = this.#entries.filter(({ path }) => path === undefined || !this.#recipes.has(parentOf(path)));
+    const end = { at: this.#kernel.now, server: 0, text: `FAILED: ${failure.message.split('\n', 1)}` };
+    return [...excerpt(entries, failure.message), formatLine(end)];
+  }
+
+  told(server: number, kind: Entry['kind'], text: string): void {
+    // The time in the plan would contradict that of the line, which includes the setup.
+    this.#add({ server, kind, text: kind === 'fault' ? text.replace(/[\d.]+ s: /, '') : text });
+  }
+
+  connected(client: number, sessionId: Long): void {
+    this.#clients.set(keyOf(sessionId), client);
+  }
+
+  ownsRule(rule: string): void {
+    this.#ownRules.add(rule);
+  }
+
+  holders(): number[][] {
+    const byRecipe = new Map<string, number[]>();
+    for (const { recipe, machine, expiry } of this.#held())
+      if (expiry === undefined) getOrAdd(byRecipe, recipe, () => []).push(machine.id);
+    return [...byRecipe.values()];
+  }
+
+  began(machine: Machine, activity: Activity): void {
+    const { path } = activity;
+    if (activity.kind === 'hold') this.#acquired(machine, activity, activity.token.toString());
+    else if (activity.kind === 'delivery') {
+      const [queue, value] = [outer(parentOf(parentOf(path))), textOf(activity.value)];
+      const job = `job ${value} of ${queue}`;
+      this.#follow(machine, activity, queue, job, this.#started(machine.id, path, job, value));
+    } else {
+      const due = activity.due.toISOString();
+      this.#recipes.add(path);
+      this.#started(machine.id, `${path} ${due}`, `the run of ${path} for ${due}`, due);
+    }
+  }
+
+  #acquired(machine: Machine, hold: Holding, token: string): void {
+    const subject = outer(parentOf(hold.path));
+    const former = this.#held().find(({ recipe, expiry, takeover }) => recipe === subject && expiry && !takeover);
+    const text = `acquires ${subject} with token ${token}`;
+    const start = this.#note({
+      server: machine.id,
+      subject,
+      kind: former ? 'takeover' : 'recipe',
+      text: former ? `${text}, which ${whoIs(former.machine.id)} has not released` : text,
+      causes: former && [former.start, former.expiry!],
+    });
+    if (former) former.takeover = start;
+    this.#recipes.add(subject);
+    this.#follow(machine, hold, subject, subject, start);
+  }
+
+  #started(server: number, id: string, job: string, subject: string): Entry {
+    const before = this.#starts.get(id);
+    const isRepeat = before?.subject === subject;
+    const start = this.#note({
+      server,
+      subject,
+      kind: isRepeat ? 'repeat' : 'recipe',
+      text: isRepeat ? `starts ${job} again, after ${whoIs(before.server)}` : `starts ${job}`,
+      causes: isRepeat ? [before, ...this.#interruptionOf(before)] : undefined,
+    });
+    this.#starts.set(id, start);
+    return start;
+  }
+
+  #interruptionOf(start: Entry): Entry[] {
+    const cause = this.#held().find((hold) => hold.start === start)?.expiry ?? this.#deaths.get(start.server);
+    return cause !== undefined && cause.seq > start.seq ? [cause] : [];
+  }
+
+  /** Records how a hold ends. */
+  #follow(
+    machine: Machine,
+    { kind, session, signal, lost }: Holding,
+    recipe: string,
+    name: string,
+    start: Entry,
+  ): void {
+    if (lost.aborted) return;
+    const hold: OpenHold = { machine, life: machine.life, sessionId: session.id, recipe, start };
+    const note = (text: string): void =>
+      void this.#note({ server: machine.id, kind: 'recipe', subject: start.subject, text });
+    this.shortestHolderTimeout = Math.min(this.shortestHolderTimeout, session.timeout);
+    this.#open.add(hold);
+    // NO_NODE is the reason of every ordinary end, and its message says which.
+    signal.addEventListener('abort', () => {
+      if (!lost.aborted && signal.reason?.code !== 'NO_NODE')
+        note(`the signal of ${name} is aborted: ${signal.reason?.code}`);
+    });
+    lost.addEventListener('abort', () => {
+      const { code, message } = lost.reason;
+      this.#open.delete(hold);
+      if (code !== 'NO_NODE') note(`loses ${name}: ${code}`);
+      else if (message.endsWith('released')) note(`releases ${name}`);
+      else note(kind === 'delivery' ? `ends ${name}` : `loses ${name}: its znode was deleted`);
+    });
+  }
+
+  #held(): OpenHold[] {
+    for (const hold of this.#open) if (hold.life !== hold.machine.life) this.#open.delete(hold);
+    return [...this.#open];
+  }
+
+  /** Only the first server that applies a transaction counts. */
+  #applied({ header: { zxid, type, cxid, clientId }, body }: Txn, tree: ZnodeTree): void {
+    if (this.#lastZxid !== undefined && compareZxid(zxid, this.#lastZxid) <= 0) return;
+    this.#lastZxid = zxid;
+    // The top byte of a session's id is the server that opened it.
+    const server = this.#clients.get(keyOf(clientId)) ?? clientId.high >>> 24;
+    for (const write of writesOf(body, tree)) this.#add({ server, kind: 'write', ...write });
+    if (type !== Op.closeSession || cxid !== 0) return;
+    const expiry = this.#add({ server, kind: 'process', text: 'its session expires' });
+    for (const hold of this.#held().filter(({ sessionId }) => keyOf(sessionId) === keyOf(clientId))) {
+      hold.expiry = expiry;
+      this.hasExpiredHolder = true;
+    }
+  }
+
+  /** Adds an entry that the trace, and so the player, shows too. */
+  #note(event: Omit<Entry, 'seq' | 'at'>): Entry {
+    this.#kernel.note(event.server, event.text);
+    return this.#add(event);
+  }
+
+  #add(event: Omit<Entry, 'seq' | 'at'>): Entry {
+    const entry = { seq: this.#count++, at: this.#kernel.now, ...event };
+    if (this.#kernel.failure === null && this.#entries.push(entry) >= 2 * KEPT) this.#entries.splice(0, KEPT);
+    return entry;
+  }
+}
+
+const keyOf = ({ high, low }: Long): string => `${high} ${low}`;
+
+/** A codec can return a value that JSON cannot express. */
+function textOf(value: unknown): string {
+  try {
+    return ArrayBuffer.isView(value) ? `(${value.byteLength} bytes)` : brief(JSON.stringify(value));
+  } catch {
+    return `(${typeof value})`;
+  }
+}
