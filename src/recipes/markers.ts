@@ -84,6 +84,8 @@ const NAME_BYTES = 48;
 /** How long an idle marker is retained, in ms. */
 const IDLE = 4000;
 
+export const MARKER_PREFIX = 'mark-';
+
 const ofSessions = new WeakMap<Session, Markers>();
 
 /**
@@ -173,7 +175,7 @@ export class Markers {
 
   async #add(pool: Pool): Promise<void> {
     const { location } = pool.first!;
-    const path = childPath(pool.parent, `mark-${uniqueId(this.#session, location.clock.wall())}`);
+    const path = childPath(pool.parent, `${MARKER_PREFIX}${uniqueId(this.#session, location.clock.wall())}`);
     this.#used += pool.weight;
     pool.size++;
     pool.creating++;

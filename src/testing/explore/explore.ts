@@ -90,9 +90,7 @@ setErrorName(ExplorationFailed, 'ExplorationFailed');
 Object.defineProperty(ExplorationFailed.prototype, 'toJSON', {
   value(this: Error): object {
     const { name, message, stack, cause } = this;
-    // The properties of a violation only repeat the message, and its stack is the simulator's.
-    const isViolation = cause instanceof Violation;
-    return { name, message, stack, cause: isViolation ? { name: cause.name, message: cause.message } : cause };
+    return { name, message, stack, cause };
   },
   writable: true,
   configurable: true,

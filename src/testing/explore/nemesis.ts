@@ -3,9 +3,10 @@ import { QuorumRules } from '../../zab/quorum.ts';
 import type { DiskLatency } from '../disk/disk.ts';
 import { FLEETS } from '../fleet/fleet.ts';
 import { Operations } from '../fleet/operations.ts';
-import { LISTENERS, tell } from '../journal/events.ts';
+import { tell } from '../journal/events.ts';
 import type { Simulation } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
+import { AIM_PERIOD, aim } from './aim.ts';
 import {
   DNS_OUTAGE,
   describeFault,
@@ -19,9 +20,6 @@ import {
 
 /** The polling interval for servers whose node has failed, in ms. Such a server stays down at most this long. */
 const POLL_INTERVAL = 200;
-
-/** How long a fault waits for a holder, and how often it looks, in ms. */
-const AIM = { patience: 2000, period: 5 };
 
 /** The bit of its ports that a server changes when it moves. */
 const MOVED = 0x2000;
@@ -147,15 +145,11 @@ export class Nemesis {
     });
   }
 
-  /** Most holds are brief, so a fault at a random time and place would rarely interrupt one. */
-  #aim(fault: WholeFault, waited = 0): void {
-    const holders = LISTENERS.get(this.#sim.kernel)?.holders() ?? [];
-    if (holders.length > 0) {
-      const id = this.#chance.pick(this.#chance.pick(holders));
-      const client = this.#sim.clients.findIndex((one) => one.id === id);
-      this.#inject({ ...fault, how: '', servers: [client < 0 ? id : -client - 1] });
-    } else if (waited >= AIM.patience) this.#inject({ ...fault, how: '' });
-    else this.#later(AIM.period, () => this.#aim(fault, waited + AIM.period));
+  #aim(fault: WholeFault, target = aim(this.#sim.kernel, this.#chance, fault.kind)): void {
+    const id = target();
+    if (id === undefined) return this.#later(AIM_PERIOD, () => this.#aim(fault, target));
+    const client = this.#sim.clients.findIndex((one) => one.id === id);
+    this.#inject({ ...fault, how: '', servers: id === null ? fault.servers : [client < 0 ? id : -client - 1] });
   }
 
   #inject(planned: WholeFault): void {

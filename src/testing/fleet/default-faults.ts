@@ -14,8 +14,8 @@ const PHASES: readonly (readonly Fault['kind'][])[] = [['pause'], ['isolate', 'p
 const STRAY = 0.25;
 /** The time for an election before a session's timeout, and for another process to take over after it, in ms. */
 const TAKEOVER = 4000;
-/** The time in a phase before and after its long fault, in ms. */
-const MARGIN = 2000;
+/** The time in a phase besides its long fault, most of it for finding a holder, in ms. */
+const MARGIN = 4000;
 
 /** What an application can notice, each about as often as it matters. */
 const KINDS: readonly Fault['kind'][] = [
@@ -33,7 +33,7 @@ function outlasting(sim: Simulation): number {
 }
 
 /** The default duration of a fleet's faults, in ms. */
-export const fleetDuration = (sim: Simulation): number => PHASES.length * (outlasting(sim) + 2 * MARGIN);
+export const fleetDuration = (sim: Simulation): number => PHASES.length * (outlasting(sim) + MARGIN);
 
 /** Draws the faults of a fleet. With `mix.longest` they are spread evenly, like those of static members. */
 export function drawFleetFaults(chance: Chance, sim: Simulation, duration: number, mix: FaultMix = {}): WholeFault[] {
@@ -46,7 +46,7 @@ export function drawFleetFaults(chance: Chance, sim: Simulation, duration: numbe
     const allowed = phase.filter((kind) => kinds.includes(kind));
     if (allowed.length === 0) return [];
     const [fault] = drawFaults(chance, sim.servers, 10_000, { kinds: allowed, density: 1 });
-    const at = starts[i] + chance.between(0, Math.min(MARGIN, length));
+    const at = starts[i] + chance.between(0, Math.min(MARGIN / 4, length));
     if (phase.includes('deploy')) return { ...fault, at };
     return { ...fault, at, ms: outlasting(sim), how: fault.kind === 'partition' ? '' : HOLDER };
   });

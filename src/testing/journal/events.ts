@@ -3,6 +3,14 @@ import { ACTIVITY_OBSERVER, type Activity, type ActivityClock } from '../../reci
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
 
+/** A running process that holds something. A `term` is a hold that has lasted long, such as that of an election. */
+export interface Holder {
+  readonly machine: number;
+  readonly kind: 'lock' | 'job' | 'term';
+  /** The age of the hold, as a fraction of the usual length of its kind. */
+  readonly progress: number;
+}
+
 /** What concerns the application and is invisible to a probe. A listener must not change the run. */
 export interface ApplicationListener {
   told(machine: number, kind: 'note' | 'fault' | 'process', text: string): void;
@@ -10,8 +18,7 @@ export interface ApplicationListener {
   connected(client: number, sessionId: Long): void;
   /** The application has an invariant with this name. */
   ownsRule(rule: string): void;
-  /** For each lock, election or queue that is in use, the machines that hold it or one of its elements. */
-  holders(): number[][];
+  holders(): Holder[];
 }
 
 export const LISTENERS = new WeakMap<Kernel, ApplicationListener>();

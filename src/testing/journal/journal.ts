@@ -3,27 +3,29 @@ import { Op } from '../../model/codes.ts';
 import type { Txn } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Activity } from '../../recipes/activity.ts';
-import { outer, parentOf } from '../../tree/paths.ts';
+import { outer, parentOf, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { InvariantError } from '../../util/assert.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
 import { Violation } from '../probes/probe.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
 import { formatLine, whoIs } from '../time/trace.ts';
-import { type ApplicationListener, LISTENERS } from './events.ts';
+import { type ApplicationListener, type Holder, LISTENERS } from './events.ts';
 import { brief, type Entry, excerpt } from './excerpt.ts';
 import { writesOf } from './writes.ts';
 
 /** The least number of entries that are retained. */
 const KEPT = 10_000;
+/** The age from which a hold is a term, in ms. */
+const TERM = 2000;
 
 type Holding = Extract<Activity, { readonly lost: AbortSignal }>;
 
 /** Something that a process has not given up yet. */
 interface OpenHold {
   readonly machine: Machine;
+  readonly kind: Holding['kind'];
   readonly life: number;
   readonly sessionId: Long;
   readonly recipe: string;
@@ -48,8 +50,11 @@ export class Journal implements ApplicationListener {
   readonly #deaths = new Map<number, Entry>();
   /** The client of each network session. */
   readonly #clients = new Map<string, number>();
-  /** The paths of locks and schedules, whose children are bookkeeping. */
-  readonly #recipes = new Set<string>();
+  /** The children of a lock are bookkeeping, and so is everything below a schedule. */
+  readonly #locks = new Set<string>();
+  readonly #schedules = new Set<string>();
+  /** How long the last few holds have lasted, in ms. */
+  readonly #lengths: Record<Holding['kind'], number[]> = { hold: [], delivery: [] };
   readonly #ownRules = new Set(['RealTimer', 'RealIo']);
   #lastZxid: Long | undefined;
   #count = 0;
@@ -67,7 +72,9 @@ export class Journal implements ApplicationListener {
   explain(failure: Error): string[] | undefined {
     if (failure instanceof InvariantError || (failure instanceof Violation && !this.#ownRules.has(failure.rule)))
       return undefined;
-    const entries = this.#entries.filter(({ path }) => path === undefined || !this.#recipes.has(parentOf(path)));
+    const isBookkeeping = (path: string): boolean =>
+      this.#locks.has(parentOf(path)) || parentsOf(path).some((parent) => this.#schedules.has(parent));
+    const entries = this.#entries.filter(({ path }) => path === undefined || !isBookkeeping(path));
     const end = { at: this.#kernel.now, server: 0, text: `FAILED: ${failure.message.split('\n', 1)}` };
     return [...excerpt(entries, failure.message), formatLine(end)];
   }
@@ -85,11 +92,14 @@ export class Journal implements ApplicationListener {
     this.#ownRules.add(rule);
   }
 
-  holders(): number[][] {
-    const byRecipe = new Map<string, number[]>();
-    for (const { recipe, machine, expiry } of this.#held())
-      if (expiry === undefined) getOrAdd(byRecipe, recipe, () => []).push(machine.id);
-    return [...byRecipe.values()];
+  holders(): Holder[] {
+    const { now } = this.#kernel;
+    const active = this.#held().filter(({ machine, expiry }) => expiry === undefined && machine.pausedUntil <= now);
+    return active.map(({ machine, kind, start }) => {
+      const [age, lengths] = [now - start.at, [...this.#lengths[kind]].sort((a, b) => a - b)];
+      const progress = age / Math.min(lengths[lengths.length >> 1] ?? TERM, TERM);
+      return { machine: machine.id, kind: kind === 'delivery' ? 'job' : age < TERM ? 'lock' : 'term', progress };
+    });
   }
 
   began(machine: Machine, activity: Activity): void {
@@ -101,7 +111,7 @@ export class Journal implements ApplicationListener {
       this.#follow(machine, activity, queue, job, this.#started(machine.id, path, job, value));
     } else {
       const due = activity.due.toISOString();
-      this.#recipes.add(path);
+      this.#schedules.add(path);
       this.#started(machine.id, `${path} ${due}`, `the run of ${path} for ${due}`, due);
     }
   }
@@ -118,7 +128,7 @@ export class Journal implements ApplicationListener {
       causes: former && [former.start, former.expiry!],
     });
     if (former) former.takeover = start;
-    this.#recipes.add(subject);
+    this.#locks.add(subject);
     this.#follow(machine, hold, subject, subject, start);
   }
 
@@ -150,22 +160,21 @@ export class Journal implements ApplicationListener {
     start: Entry,
   ): void {
     if (lost.aborted) return;
-    const hold: OpenHold = { machine, life: machine.life, sessionId: session.id, recipe, start };
+    const hold: OpenHold = { machine, kind, life: machine.life, sessionId: session.id, recipe, start };
     const note = (text: string): void =>
       void this.#note({ server: machine.id, kind: 'recipe', subject: start.subject, text });
     this.shortestHolderTimeout = Math.min(this.shortestHolderTimeout, session.timeout);
     this.#open.add(hold);
-    // NO_NODE is the reason of every ordinary end, and its message says which.
+    // NO_NODE is the reason of every ordinary end.
     signal.addEventListener('abort', () => {
       if (!lost.aborted && signal.reason?.code !== 'NO_NODE')
         note(`the signal of ${name} is aborted: ${signal.reason?.code}`);
     });
     lost.addEventListener('abort', () => {
-      const { code, message } = lost.reason;
+      const { code } = lost.reason;
       this.#open.delete(hold);
-      if (code !== 'NO_NODE') note(`loses ${name}: ${code}`);
-      else if (message.endsWith('released')) note(`releases ${name}`);
-      else note(kind === 'delivery' ? `ends ${name}` : `loses ${name}: its znode was deleted`);
+      this.#lengths[kind] = [...this.#lengths[kind].slice(-4), this.#kernel.now - start.at];
+      note(code === 'NO_NODE' ? `${kind === 'delivery' ? 'ends' : 'leaves'} ${name}` : `loses ${name}: ${code}`);
     });
   }
 

@@ -1,6 +1,7 @@
 import { Op } from '../../model/codes.ts';
 import type { TxnBody } from '../../model/records.ts';
 import { Layout } from '../../recipes/map/layout.ts';
+import { MARKER_PREFIX } from '../../recipes/markers.ts';
 import { parentsOf as queueParentsOf } from '../../recipes/queues/layout.ts';
 import { outer, parentOf, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
@@ -28,6 +29,7 @@ function writeOf(step: TxnBody, tree: ZnodeTree): Write | undefined {
   if (step.type === Op.reconfig || step.type === Op.createContainer) return undefined;
   if (!('data' in step || step.type === Op.delete)) return undefined;
   const { path } = step;
+  if (path.includes(`/${MARKER_PREFIX}`)) return undefined;
   const data = 'data' in step ? (step.data ? brief(octetsToText(step.data)) : '""') : undefined;
   const isIn = (parent: string): boolean => `${path}/`.startsWith(`${parent}/`);
   const write = (subject: string, name: string): Write => ({
