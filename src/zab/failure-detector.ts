@@ -134,8 +134,11 @@ export class FailureDetector {
     }
     let alive = quorum.bit(id);
     let active = 0;
-    for (const { serverId, bit, lastHeard, phase } of leader.learners.values()) {
+    let observing = 0;
+    for (const { serverId, bit, lastHeard, phase, isParticipant } of leader.learners.values()) {
       if (phase === 'active') active |= bit;
+      // An observer cannot acknowledge its own promotion. Only an election tells it to follow.
+      if (phase === 'active' && !isParticipant) observing |= quorum.bit(serverId as number);
       if (serverId === null || !this.#heard.has(serverId)) alive |= bit;
       else if (lastHeard > this.#beatAt) this.#heard.set(serverId, this.#beat);
     }
@@ -148,6 +151,7 @@ export class FailureDetector {
       if (isBlocked || this.#isSilent(follower)) silent.push(follower);
       else alive |= quorum.bit(follower);
     }
+    alive &= ~observing;
     if (silent.length === 0 || quorum.isQuorum(alive)) return;
     this.#ctx.restartElection(
       `lost the quorum: no message from servers ${silent.join(', ')} for ${this.#timeout} ms (leaderTimeout)`,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Session, ZabError } from '../../src/index.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
-import { create, isPacket, names, stage } from './kit.ts';
+import { bringLedBy3, create, isPacket, names, stage } from './kit.ts';
 
 /*
  * Changes of the members, and what can come between the proposal and the end. Server 5 leads 1, 2 and 5; servers 3 and
@@ -128,4 +128,21 @@ test('of two concurrent reconfigurations one wins, and the other detects that', 
   expect(['RECONFIG_IN_PROGRESS', 'BAD_VERSION']).toContain(outcomes.find((outcome) => outcome !== 'done'));
   await finale(sim);
   expect(known(sim)[0]).toMatch(/^12[34]5$/);
+});
+
+test('a voter that goes silent during the promotion of an observer delays writes only for leaderTimeout', async () => {
+  const { sim } = stage({ seed: 1, observers: 1, ensemble: { reconfigEnabled: true, leaderTimeout: 1000 } });
+  await bringLedBy3(sim);
+  await sim.start();
+  sim.crash(1, { power: true });
+  // Of the new voters only server 3 can acknowledge the change, until an election tells server 4 of it.
+  const promoted = { ...sim.specs[3], role: 'participant' as const };
+  sim
+    .node(3)
+    .reconfigure({ remove: [2], add: [promoted] })
+    .catch(() => {});
+  await sim.until(() => sim.node(4).role === 'following' || sim.leader === 4, 3000);
+  await create(await sim.openSession(4), '/during');
+  sim.restart(1);
+  await finale(sim);
 });
