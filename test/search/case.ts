@@ -76,24 +76,25 @@ async function play(sim: Simulation, { situation, faults }: Case, steps: Step[])
     });
   });
 
-  const patience = 100 * outage;
+  const patience = 30 * outage;
   const hasRecovered = (): boolean => {
     if (count.ended < count.begun) return false;
     for (const id of sim.servers) sim.restart(id);
     return together(sim);
   };
+  const recovery = () => sim.kernel.until(hasRecovered, patience, () => `the servers converge; ${sim.states()}`);
   const isDone = await succeeds(sim, operation(), patience);
   if (!isDone && count.begun === 0) throw new Violation('Liveness', 'the operation fails without a fault');
-  await sim.until(hasRecovered, patience);
+  await recovery();
   isSearching = false;
   if (count.begun < faults.length) throw new RangeError(`the run has only ${steps.length} steps`);
 
   // A fault can still be unnoticed, such as a broken connection or a failed background write, and then costs one write.
   for (let failed = 0; !(await succeeds(sim, sim.openSession(sim.leader!), patience)); ) {
     if (++failed > faults.length) throw new Violation('Liveness', `writes keep failing: ${sim.states()}`);
-    await sim.until(hasRecovered, patience);
+    await recovery();
   }
-  await sim.until(hasRecovered, patience);
+  await recovery();
   await finale(sim);
 }
 

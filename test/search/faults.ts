@@ -1,3 +1,5 @@
+import { exempt } from '../../src/testing/checks/exemptions.ts';
+import { FLEETS } from '../../src/testing/fleet/fleet.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 
 /**
@@ -11,6 +13,13 @@ const others = (sim: Simulation, id: number): number[] => sim.servers.filter((ot
 /** An instance of a fleet can have been deleted during the fault. */
 function restart(sim: Simulation, id: number): void {
   if (sim.servers.includes(id)) sim.restart(id);
+}
+
+/** Whether a fleet could lose its quorum with this disk. */
+export function isNeeded(sim: Simulation, id: number): boolean {
+  const { instances, memberships } = FLEETS.get(sim)!;
+  const kept = instances.filter((instance) => instance.id !== id);
+  return !memberships.surviveOn(kept, instances) && exempt('majority-of-disks');
 }
 
 export const FAULTS = {
@@ -60,6 +69,14 @@ export const FAULTS = {
     sim.disk(id).hang();
     await sim.advance(outage);
     sim.disk(id).resume();
+  },
+
+  /** An instance is replaced by one with an empty disk. A disk that a majority needs only loses power. */
+  async 'lost-disk'(sim, id) {
+    sim.crash(id, { power: true });
+    if (isNeeded(sim, id)) return sim.restart(id);
+    sim.removeServer(id);
+    sim.addServer();
   },
 } satisfies Record<string, Fault>;
 

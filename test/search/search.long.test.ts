@@ -26,7 +26,10 @@ test('single faults expose a server that skips a membership', { timeout: 600_000
   const storedLate = { file: 'src/replica/replica.ts', find: 'this.#ensemble.version !== version', replace: 'false' };
   const { file, dispose } = await buildWith('test/search/main.ts', [skippedPredecessor, storedLate]);
   onTestFinished(dispose);
-  const { code, stdout } = await run(file, '--situation', 'two-reconfigurations', '--bail');
+  const searchSeed = (seed: number) => run(file, '--situation', 'two-reconfigurations', '--bail', '--seed', `${seed}`);
+  let { code, stdout } = await searchSeed(1);
+  // With some disk latencies the membership is stored first although it is written second.
+  for (let seed = 2; seed <= 4 && code === 0; seed++) ({ code, stdout } = await searchSeed(seed));
   expect([code, stdout]).toEqual([1, expect.stringContaining('Leadership1')]);
   const [, found] = /--case (\S+)/.exec(stdout)!;
   expect((await run(file, '--case', found)).stdout).toContain('Leadership1');

@@ -1,7 +1,7 @@
 import { Chance } from '../../src/testing/time/chance.ts';
 import { type Case, type Outcome, runCase } from './case.ts';
 import { FAULTS, type FaultName } from './faults.ts';
-import type { SituationName } from './situations.ts';
+import { SITUATIONS, type SituationName } from './situations.ts';
 
 export interface Scope {
   readonly seed: number;
@@ -14,7 +14,8 @@ export interface Scope {
 /** The cases that add one fault to a case, at any step after its last one. */
 function extensionsOf(base: Case, { steps }: Outcome): Case[] {
   const first = (base.faults.at(-1)?.step ?? -1) + 1;
-  const names = Object.keys(FAULTS) as FaultName[];
+  const isFleet = 'fleet' in SITUATIONS[base.situation].simulation;
+  const names = (Object.keys(FAULTS) as FaultName[]).filter((name) => isFleet || name !== 'lost-disk');
   return [...steps.keys()]
     .slice(first)
     .flatMap((step) => names.map((fault) => ({ ...base, faults: [...base.faults, { fault, step }] })));

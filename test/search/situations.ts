@@ -1,6 +1,8 @@
 import type { Session } from '../../src/api/session.ts';
+import { FLEETS } from '../../src/testing/fleet/fleet.ts';
 import type { Simulation, SimulationOptions } from '../../src/testing/simulation.ts';
 import { batchingTransport } from './batching.ts';
+import { isNeeded } from './faults.ts';
 
 export interface Situation {
   readonly simulation: Omit<SimulationOptions, 'seed'>;
@@ -16,6 +18,10 @@ const STATIC = {
   },
   outage: 600,
 };
+
+const FLEET = { replaceAfter: 2000 };
+/** Longer than `replaceAfter`, the default `leaderTimeout` and a connection attempt of the discovery. */
+const FLEET_OUTAGE = 3000;
 
 /** Server 3 leads the voters 1, 2 and 3, and server 4 follows without a vote. Returns a session at the leader. */
 async function startStatic(sim: Simulation): Promise<Session> {
@@ -50,11 +56,35 @@ export const SITUATIONS = {
     simulation: { ...STATIC.simulation, latency: [1, 1], transport: batchingTransport },
     async prepare(sim) {
       const session = await startStatic(sim);
-      sim.network.tear = 0;
       sim.crash(2);
       return async () => {
         await change(sim, session, 2, 3, 4);
         await change(sim, session, 1, 2, 3);
+      };
+    },
+  },
+
+  /** Three instances with empty disks find each other, agree on an ensemble and elect its first leader. */
+  founding: {
+    simulation: { fleet: FLEET, servers: 3 },
+    outage: FLEET_OUTAGE,
+    prepare: async (sim) => async () => {
+      for (const id of sim.servers) sim.restart(id);
+    },
+  },
+
+  /** The leader gives its vote to a spare and exits. After a clean shutdown its disk is always deleted. */
+  shutdown: {
+    simulation: { fleet: FLEET, servers: 4 },
+    outage: FLEET_OUTAGE,
+    async prepare(sim) {
+      await sim.start();
+      await FLEETS.get(sim)!.restored();
+      const leader = sim.leader!;
+      return async () => {
+        await sim.shutdown(leader);
+        const { hasShutdownWarning, error } = FLEETS.get(sim)!.all.get(leader)!;
+        if ((!hasShutdownWarning && error === null) || !isNeeded(sim, leader)) sim.removeServer(leader);
       };
     },
   },

@@ -3,11 +3,17 @@ import { packetName } from '../../src/testing/probes/describe.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 import { Packet } from '../../src/zab/messages.ts';
 
-/** An event in which a server exchanges a quorum packet other than PING, changes its role or changes its disk. */
+/** An event in which a server exchanges a quorum packet other than PING, changes its role or stores something. */
 export interface Step {
   readonly server: number;
   readonly text: string;
 }
+
+/**
+ * The disk operations that change the protocol's state: a write to the log, the replacement of a file, and the sync
+ * that makes it durable. The crash tests of the storage cover those in between.
+ */
+const STORES = /^(write .*\/log\.|rename |syncDir )/;
 
 /** Calls `listener` during each step of the present servers. */
 export function watchSteps(sim: Simulation, listener: (step: Step) => void): void {
@@ -23,5 +29,5 @@ export function watchSteps(sim: Simulation, listener: (step: Step) => void): voi
     durable: (server, zxid) => step(server, `has logged ${formatZxid(zxid)}`),
     role: (server, role) => step(server, `is ${role}`),
   });
-  for (const server of sim.servers) sim.disk(server).onStep((line) => step(server, line));
+  for (const server of sim.servers) sim.disk(server).onStep((line) => STORES.test(line) && step(server, line));
 }
