@@ -135,7 +135,8 @@ export interface Fault {
    * ports (`move`), or become the only members (`only`)
    * - `deploy`: `rolling` restarts one instance at a time with its disk. `surge` starts an empty one before it shuts an
    * old one down and deletes it, and `blueGreen` does that with all at once
-   * - `pause`, `isolate`: empty, or `holder` to hit a process that holds a lock or a job instead, if one does within 4 s
+   * - `pause`, `isolate`, `partition`: empty, or `holder` to aim at a process that holds a lock or a job, if one
+   * does within 4 s
    * - `lostDisk`: `process` or `power`
    * - `machineLoss`: `temporary`, or `permanent`, which replaces its instances by empty ones
    * - `newAddress`: `new`, or `swap` among the listed instances

@@ -149,7 +149,10 @@ export class Nemesis {
     const id = target();
     if (id === undefined) return this.#later(AIM_PERIOD, () => this.#aim(fault, target));
     const client = this.#sim.clients.findIndex((one) => one.id === id);
-    this.#inject({ ...fault, how: '', servers: id === null ? fault.servers : [client < 0 ? id : -client - 1] });
+    if (id === null) return this.#inject({ ...fault, how: '' });
+    // The holder's side of a partition must be the smaller one.
+    const beside = fault.servers.slice(1, (this.#sim.servers.length - 1) >> 1);
+    this.#inject({ ...fault, how: '', servers: [client < 0 ? id : -client - 1, ...beside] });
   }
 
   #inject(planned: WholeFault): void {

@@ -48,7 +48,7 @@ export function drawFleetFaults(chance: Chance, sim: Simulation, duration: numbe
     const [fault] = drawFaults(chance, sim.servers, 10_000, { kinds: allowed, density: 1 });
     const at = starts[i] + chance.between(0, Math.min(MARGIN / 4, length));
     if (phase.includes('deploy')) return { ...fault, at };
-    return { ...fault, at, ms: outlasting(sim), how: fault.kind === 'partition' ? '' : HOLDER };
+    return { ...fault, at, ms: outlasting(sim), how: HOLDER };
   });
   const gathered = short.map((fault) =>
     chance.chance(STRAY) ? fault : { ...fault, at: starts.at(-1)! + Math.floor(fault.at / PHASES.length) },
