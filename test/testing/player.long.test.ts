@@ -48,6 +48,17 @@ test('explore writes a page beside its report', async () => {
   expect(run.messages.filter((message) => message[3] >= 0).length).toBeGreaterThan(10);
 });
 
+test('a deleted instance keeps its lane', async () => {
+  const options: RunOptions = {
+    fleet: true,
+    faults: [{ at: 0, kind: 'deploy', how: 'blueGreen', servers: [1] }],
+    scenario: (sim) => sim.until(() => sim.servers.join() === '4,5,6'),
+  };
+  const run = recordingIn(await playerOf(await runSeed(1, options), options));
+  expect(run).toMatchObject({ failure: null, isSame: true });
+  expect(run.lanes.map(({ id }) => id)).toEqual([0, 1, 2, 3, 4, 5, 6]);
+});
+
 test('keeps the last part of a long run, with its initial state', async () => {
   const result = await runSeed(1, cutOff);
   const [all, part] = [recordingIn(await playerOf(result, cutOff)), recordingIn(await playerOf(result, cutOff, 50))];

@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { ExplorationFailed, explore } from 'zab-ensemble/testing';
+import { shopWith } from './planted-bugs.ts';
+
+/** The call of docs/guides/simulation.md. */
+const GUIDE = { fleet: true, seeds: 20, simulateGlobals: true };
+
+test.for([
+  ['lost update', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s],
+  ['missing fence', /(server \d+) {2}acquires \/locks\/account.*which \1 has not released.*FAILED: .*balance/s],
+  ['repeated job', /starts job "(order-\d+)" of \/orders\n.*starts job "\1" of \/orders again.*\1 was charged twice/s],
+  ['stale read', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s],
+] as const)('the default faults find a %s, and the report explains it', { timeout: 300_000 }, async ([bug, story]) => {
+  const lines: string[] = [];
+  const output = { shrinkRuns: 0, player: false, print: (line: string) => lines.push(line) } as const;
+  await expect(explore({ ...GUIDE, ...output, scenario: shopWith(bug) })).rejects.toThrow(ExplorationFailed);
+  expect(lines.join('\n')).toMatch(story);
+  expect(lines.join('\n')).not.toMatch(/epoch|mark-|CANNOT BE REPEATED/);
+  expect(lines.length).toBeLessThanOrEqual(25);
+});
+
+test('the corrected service passes', { timeout: 600_000 }, async () => {
+  await explore({
+    ...GUIDE,
+    seeds: Number(process.env.SEEDS ?? 5),
+    scenario: shopWith(),
+    onRun: ({ counts }) => {
+      for (const count of counts.values()) expect(count).toBeGreaterThan(10);
+    },
+  });
+});
