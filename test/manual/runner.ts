@@ -87,6 +87,8 @@ export class Runner {
     const program = ts
       .transpile(code, { target: ts.ScriptTarget.ESNext, module: ts.ModuleKind.ESNext })
       .replace(/\b\d{4}\b/g, (digits) => String(ports[digits] ?? digits))
+      // The package's tests run all seeds.
+      .replace('seeds: 20', 'seeds: 3')
       .replace("from 'vitest'", "from '../vitest.js'");
     writeFileSync(join(cwd, 'example.js'), program);
 
