@@ -193,11 +193,11 @@ export class Simulation implements Disposable {
 
   /**
    * The clocks of the machines start at different values. Ordinary code compares dates across machines, so with
-   * simulated globals the wall clocks agree until a fault moves one.
+   * simulated globals, and in a fleet, the wall clocks agree until a fault moves one.
    */
   #newMachine(id: number, chance: Chance): Machine {
     const machine = new Machine(this.kernel, id, chance.below(1_000_000));
-    if (this.#options.simulateGlobals) machine.jumpWall(this.now - machine.clock.now());
+    if (this.#options.simulateGlobals || this.#fleet !== null) machine.jumpWall(this.now - machine.clock.now());
     this.#holds.observe(machine);
     observeRecipes(machine);
     return machine;

@@ -1,4 +1,5 @@
 import type { Simulation } from 'zab-ensemble/testing';
+import { exempt } from '../../src/testing/checks/exemptions.ts';
 import type { Client } from './contest.ts';
 
 export interface HoldFacts {
@@ -54,7 +55,7 @@ export class ClearSignals {
     for (const entry of entries)
       if (entry.signal.aborted || entry.life !== entry.client.machine.life) entries.delete(entry);
     const isPaused = ({ machine, timeout }: Client): boolean =>
-      machine.pausedUntil > 0 && now <= machine.pausedUntil + timeout;
+      machine.pausedUntil > 0 && now <= machine.pausedUntil + (exempt('grace-after-pause') ? timeout : 0);
     const clear = [...entries].filter(({ client }) => !isPaused(client));
     const isBroken = (all: readonly Entry[]): boolean =>
       all.length > this.#limit && all.some(({ isShared }) => !isShared);

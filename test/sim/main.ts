@@ -23,7 +23,7 @@ npm run sim -- --seeds 500 [--from 1]              so many seeds
 npm run sim -- --fixed --seeds 60                  the seeds that once found something, then the first 60
 npm run sim -- --liveness [--seeds 1000]           a connected quorum must write while all other faults last
 npm run sim -- --fleet [--liveness]                a fleet, with an application and its operators
-npm run sim -- --strict NAME                       without an exemption of src/testing/checks/exemptions.ts
+npm run sim -- --strict NAME                       without an exemption of docs/internals/exemptions.md
 
 Each seed draws its plan, unless --plan NAME gives one: ${Object.keys(PLANS).join(', ')}`;
 
@@ -51,8 +51,7 @@ const { values } = parseArgs({
 const number = (text: string | undefined, fallback: number): number => (text === undefined ? fallback : Number(text));
 
 for (const name of values.strict ?? []) {
-  if (!Object.hasOwn(EXEMPTIONS, name))
-    throw new RangeError(`--strict takes one of ${Object.keys(EXEMPTIONS).join(', ')}`);
+  if (!EXEMPTIONS.includes(name as Exemption)) throw new RangeError(`--strict takes one of ${EXEMPTIONS.join(', ')}`);
   WITHDRAWN.add(name as Exemption);
 }
 

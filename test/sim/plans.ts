@@ -15,9 +15,10 @@ import {
 import { dense, memberChurn } from './dense-plans.ts';
 import { descriptorShortages } from './descriptor-plan.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
+import { foundings } from './fleet/foundings.ts';
 import { largeFleet } from './fleet/large.ts';
 import { fleetLiveness } from './fleet/liveness.ts';
-import { fleet } from './fleet/plan.ts';
+import { fleet, operations } from './fleet/plan.ts';
 import { grayFailures, hungLeaders, partialPartitions, silentLeaders, slowEnsembles } from './gray-plans.ts';
 import { liveness } from './liveness/plan.ts';
 import { absentVoters, demotions, overtakenFollowers, skippedChanges, truncatedChanges } from './member-plans.ts';
@@ -102,6 +103,8 @@ export const PLANS = {
   restores,
   'change-streams': changeStreams,
   bursts,
+  foundings,
+  operations,
   'link-order': (seed) => proof(seed, { linkOrder: true }),
   ...SEPARATE,
 } satisfies Record<string, Plan>;

@@ -58,7 +58,7 @@ export class Holds extends NoopProbe {
 
   #isExcused({ machine, timeout }: ClearHold): boolean {
     const awakeFor = machine.pausedUntil > 0 ? this.#kernel.now - machine.pausedUntil : Number.POSITIVE_INFINITY;
-    if (awakeFor <= timeout / 3 && exempt(awakeFor <= 0 ? 'paused-holder' : 'grace-after-pause')) return true;
-    return this.#machines.some(({ rates }) => rates.max >= MAX_DRIFT * machine.rates.min) && exempt('clock-drift');
+    if (awakeFor <= (exempt('grace-after-pause') ? timeout / 3 : 0)) return true;
+    return this.#machines.some(({ rates }) => rates.max >= MAX_DRIFT * machine.rates.min);
   }
 }

@@ -5,7 +5,6 @@ import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import { isTransferOffer } from './acks.ts';
 import type { Electorate, ServerSet } from './electorate.ts';
-import { exempt } from './exemptions.ts';
 import type { Ledger } from './ledger.ts';
 
 /**
@@ -85,7 +84,8 @@ export class Leadership extends NoopProbe {
     else if (
       message.type === Packet.ACK &&
       counterOf(message.zxid) !== 0 &&
-      !(this.#quorum.isFleet && exempt('observer-progress')) &&
+      // The observers of a fleet report their progress to the autopilot.
+      !this.#quorum.isFleet &&
       this.#observing.get(from)?.get(link) === true
     )
       this.#ledger.violated('NoObserverVotes', `server ${from}, an observer, acknowledges ${formatZxid(message.zxid)}`);

@@ -318,6 +318,8 @@ export class AnswerChecks {
       }
       // A request after the end of the session must have no effect either.
       if (isRefused(entry.txn.body, Err.sessionExpired)) continue;
+      // A shutdown closes the session with the next number, and refuses the later calls without sending them.
+      if (call.code === 'SESSION_EXPIRED' && call.parts.length > 0 && entry.txn.body.type === Op.closeSession) continue;
       if (call.outcome === 'not-done' && succeeded(entry.txn.body)) {
         this.#violation(
           'AcknowledgedWrites',

@@ -25,7 +25,7 @@ import { FIRST_CLIENT, whoIs } from '../time/trace.ts';
  * A fleet has other defaults, and further kinds:
  *
  * - `deploy` restarts or replaces every instance. `scaleOut` adds instances, and `scaleIn` shuts some down together.
- * - `lostDisk` replaces an instance by an empty one without a shutdown. `newAddress` restarts instances elsewhere.
+ * - `lostDisk` replaces an instance by an empty one. `newAddress` restarts instances elsewhere.
  * - `machineLoss` cuts the power of one of the three machines that the instances share.
  */
 export const FAULT_KINDS = [
@@ -137,7 +137,7 @@ export interface Fault {
    * old one down and deletes it, and `blueGreen` does that with all at once
    * - `pause`, `isolate`, `partition`: empty, or `holder` to aim at a process that holds a lock or a job, if one
    * does within 4 s
-   * - `lostDisk`: `process` or `power`
+   * - `lostDisk`: how the instance ends: `process`, `power` or `shutdown`
    * - `machineLoss`: `temporary`, or `permanent`, which replaces its instances by empty ones
    * - `newAddress`: `new`, or `swap` among the listed instances
    */
@@ -167,7 +167,7 @@ const WAYS: Partial<Record<Fault['kind'], readonly string[]>> = {
   oneWay: ['from', 'to'],
   [MEMBERS]: ['add', 'observe', 'remove', 'only', 'move'],
   deploy: ['rolling', 'surge', 'blueGreen'],
-  lostDisk: ['process', 'power'],
+  lostDisk: ['process', 'power', 'shutdown'],
   machineLoss: ['temporary', 'permanent'],
   newAddress: ['new', 'swap'],
 };

@@ -51,6 +51,7 @@ export class Operations {
         return leaving.length > 0 && this.#alone(() => Promise.all(leaving.map((one) => this.#retire(one))));
       }
       case 'lostDisk':
+        if (how === 'shutdown') return !listed[0].isLeaving && this.#begin(this.#replace(listed[0], ms));
         return this.#canLose(listed) && this.#lose(listed, how === 'power', ms);
       case 'machineLoss':
         return this.#loseMachine(listed[0].placement, how === 'permanent', ms);
@@ -64,12 +65,15 @@ export class Operations {
   #alone(operation: () => Promise<unknown>): boolean {
     if (this.#isBusy) return false;
     this.#isBusy = true;
-    operation().then(
-      () => {
+    return this.#begin(
+      operation().then(() => {
         this.#isBusy = false;
-      },
-      (error: Error) => this.#sim.kernel.fail(error),
+      }),
     );
+  }
+
+  #begin(operation: Promise<void>): true {
+    operation.catch((error: Error) => this.#sim.kernel.fail(error));
     return true;
   }
 
@@ -98,17 +102,23 @@ export class Operations {
   /** Shuts an instance down, and deletes its disk at once. */
   async #retire(instance: SimInstance): Promise<void> {
     while (this.#supervisor.isActive() && this.#exists(instance)) {
-      const isClean = await this.#shutDown(instance);
-      if (!this.#exists(instance)) return;
-      const canGo = isClean ? this.#canDelete([instance], !exempt('shutdown-keeps-vote')) : this.#canLose([instance]);
-      if (canGo) {
-        this.#supervisor.count('disk deleted after a shutdown');
-        return this.#delete(instance);
-      }
-      this.#supervisor.count('disk still needed after a shutdown');
+      if (this.#canGo(instance, await this.#shutDown(instance))) return this.#delete(instance);
       this.#supervisor.restartAfter(instance.id, 0);
       await this.#ready([instance]);
     }
+  }
+
+  /** The same, but a replacement starts only afterwards, as when a pod with a temporary volume is evicted. */
+  async #replace(instance: SimInstance, ms: number): Promise<void> {
+    const isReplaced = this.#canGo(instance, await this.#shutDown(instance)) && this.#lose([instance], false, ms);
+    if (!isReplaced) this.#supervisor.restartAfter(instance.id, ms);
+  }
+
+  #canGo(instance: SimInstance, isClean: boolean): boolean {
+    if (!this.#exists(instance)) return false;
+    const canGo = isClean ? this.#canDelete([instance], !exempt('shutdown-keeps-vote')) : this.#canLose([instance]);
+    this.#supervisor.count(`shutdown, after which the disk is ${canGo ? 'dispensable' : 'still needed'}`);
+    return canGo;
   }
 
   /** Resolves when the process has ended: to true if `shutdown()` has resolved without a warning. */
@@ -170,15 +180,16 @@ export class Operations {
     return this.#fleet.instances.includes(instance);
   }
 
+  /** One or two voters tolerate no sudden loss, not even of a spare, which might be about to get a vote. */
   #canLose(lost: readonly SimInstance[], isPromised = false): boolean {
-    return (this.#fleet.settings.voters >= 3 || !exempt('few-voters')) && this.#canDelete(lost, isPromised);
+    return this.#fleet.settings.voters >= 3 && this.#canDelete(lost, isPromised);
   }
 
   /** `isPromised` says that the fleet must survive this, wherever its votes are. */
   #canDelete(lost: readonly SimInstance[], isPromised: boolean): boolean {
     const { instances, memberships, surroundings } = this.#fleet;
     const kept = instances.filter((instance) => !lost.includes(instance));
-    const survives = isPromised || !exempt('majority-of-disks') || memberships.surviveOn(kept, instances);
+    const survives = isPromised || memberships.surviveOn(kept, instances);
     return survives && (surroundings.mayKeepOnly?.(kept) ?? true);
   }
 

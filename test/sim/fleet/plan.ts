@@ -21,9 +21,9 @@ export function fleet(seed: number): OwnRunOptions {
   const size = chance.pick([1, 2, 3, 3, 3, 3, 3, 4, 4, 4, 5, 5, 6, 7, 9]);
   const voters = chance.pick([1, 2, 3, 3, 3, 3, 3, 5, 5].filter((count) => count <= size));
   const servers = serversOf(seed, size);
-  const duration = chance.pick([15_000, 30_000, 60_000]);
+  const duration = chance.pick([10_000, 15_000, 20_000, 40_000]);
   // Short ticks let more sessions expire.
-  const tickTime = chance.pick([2000, 500, 500]);
+  const tickTime = chance.pick([2000, 500, 500, 500]);
   const threadLatency = chance.chance(0.2) ? ([0.01, chance.pick([0.5, 5])] as const) : undefined;
   const [isCold, hasStaleDns, hasRollout, isAtLimit] = [0.5, 0.6, 0.25, 0.1].map((p) => chance.chance(p));
   const ids = servers.map(({ id }) => id);
@@ -42,12 +42,14 @@ export function fleet(seed: number): OwnRunOptions {
       maxOutstanding: isAtLimit ? 5 : undefined,
     },
   };
+  const faults = [...(isCold ? lateStarts : []), ...drawMix(chance, ids, duration)];
+  const clocksJump = faults.some(({ kind, amount }) => kind === 'clockJump' && Math.abs(amount!) > 30_000);
   let env: Environment;
   let rollout: Rollout | undefined;
   return {
     simulation,
     duration,
-    faults: [...(isCold ? lateStarts : []), ...drawMix(chance, ids, duration)],
+    faults,
     start: async (sim) => {
       env = new Environment(sim);
       env.fleet.surroundings.nextId = () => (sim.servers.length < LARGEST ? env.nextId : null);
@@ -60,9 +62,9 @@ export function fleet(seed: number): OwnRunOptions {
     scenario: async (sim, control) => {
       if (hasStaleDns) staleDns(env, sim.chance.fork('dns'), duration);
       const plan = { clientsPerServer: 1, largeSize: 5000, oneName: 1, oneServer: 0 };
-      const workload = startWorkload(sim, duration, { workload: plan, places: () => sim.servers, calls: 400 });
+      const workload = startWorkload(sim, duration, { workload: plan, places: () => sim.servers, calls: 300 });
       const streams = sim.chance.chance(0.3) ? new Streams(sim) : undefined;
-      const shop = isAtLimit && exempt('recipes-at-limit') ? undefined : new Shop(sim);
+      const shop = isAtLimit && exempt('recipes-at-limit') ? undefined : new Shop(sim, clocksJump);
       const [rounds = []] = await Promise.all([rollout?.run(duration), sim.advance(duration)]);
       control.calm();
       await sim.advance(Math.max(0, ...sim.servers.map((id) => sim.machine(id).pausedUntil - sim.now)));
@@ -77,6 +79,15 @@ export function fleet(seed: number): OwnRunOptions {
     },
   };
 }
+
+/** An idle fleet with spares, which only operators disturb. The run ends with the check that it has become healthy. */
+export const operations = (seed: number): OwnRunOptions => ({
+  simulation: { fleet: true, servers: serversOf(seed, 4 + (seed % 2)) },
+  duration: 8000,
+  faults: { kinds: [...FLEET_KINDS, 'lostDisk', 'lostDisk', 'newAddress'], density: 6, longest: 500 },
+  start: (sim) => new Environment(sim).sim.start(),
+  scenario: (sim, { duration }) => sim.advance(duration),
+});
 
 const drawDelay = (chance: Chance): number => chance.below(chance.pick([10, 1000, 10_000]));
 

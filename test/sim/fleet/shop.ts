@@ -13,7 +13,7 @@ const PATIENCE = 120_000;
  * - NoLostUpdate: each acknowledged increment has its own result, and the total covers them and no refused one.
  * - OneHolderPerToken: no two holds share a token. The simulator's DoubtBeforeExpiry checks their signals.
  * - NoLostJob: the work of every acknowledged element is finished.
- * - OneRunPerTime: a scheduled job starts at most once for each time.
+ * - OneRunPerTime: a scheduled job starts at most once for each time, unless wall clocks jump.
  * - ShopGoesOn: after the faults every instance updates the map and gets the lock.
  */
 export class Shop {
@@ -30,7 +30,10 @@ export class Shop {
   #possible = 0;
   #jobs = 0;
 
-  constructor(sim: Simulation) {
+  constructor(
+    sim: Simulation,
+    readonly clocksJump = false,
+  ) {
     this.#sim = sim;
     sim.spawn((program) => this.#closed.signal.aborted || this.#run(program));
   }
@@ -98,7 +101,7 @@ export class Shop {
       await sleep(chance.below(1000));
       if (!signal.aborted) this.#finished.add(value);
     };
-    const report = ({ due }): void => this.#once('OneRunPerTime', this.#times, due.getTime());
+    const report = ({ due }) => this.clocksJump || this.#once('OneRunPerTime', this.#times, due.getTime());
     await Promise.all(
       [sell, () => lock.run(hold), order, () => queue.work(work, { attempts: 100 }), () => schedule.run(report)].map(
         repeat,

@@ -1,4 +1,3 @@
-import { exempt } from '../../../src/testing/checks/exemptions.ts';
 import { recordOf } from '../../../src/testing/fleet/memberships.ts';
 import type { Chance } from '../../../src/testing/time/chance.ts';
 import type { Environment } from './environment.ts';
@@ -9,7 +8,7 @@ import type { Environment } from './environment.ts';
  */
 export function staleDns(env: Environment, chance: Chance, duration: number): void {
   const { sim, fleet, dns: accurate } = env;
-  const isFew = (disks: number): boolean => disks < 2 * fleet.settings.voters || !exempt('common-instance');
+  const isFew = (disks: number): boolean => disks < 2 * fleet.settings.voters;
   /** The instance that every answer contains; null if answers are arbitrary. */
   let anchor = isFew(env.instances.length) && chance.chance(0.3) ? null : chance.pick(env.instances);
   const [lag, omitted] = [chance.pick([0, 3000, 30_000]), chance.pick([0, 0.3, 0.7])];

@@ -1,0 +1,72 @@
+import { readFileSync } from 'node:fs';
+import { afterEach, expect, test } from 'vitest';
+import { Lock } from 'zab-ensemble/recipes';
+import { type RunOptions, runSeed } from 'zab-ensemble/testing';
+import { EXEMPTIONS, type Exemption, exempt, WITHDRAWN } from '../../src/testing/checks/exemptions.ts';
+import { ClearSignals } from '../recipes/signals.ts';
+import { Shop } from '../sim/fleet/shop.ts';
+
+/** For each known defect, a run that fails only without its exemption, and the rule that it breaks. */
+const DEFECTS: Record<Exemption, [Partial<RunOptions>, RegExp]> = {
+  'grace-after-pause': [
+    {
+      faults: [
+        { at: 1000, kind: 'pause', servers: [1], ms: 30_000 },
+        { at: 1000, kind: 'isolate', servers: [1], ms: 40_000 },
+      ],
+      scenario: async (sim) => {
+        const signals = new ClearSignals(sim);
+        sim.spawn(async ({ node, server, sleep }) => {
+          await sleep(100 * server);
+          const { signal } = await new Lock(node.session, '/lock').acquire();
+          signals.hold({ machine: sim.machine(server), timeout: 20_000, label: server }, '/lock', signal);
+        });
+        await sim.advance(35_000);
+      },
+    },
+    /^ClearSignals/,
+  ],
+  'recipes-at-limit': [
+    {
+      simulation: () => ({ ensemble: { maxOutstanding: exempt('recipes-at-limit') ? undefined : 20 } }),
+      faults: false,
+      scenario: async (sim) => {
+        const shop = new Shop(sim);
+        const { session } = sim.node(1);
+        const flood = () => void Array.from({ length: 30 }, () => session.sync().catch(() => {}));
+        await sim.run(new Lock(session, '/shop/lock').run(flood).catch(() => {}));
+        await shop.finish();
+      },
+    },
+    /^ShopGoesOn.*the lock/,
+  ],
+  'shutdown-keeps-vote': [
+    {
+      simulation: { servers: 5 },
+      faults: [
+        ...[4, 5].map((id) => ({ at: 0, kind: 'pause', servers: [id], ms: 9000 })),
+        { at: 4500, kind: 'scaleIn', servers: [1, 2] },
+      ],
+    },
+    /^Restored/,
+  ],
+  'votes-share-machine': [
+    {
+      // The lowest ids vote, and the first and the fourth instance share a machine.
+      simulation: { servers: [1, 3, 4, 2].map((id) => ({ id })) },
+      faults: [{ at: 3000, kind: 'machineLoss', servers: [1], how: 'permanent' }],
+    },
+    /^Restored/,
+  ],
+};
+
+afterEach(() => WITHDRAWN.clear());
+
+test.each(EXEMPTIONS)('the exemption %s is documented, and still hides a defect', async (name) => {
+  const [options, rule] = DEFECTS[name];
+  const run = () => runSeed(1, { fleet: true, scenario: (sim) => sim.advance(15_000), ...options });
+  expect(readFileSync('docs/internals/exemptions.md', 'utf8')).toContain(`| \`${name}\` |`);
+  expect((await run()).failure).toBeNull();
+  WITHDRAWN.add(name);
+  expect((await run()).failure?.message).toMatch(rule);
+});
