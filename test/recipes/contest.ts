@@ -124,6 +124,9 @@ export const KINDS = [
   'clockJump',
 ] as const;
 
+/** The rules know a process by its label, so a replacement must not run beside the instance that it replaces. */
+const FLEET_KINDS = ['lostDisk', 'lostDisk', 'machineLoss', 'newAddress'] as const;
+
 /** Gives the network clients a latency at which the others write several times per round trip. */
 export function distanceClients(sim: Simulation): void {
   for (const { id } of sim.clients)
@@ -147,13 +150,13 @@ export async function contest(
   options: Partial<ExploreOptions> = {},
   opening: Opening = (open) => open({}),
 ): Promise<number> {
+  const { fleet, faults = { kinds: KINDS } } = options;
   let turns = 0;
   await explore({
     seeds: Number(process.env.SEEDS ?? 20),
     // Mutants fail hundreds of times.
     player: false,
     duration: 6000,
-    faults: { kinds: [...KINDS] },
     setup: async (sim) => {
       sim.client('first');
       sim.client('second');
@@ -173,7 +176,7 @@ export async function contest(
       };
       for (const id of sim.servers) {
         const label = `server ${id}`;
-        sim.spawn(id, async ({ node, clock, sleep, chance }) => {
+        sim.spawn(id, async ({ server, node, clock, sleep, chance }) => {
           await node.start();
           const transparentFailover = chance.fork('transparent failover').chance(0.5);
           const source = keepSession(
@@ -184,7 +187,7 @@ export async function contest(
             source,
             node,
             timeout,
-            machine: sim.machine(id),
+            machine: sim.machine(server),
             clock,
             sleep,
             chance,
@@ -210,7 +213,9 @@ export async function contest(
           });
         });
       }
-      await sim.advance(duration);
+      // A step of a rolling deployment. The process can be killed meanwhile.
+      const shutDown = () => sim.shutdown(sim.chance.pick(sim.servers)).catch(() => {});
+      await Promise.all([sim.advance(duration), fleet && sim.advance(sim.chance.below(duration / 2)).then(shutDown)]);
       calm();
       await sim.settled();
       for (const operator of operators) await operator.stop();
@@ -223,6 +228,10 @@ export async function contest(
       }
     },
     ...options,
+    faults:
+      fleet && faults && 'kinds' in faults
+        ? { density: 5, longest: 5000, ...faults, kinds: [...faults.kinds!, ...FLEET_KINDS] }
+        : faults,
   });
   return turns;
 }

@@ -24,4 +24,8 @@ describe.each(Object.entries(rooms))('%s', (_room, rules) => {
     // A run in which no client made progress would prove nothing.
     expect(await rule({ seeds })).toBeGreaterThan(4 * seeds);
   });
+
+  it.each(Object.entries(rules))('%s, in a fleet', { timeout: 30_000 * seeds }, async (_name, rule) => {
+    expect(await rule({ seeds: Math.ceil(seeds / 4), fleet: true })).toBeGreaterThan(seeds);
+  });
 });
