@@ -121,6 +121,7 @@ export class Simulation implements Disposable {
     const provision = (id = this.#nextId): SimInstance => this.#provision({ id }) as SimInstance;
     this.#fleet = options.fleet ? new SimFleet(options, { network, checks, provision }) : null;
     if (this.#fleet !== null) FLEETS.set(this, this.#fleet);
+    this.#list([]);
     for (const spec of specs) this.#add(spec, [...specs]);
     this.#scopes = new Scopes(this.kernel, root.fork('scopes'), options.simulateGlobals ?? false);
   }
@@ -149,8 +150,12 @@ export class Simulation implements Disposable {
     this.crash(this.#present(id).id);
     this.kernel.note(id, 'is deleted with its disk');
     this.#fleet.remove(id);
-    this.#ids = this.#ids.filter((other) => other !== id);
-    this.network.alias(ENSEMBLE_NAME, this.#ids);
+    this.#list(this.#ids.filter((other) => other !== id));
+  }
+
+  #list(ids: number[]): void {
+    this.#ids = ids;
+    this.network.alias(ENSEMBLE_NAME, ids);
   }
 
   get #nextId(): number {
@@ -185,9 +190,8 @@ export class Simulation implements Disposable {
     server.programs.push(...this.#programs);
     this.#servers.set(spec.id, server);
     // A loop that replaces the instances of a fleet must not reach the new ones.
-    if (this.#fleet !== null) this.#ids = [...this.#ids];
-    this.#ids.push(spec.id);
-    this.network.alias(ENSEMBLE_NAME, this.#ids);
+    if (this.#fleet !== null) this.#list([...this.#ids, spec.id]);
+    else this.#ids.push(spec.id);
     return server;
   }
 

@@ -6,6 +6,7 @@ import { Operations } from '../fleet/operations.ts';
 import { tell } from '../journal/events.ts';
 import type { Simulation } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
+import { FIRST_CLIENT } from '../time/trace.ts';
 import { AIM_PERIOD, aim } from './aim.ts';
 import {
   DNS_OUTAGE,
@@ -106,7 +107,8 @@ export class Nemesis {
   }
 
   #restart(id: number): void {
-    if (!this.#down.has(id) && this.#sim.servers.includes(id)) this.#sim.restart(id);
+    const exists = id >= FIRST_CLIENT || this.#sim.servers.includes(id);
+    if (exists && !this.#down.has(id)) this.#sim.restart(id);
   }
 
   #count(what: string): void {
