@@ -17,10 +17,12 @@ export type Activity =
   | (Holding & { readonly kind: 'delivery'; readonly value: unknown })
   | { readonly kind: 'run'; readonly path: string; readonly due: Date };
 
+/** For a run, it returns a function to call at its end. */
+export type ActivityObserver = (activity: Activity) => (() => void) | undefined;
+
 export interface ActivityClock extends Clock {
-  [ACTIVITY_OBSERVER]?: (activity: Activity) => void;
+  [ACTIVITY_OBSERVER]?: ActivityObserver;
 }
 
 /** Undefined outside a simulation. */
-export const observerOf = (clock: ActivityClock): ((activity: Activity) => void) | undefined =>
-  clock[ACTIVITY_OBSERVER];
+export const observerOf = (clock: ActivityClock): ActivityObserver | undefined => clock[ACTIVITY_OBSERVER];

@@ -18,6 +18,7 @@ import type { ReplicaLink } from '../thread/link.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { asError } from '../util/assert.ts';
 import { type Remains, SimDisk } from './disk/disk.ts';
+import { tell } from './journal/events.ts';
 import type { ProbeFanOut } from './probes/fan-out.ts';
 import type { Probe } from './probes/probe.ts';
 import { type Tapped, tapHooks, tapStorage } from './probes/taps.ts';
@@ -223,7 +224,9 @@ export abstract class SimServer {
     const { kernel, probe } = this.tapped;
     const event = portEvent(message);
     if (event !== null) probe.did(this.id, event);
-    if (level !== 'debug') kernel.note(this.id, () => `${level}: ${message}${describeFields(fields)}`);
+    if (isShutdownWarning(level, message))
+      tell(kernel, this.id, 'process', `${level}: ${message}${describeFields(fields)}`);
+    else if (level !== 'debug') kernel.note(this.id, () => `${level}: ${message}${describeFields(fields)}`);
     if (message === LISTENER_FAILED) kernel.fail(asError(fields.error));
   }
 
@@ -248,6 +251,9 @@ export abstract class SimServer {
     return { server: this.id, node: this.node!, ...tools };
   }
 }
+
+export const isShutdownWarning = (level: string, text: string): boolean =>
+  level === 'warn' && text.startsWith('the shutdown');
 
 function describeFields(fields: Readonly<Record<string, unknown>>): string {
   const shown = Object.entries(fields).filter(([name]) => name !== 'server');

@@ -479,7 +479,7 @@ export class Simulation implements Disposable {
     const client = this.#clientAt(id);
     if (client !== undefined) return client.crash(options);
     const server = this.#server(id);
-    if (!server.machine.up) return;
+    if (!server.machine.up) return void this.#present(id);
     const how = options.power ? 'power' : 'process';
     this.network.crashed(server.machine, how);
     server.crash(how, options.remains);
@@ -564,6 +564,7 @@ export class Simulation implements Disposable {
 
   /** Cuts a server or a client off from all other servers and clients. */
   isolate(id: number): void {
+    if (this.#servers.has(id)) this.#present(id);
     const all = [...this.servers, ...this.clients.map((client) => client.id)];
     this.partition(
       [id],

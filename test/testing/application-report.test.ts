@@ -62,6 +62,42 @@ test('a fault waits for a holder', async () => {
   expect(printed).toContain('fault: pause client 1 for');
 });
 
+test('a fault waits for the middle of a scheduled run', async () => {
+  const { error } = await failureOf(
+    async (sim) => {
+      let runs = 0;
+      sim.spawn(({ node, sleep }) =>
+        new Schedule(node.session, '/job', { every: 10_000 }).run(async () => {
+          const own = ++runs;
+          await sleep(200);
+          if (runs !== own) sim.kernel.fail(new Error('two runs overlap'));
+        }),
+      );
+      await sim.advance(50_000);
+    },
+    { fleet: true, faults: [{ at: 10_000, kind: 'pause', servers: [1], how: 'holder', ms: 26_000 }] },
+  );
+  expect(error.message).toContain('two runs overlap');
+});
+
+test('a skipped fault, an unhandled NODE_STOPPED and a shutdown that times out are all reported', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const { printed } = await failureOf(
+    async (sim) => {
+      sim.spawn(1, ({ node, sleep }) => {
+        for (let i = 0; i < 2; i++) void new Lock(node.session, '/lock').run(() => sleep(60_000));
+      });
+      await sim.advance(500);
+      await sim.shutdown(1, { timeout: 500 });
+      throw new Error('end');
+    },
+    { fleet: true, shrinkRuns: 1, faults: [{ at: 0, kind: 'lostDisk', servers: [1, 2] }] },
+  );
+  expect(printed).toMatch(/^shrinking seed 1: end\n.*the shutdown timed out while waiting for jobs.*its node stops/s);
+  expect(warn.mock.calls.join()).toMatch(/NODE_STOPPED unhandled.*lostDisk 1,2 .* was skipped/);
+});
+
 test.for([
   [101, true, 1],
   [102, false, 0],

@@ -45,7 +45,8 @@ describe('a simulated fleet', () => {
     await sim.advance(5000);
     expect(sim.servers).toEqual([4, 5, 6]);
     expect(await client.exists('/kept')).toBeDefined();
-    expect(() => sim.node(1)).toThrow('server 1 has been deleted, as by a deployment; sim.servers is now 4,5,6');
+    for (const method of ['node', 'crash', 'isolate'])
+      expect(() => sim[method](1)).toThrow('server 1 has been deleted, as by a deployment; sim.servers is now 4,5,6');
   });
 
   test('shuts an instance down that is still waiting for the others', async () => {

@@ -50,13 +50,14 @@ export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, att
       return term.lost;
     },
   };
-  observerOf(clock)?.({ kind: 'run', path, due });
+  const ended = observerOf(clock)?.({ kind: 'run', path, due });
   try {
     await until(limit.signal, Promise.resolve(job(occurrence, attempt)));
     if (!signal.aborted || !hasSignal) return { status: 'done' };
   } catch (error) {
     if (!signal.aborted) return { status: 'failed', error };
   } finally {
+    ended?.();
     if (timer !== null) clock.clearTimer(timer);
     either?.unsubscribe();
   }

@@ -24,7 +24,7 @@ export interface ExploreOptions extends RunOptions {
    * up.
    */
   readonly seeds: number | Iterable<number>;
-  /** Whether to stop after the first failure. @default true */
+  /** Whether to reject at the first failure. If false, it resolves: check `failures`. @default true */
   readonly stopAtFirst?: boolean;
   /** The maximum number of runs for shrinking a failure's fault plan; 0 disables shrinking. @default 100 */
   readonly shrinkRuns?: number;
@@ -121,7 +121,11 @@ export async function explore(options: ExploreOptions): Promise<Exploration> {
     simulatedMs += result.simulatedMs;
     shortFaults.add(result);
     onRun?.(result);
+    const { skipped, isFleet } = OBSERVATIONS.get(result)!;
+    for (const fault of skipped) warnOnce(`the fault at ${describeFault(fault)} was skipped: ${WHY_SKIPPED}`);
     if (result.failure === null) continue;
+    // A fleet's runs are long, so the test might time out before the report.
+    if (isFleet && shrinkRuns > 0) print(`shrinking seed ${seed}: ${result.failure.message.split('\n', 1)}`);
     const isSame = (await runSeed(seed, options)).digest === result.digest;
     const least = isSame && shrinkRuns > 0 ? await shrink(result, options, shrinkRuns) : result;
     for (const line of applicationReport(least) ?? report(least)) print(line);
@@ -142,6 +146,9 @@ async function savePlayer(result: RunResult, options: ExploreOptions): Promise<s
     return `the replay page could not be written: ${asError(error).message}`;
   }
 }
+
+const WHY_SKIPPED =
+  'a fleet keeps `voters` instances and the disks of a majority, and has one deployment or scale-in at a time. Use sim.removeServer() to go further';
 
 const NOT_REPEATABLE =
   'THIS RUN CANNOT BE REPEATED: the same seed produced a different run. The code under test must take time and random numbers only from the simulation, and its modules must not keep state from an earlier run.';

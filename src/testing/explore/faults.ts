@@ -136,7 +136,7 @@ export interface Fault {
    * - `deploy`: `rolling` restarts one instance at a time with its disk. `surge` starts an empty one before it shuts an
    * old one down and deletes it, and `blueGreen` does that with all at once
    * - `pause`, `isolate`, `partition`: empty, or `holder` to aim at a process that holds a lock or a job, if one
-   * does within 4 s
+   * does within 4 s, or a schedule runs within 15 s
    * - `lostDisk`: how the instance ends: `process`, `power` or `shutdown`
    * - `machineLoss`: `temporary`, or `permanent`, which replaces its instances by empty ones
    * - `newAddress`: `new`, or `swap` among the listed instances
@@ -184,7 +184,7 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
   if (!(at >= 0 && ms >= 0)) refuse('at and ms must be 0 or more');
   const isMachine = (id: number): boolean =>
     id === 0 || servers.includes(id) || (Number.isSafeInteger(id) && (id < 0 || (kind === MEMBERS && id <= 255)));
-  if (fault.servers.length === 0 || !fault.servers.every(isMachine))
+  if (!fault.servers?.length || !fault.servers.every(isMachine))
     refuse(`servers must name some of ${servers}, or 0 for the leader, or a client by a negative number`);
   if (fault.servers.some((id) => id < 0) && !CLIENT_KINDS.includes(kind))
     refuse(`a client can only be hit by ${CLIENT_KINDS.join(', ')}`);

@@ -35,8 +35,8 @@ const MOVED = 0x2000;
 export class Nemesis {
   /** How many faults of each kind have happened. */
   readonly injected = new Map<string, number>();
-  /** Faults of the plan that were skipped, because a disk was being replaced. */
-  skipped = 0;
+  /** The faults of a fleet's operators that were not possible when they were due. */
+  readonly skipped: WholeFault[] = [];
   readonly #sim: Simulation;
   readonly #chance: Chance;
   /** Functions that end the current faults. */
@@ -162,11 +162,11 @@ export class Nemesis {
     // The fault aims at a client, but there is none.
     if (hit.includes(undefined)) return;
     const fault = { ...planned, servers: [...new Set(hit as number[])] };
-    if (this.#losingData !== null) {
-      this.skipped++;
+    if (this.#losingData !== null) return;
+    if (!this.#execute(fault)) {
+      if (isFleetKind(fault.kind)) this.skipped.push(planned);
       return;
     }
-    if (!this.#execute(fault)) return;
     tell(this.#sim.kernel, 0, 'fault', `fault: ${describeFault(fault)}`);
     this.#count(fault.kind);
   }

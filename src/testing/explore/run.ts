@@ -45,7 +45,7 @@ export interface RunOptions {
   readonly simulation?: Omit<SimulationOptions, 'seed'> | ((seed: number) => Omit<SimulationOptions, 'seed'>);
   /**
    * Runs before the first fault, when all servers serve. Faults can also hit the clients that it
-   * creates.
+   * creates. Like any writes, its last ones reach the other servers a moment later.
    */
   readonly setup?: (sim: Simulation) => Promise<unknown>;
   /** Short for {@link SimulationOptions.fleet} in `simulation`. It also selects the default faults of a fleet. */
@@ -98,6 +98,9 @@ export interface RunResult {
 
 /** What `explore` needs to know of a run besides its result. */
 interface Observations extends Pick<Journal, 'shortestHolderTimeout' | 'hasExpiredHolder'> {
+  /** Those of an explicit plan. */
+  readonly skipped: readonly WholeFault[];
+  readonly isFleet: boolean;
   /** A failure of the application, in its own terms. */
   readonly explanation: readonly string[] | undefined;
 }
@@ -156,7 +159,13 @@ export async function runWatched(
   };
   const { shortestHolderTimeout, hasExpiredHolder } = journal;
   const explanation = result.failure === null ? undefined : journal.explain(result.failure);
-  OBSERVATIONS.set(result, { shortestHolderTimeout, hasExpiredHolder, explanation });
+  OBSERVATIONS.set(result, {
+    shortestHolderTimeout,
+    hasExpiredHolder,
+    explanation,
+    skipped: given ? nemesis.skipped : [],
+    isFleet: FLEETS.has(sim),
+  });
   return result;
 }
 

@@ -10,7 +10,7 @@ import type { Sockets } from '../../seams/sockets.ts';
 import { tcpTransport } from '../../transport/tcp.ts';
 import { Violation } from '../probes/probe.ts';
 import { tapTransport } from '../probes/taps.ts';
-import { DATA_DIR, type ServerSetup, SimServer } from '../server.ts';
+import { DATA_DIR, isShutdownWarning, type ServerSetup, SimServer } from '../server.ts';
 import type { Chance } from '../time/chance.ts';
 import { encrypting } from './secret-sockets.ts';
 
@@ -97,7 +97,7 @@ export class SimInstance extends SimServer {
     const [level, text] = line;
     super.log(...line);
     if (level !== 'debug') this.#logger?.(...line);
-    this.hasShutdownWarning ||= level === 'warn' && text.startsWith('the shutdown');
+    this.hasShutdownWarning ||= isShutdownWarning(level, text);
   }
 
   #hostOf(launch: Launch, random: Chance, signal: AbortSignal): InstanceHost {

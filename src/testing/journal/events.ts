@@ -3,10 +3,13 @@ import { ACTIVITY_OBSERVER, type Activity, type ActivityClock } from '../../reci
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
 
-/** A running process that holds something. A `term` is a hold that has lasted long, such as that of an election. */
+/**
+ * A running process that holds something. A `term` is a hold that has lasted long, such as that of an election. The
+ * process that holds a `schedule` is idle except during a `run`.
+ */
 export interface Holder {
   readonly machine: number;
-  readonly kind: 'lock' | 'job' | 'term';
+  readonly kind: 'lock' | 'job' | 'term' | 'schedule' | 'run';
   /** The age of the hold, as a fraction of the usual length of its kind. */
   readonly progress: number;
 }
@@ -14,7 +17,7 @@ export interface Holder {
 /** What concerns the application and is invisible to a probe. A listener must not change the run. */
 export interface ApplicationListener {
   told(machine: number, kind: 'note' | 'fault' | 'process', text: string): void;
-  began(machine: Machine, activity: Activity): void;
+  began(machine: Machine, activity: Activity): (() => void) | undefined;
   connected(client: number, sessionId: Long): void;
   /** The application has an invariant with this name. */
   ownsRule(rule: string): void;

@@ -54,7 +54,9 @@ export class Journal implements ApplicationListener {
   readonly #locks = new Set<string>();
   readonly #schedules = new Set<string>();
   /** How long the last few holds have lasted, in ms. */
-  readonly #lengths: Record<Holding['kind'], number[]> = { hold: [], delivery: [] };
+  readonly #lengths: Record<Activity['kind'], number[]> = { hold: [], delivery: [], run: [] };
+  /** The run of each schedule that is in progress. */
+  readonly #runs = new Map<string, Entry>();
   readonly #ownRules = new Set(['RealTimer', 'RealIo']);
   #lastZxid: Long | undefined;
   #count = 0;
@@ -64,6 +66,8 @@ export class Journal implements ApplicationListener {
     LISTENERS.set(sim.kernel, this);
     sim.addProbe({
       applied: (_, txn, tree) => this.#applied(txn, tree),
+      stopped: (server) =>
+        void this.#deaths.set(server, this.#add({ server, kind: 'process', text: 'its node stops' })),
       died: (server) => void this.#deaths.set(server, this.#add({ server, kind: 'process', text: 'is killed' })),
     });
   }
@@ -95,25 +99,44 @@ export class Journal implements ApplicationListener {
   holders(): Holder[] {
     const { now } = this.#kernel;
     const active = this.#held().filter(({ machine, expiry }) => expiry === undefined && machine.pausedUntil <= now);
-    return active.map(({ machine, kind, start }) => {
-      const [age, lengths] = [now - start.at, [...this.#lengths[kind]].sort((a, b) => a - b)];
-      const progress = age / Math.min(lengths[lengths.length >> 1] ?? TERM, TERM);
-      return { machine: machine.id, kind: kind === 'delivery' ? 'job' : age < TERM ? 'lock' : 'term', progress };
+    const progressOf = (kind: Activity['kind'], start: Entry): number => {
+      const lengths = [...this.#lengths[kind]].sort((a, b) => a - b);
+      return (now - start.at) / Math.min(lengths[lengths.length >> 1] ?? TERM, TERM);
+    };
+    return active.map(({ machine: { id: machine }, kind, start, recipe }) => {
+      const progress = progressOf(kind, start);
+      if (kind === 'delivery') return { machine, kind: 'job', progress };
+      const run = this.#runs.get(parentOf(recipe));
+      if (run?.server === machine) return { machine, kind: 'run', progress: progressOf('run', run) };
+      if (this.#schedules.has(parentOf(recipe))) return { machine, kind: 'schedule', progress: 0 };
+      return { machine, kind: now - start.at < TERM ? 'lock' : 'term', progress };
     });
   }
 
-  began(machine: Machine, activity: Activity): void {
+  began(machine: Machine, activity: Activity): (() => void) | undefined {
     const { path } = activity;
+    if (activity.kind === 'run') return this.#ran(machine, path, activity.due.toISOString());
     if (activity.kind === 'hold') this.#acquired(machine, activity, activity.token.toString());
-    else if (activity.kind === 'delivery') {
+    else {
       const [queue, value] = [outer(parentOf(parentOf(path))), textOf(activity.value)];
       const job = `job ${value} of ${queue}`;
       this.#follow(machine, activity, queue, job, this.#started(machine.id, path, job, value));
-    } else {
-      const due = activity.due.toISOString();
-      this.#schedules.add(path);
-      this.#started(machine.id, `${path} ${due}`, `the run of ${path} for ${due}`, due);
     }
+    return undefined;
+  }
+
+  #ran({ id }: Machine, path: string, due: string): () => void {
+    const start = this.#started(id, `${path} ${due}`, `the run of ${path} for ${due}`, due);
+    this.#schedules.add(path);
+    this.#runs.set(path, start);
+    return () => {
+      if (this.#runs.get(path) === start) this.#runs.delete(path);
+      this.#lasted('run', start);
+    };
+  }
+
+  #lasted(kind: Activity['kind'], start: Entry): void {
+    this.#lengths[kind] = [...this.#lengths[kind].slice(-4), this.#kernel.now - start.at];
   }
 
   #acquired(machine: Machine, hold: Holding, token: string): void {
@@ -173,7 +196,7 @@ export class Journal implements ApplicationListener {
     lost.addEventListener('abort', () => {
       const { code } = lost.reason;
       this.#open.delete(hold);
-      this.#lengths[kind] = [...this.#lengths[kind].slice(-4), this.#kernel.now - start.at];
+      this.#lasted(kind, start);
       note(code === 'NO_NODE' ? `${kind === 'delivery' ? 'ends' : 'leaves'} ${name}` : `loses ${name}: ${code}`);
     });
   }

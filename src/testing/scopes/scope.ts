@@ -1,5 +1,6 @@
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { ShutdownError } from '../../session/drain.ts';
 import { asError } from '../../util/assert.ts';
 import { Violation } from '../probes/probe.ts';
 import type { Chance } from '../time/chance.ts';
@@ -85,6 +86,10 @@ export class Scope {
   reportRejection(reason: unknown): void {
     const { id, kernel } = this.#machine;
     const cause = asError(reason);
+    if (!this.#hasEnded && cause instanceof ShutdownError)
+      warnOnce(
+        'a program leaves NODE_STOPPED unhandled during a shutdown, which would crash a real process. Catch it.',
+      );
     if (this.#hasEnded || (cause instanceof ZabError && cause.code === 'NODE_STOPPED')) return;
     const what = `an unhandled rejection would have crashed the process: ${cause.stack}`;
     kernel.fail(new Error(`${whoIs(id)}: ${what}`, { cause }));

@@ -2,6 +2,8 @@ import { Heap } from '../../async/heap.ts';
 import { afterTurn } from '../../util/host-timers.ts';
 import { type Trace, whoIs } from './trace.ts';
 
+const ENDLESS = 'the test might be awaiting something that never happens, such as a lock that is not released';
+
 /** A process whose events stop with it and wait while it is paused. */
 export interface Owner {
   /** 0 for the simulation itself, else the id of a server or of a client's machine. */
@@ -220,7 +222,8 @@ export class Kernel {
     }
     this.now = event.at;
     this.trace.event(event.at, owner?.id ?? 0, event.kind, event.detail);
-    if (this.trace.events > this.#maxEvents) return this.fail(new Error(`more than ${this.#maxEvents} events`));
+    if (this.trace.events > this.#maxEvents)
+      return this.fail(new Error(`more than ${this.#maxEvents} events (option maxEvents): ${ENDLESS}`));
     event.run = null;
     try {
       if (owner?.inScope === undefined) run();
