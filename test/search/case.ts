@@ -68,6 +68,8 @@ async function play(sim: Simulation, { situation, faults }: Case, steps: Step[])
     if (fault === undefined) return;
     count.begun++;
     sim.clock.setTimer(0, () => {
+      // A shutdown's last step is followed by the deletion of its server.
+      if (!sim.servers.includes(step.server)) return void count.ended++;
       sim.note(`FAULT: ${fault} after the step of server ${step.server}: ${step.text}`);
       FAULTS[fault](sim, step.server, outage).then(
         () => count.ended++,
