@@ -69,8 +69,17 @@ class BatchWriter {
   }
 }
 
-/** Reads a batch from the entries in memory, or else from the storage. `query.upTo` must have been applied. */
-export function readBatch(history: History, storage: Storage, query: LogQuery, done: LogBatchDone): void {
+/**
+ * Reads a batch from the entries in memory, or else from the storage. `query.upTo` must have been applied. If the storage
+ * can no longer write, which says nothing about the history in it, `failed` is called before `done`.
+ */
+export function readBatch(
+  history: History,
+  storage: Storage,
+  query: LogQuery,
+  done: LogBatchDone,
+  failed: (error: Error) => void,
+): void {
   const { after, upTo } = query;
   const writer = new BatchWriter(query);
   const finish = (error: Error | null): void => {
@@ -86,7 +95,8 @@ export function readBatch(history: History, storage: Storage, query: LogQuery, d
   }
   // A server applies what a quorum has logged, which can be more than is on its own disk.
   storage.append([], (error) => {
-    if (error !== null) return done(error);
-    storage.readLog(after, upTo, Number.MAX_SAFE_INTEGER, writer.add, finish, true);
+    if (error === null) return storage.readLog(after, upTo, Number.MAX_SAFE_INTEGER, writer.add, finish, true);
+    failed(error);
+    done(null);
   });
 }

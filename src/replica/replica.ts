@@ -241,9 +241,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   readBatch(query: LogQuery, done: LogBatchDone): void {
     const serves = (): boolean => this.serving && !this.isWithdrawing;
     if (!serves()) return done(null);
-    readBatch(this.#history, this.#options.storage, query, (error, batch) =>
-      serves() ? done(error, batch) : done(null),
-    );
+    const finish: LogBatchDone = (error, batch) => (serves() ? done(error, batch) : done(null));
+    readBatch(this.#history, this.#options.storage, query, finish, (error) => serves() && this.#fail(error));
   }
 
   report(): ReplicaReport {

@@ -165,6 +165,16 @@ test('a stream waits for transactions that its server has applied but not yet lo
   expect([await open({ since }).text(), read.mock.calls.length]).toEqual(['dataChanged /a=x', 1]);
 });
 
+test('a failed disk ends a stream with its node, and does not count as lost history', async () => {
+  const { sim, node, open, write, since } = await start();
+  await write(3);
+  await sim.advance(5);
+  sim.disk(node.id).failOn(/watermark/, 'ENOSPC');
+  await sim.advance(2000);
+  expect(node.serving).toBe(true);
+  await expect(open({ since }).next()).rejects.toMatchObject({ code: 'NODE_STOPPED', cause: { code: 'ENOSPC' } });
+});
+
 test('a position that this ensemble has never had is refused', async () => {
   const { node, open, since } = await start();
   await expect(open({ since: since.add(1000) }).next()).rejects.toThrow(/EXPIRED_HISTORY.*ends at 0x/);
