@@ -28,7 +28,11 @@ class StrictRecovery extends TreeRecovery {
   }
 }
 
-const state = { emptyTree: () => new ZnodeTree({ digest: true }), newLoader: () => new TreeLoader({ digest: true }) };
+const state = {
+  configOf: () => null,
+  emptyTree: () => new ZnodeTree({ digest: true }),
+  newLoader: () => new TreeLoader({ digest: true }),
+};
 
 /** Everything that a recovery of these files makes of them: each path with its data and Stat. */
 async function treeOf(files: readonly PastFile[]) {
