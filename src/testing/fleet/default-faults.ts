@@ -27,7 +27,7 @@ const KINDS: readonly Fault['kind'][] = [
 /** The length of a fault that outlasts `node.session`, in ms. The leader rounds an expiry up to a tick. */
 function outlasting(sim: Simulation): number {
   const { minSessionTimeout = 0, maxSessionTimeout = Number.POSITIVE_INFINITY } =
-    FLEETS.get(sim)!.instances[0].setup.shared;
+    FLEETS.get(sim)!.instances[0]?.setup.shared ?? {};
   const timeout = Math.min(Math.max(DEFAULT_SESSION_TICKS * sim.tickTime, minSessionTimeout), maxSessionTimeout);
   return timeout + sim.tickTime + TAKEOVER;
 }
