@@ -166,8 +166,11 @@ it('one restore on the leader replaces the state of every server and closes ever
 });
 
 it('is durable on every server: a restart has the restored state and the later writes', async () => {
+  const onDisk = () => openAt(join(three.folder, '2'), { time: Date.now() });
+  // A server applies what the other two have logged, and a stop does not wait for its own write.
+  await eventually('server 2 logs the last write', async () => (await onDisk()).exists('/after') !== undefined);
   await Promise.all(three.nodes.map((node) => node.stop()));
-  const past = await openAt(join(three.folder, '2'), { time: Date.now() });
+  const past = await onDisk();
   expect(past.getChildren('/')?.sort()).toEqual(['after', 'kept', 'zookeeper']);
   await Promise.all([1, 2, 3].map((id) => three.start(id)));
   for (const node of three.nodes)
