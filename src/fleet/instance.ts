@@ -332,7 +332,8 @@ class Instance {
   async #claimId(): Promise<void> {
     const { clock } = this.#host;
     const deadline = clock.now() + TWIN_WAIT;
-    while (!this.#peers.hasTriedAll && clock.now() < deadline) await this.#next();
+    // While a copy waits, a restart of its original would be refused too.
+    while (this.#peers.twin === undefined && !this.#peers.hasTriedAll && clock.now() < deadline) await this.#next();
     const { twin } = this.#peers;
     if (twin !== undefined) {
       const cause = `the instance at ${formatAddress(twin)} has the same id, so one directory is a copy of the other`;

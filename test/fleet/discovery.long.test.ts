@@ -49,6 +49,16 @@ test.each([1, 2, 3, 4, 5, 6])(
   },
 );
 
+test('a clone is refused without waiting for a silent address', async () => {
+  using rig = await started(4);
+  const original = follower(rig);
+  rig.sim.pause(rig.instances.find(({ node }) => node?.role === 'observing')!.id, 5000);
+  const errors: Error[] = [];
+  rig.outsider(original, (error) => errors.push(error)).start();
+  await rig.kernel.sleep(300);
+  expect(errors).toMatchObject([{ code: 'FOREIGN' }]);
+});
+
 test('a refused clone does not become the address of its original', async () => {
   using rig = await started(3);
   const original = follower(rig);

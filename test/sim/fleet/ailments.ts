@@ -46,6 +46,7 @@ export class Ailments {
   readonly #env: Environment;
   readonly #chance: Chance;
   readonly #active = new Map<SimInstance, Ailment & Course>();
+  readonly #clones = new Map<SimInstance, SimInstance>();
 
   constructor(env: Environment) {
     this.#env = env;
@@ -70,6 +71,8 @@ export class Ailments {
     const { kernel } = this.#env.sim;
     this.cure(instance);
     kernel.note(instance.id, `fault: ${name}`);
+    // It can no longer expose a clone that is starting.
+    this.#clones.get(instance)?.crash('process');
     const course = this.#begin(instance, name);
     course.cut?.();
     this.#active.set(instance, { ...course, name, since: kernel.now });
@@ -96,6 +99,7 @@ export class Ailments {
       if (!/has the same id/.test(error.message)) sim.kernel.fail(error);
       else sim.clock.setTimer(this.#chance.between(500, 4000), start);
     });
+    this.#clones.set(original, clone);
     this.#count('cloned directory');
     const start = (): void => {
       // An instance that does not respond cannot expose its clone.
