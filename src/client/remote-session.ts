@@ -73,6 +73,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
       defaultAcl: options.defaultAcl,
       maxRequestBytes: options.maxRequestBytes,
       transparentFailover: false,
+      logger: options.logger,
       listenerFailed: logListenerErrors(options.logger),
     });
     this.#options = options;
@@ -402,7 +403,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   protected admitWaiting({ path }: Call, waiting: number): ZabError | null {
-    return this.#calls.length + waiting >= this.#options.maxOutstanding ? overloaded(path) : null;
+    return this.#overload(path, waiting);
   }
 
   protected runLocally<T>(name: CallName, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
@@ -433,8 +434,9 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return `no server is reachable (${this.failureReasons})`;
   }
 
-  #overload(path: string): ZabError | null {
-    return this.#calls.length >= this.#options.maxOutstanding ? overloaded(path) : null;
+  #overload(path: string, waiting = 0): ZabError | null {
+    const limit = (this.usesReserve ? 2 : 1) * this.#options.maxOutstanding;
+    return this.#calls.length + waiting >= limit ? overloaded(path) : null;
   }
 
   // ---- keeper events ----

@@ -3,9 +3,6 @@ import type { WatchEvent } from '../api/watches.ts';
 import { abortable } from '../async/waits.ts';
 import { onEnd, sessionEndedError } from './waits.ts';
 
-/** The type of an event. */
-export type EventType = WatchEvent['type'];
-
 /**
  * Detects whether any of several znodes changed since the last call. It uses persistent watches, so nothing has to be
  * read to set them again. Disposing of it removes the watches.
@@ -16,7 +13,7 @@ export class ChangeDetector implements Disposable {
   #hasChanged = false;
   #notify: (() => void) | undefined;
 
-  constructor(session: Session, paths: readonly string[], types: readonly EventType[]) {
+  constructor(session: Session, paths: readonly string[], types: readonly WatchEvent['type'][]) {
     this.#session = session;
     const listener = ({ type }: WatchEvent): void => {
       // An overflow can hide any event.

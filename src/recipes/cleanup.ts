@@ -3,8 +3,11 @@ import { listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { abortable } from '../async/waits.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { internalsOf } from '../session/internals.ts';
+import { asError } from '../util/assert.ts';
+import { isEnding } from './retry.ts';
 import { shutdownSignal } from './shutdown.ts';
 import { clockOf, onState } from './waits.ts';
+import { warn } from './warnings.ts';
 
 /*
  * Releasing something takes a write, which needs a quorum, but a shutdown must finish without one. So the caller waits
@@ -46,6 +49,15 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?:
       unlistenToAbort(shutdown, stopped);
       clear();
     };
+  });
+}
+
+/** For a cleanup that nobody awaits. It only fails for good, as for lack of permission. */
+export function cleanUpInBackground(session: Session, cleanup: Promise<unknown>): void {
+  cleanup.catch((error: unknown) => {
+    if (isEnding(session, error)) return;
+    const result = 'a recipe could not delete its znode, which can block others until the session ends';
+    warn(session, 'cleanup', `${result}: ${asError(error).message}`);
   });
 }
 

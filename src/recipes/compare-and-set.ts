@@ -2,8 +2,9 @@ import type { Session } from '../api/session.ts';
 import { until } from '../async/waits.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { childPath } from './own-znode.ts';
+import { retried } from './retry.ts';
 import { LONGEST_TURN, Turn } from './turns.ts';
-import { clockOf, retryOnConnectionLoss } from './waits.ts';
+import { clockOf } from './waits.ts';
 
 /** The result of a write that must be repeated with a new read. */
 export const CONFLICT: unique symbol = Symbol('conflict');
@@ -77,7 +78,7 @@ async function repeat<Found, Result>(
       // A slow link or update function needs a longer turn.
       duration = Math.min(SHORTEST_TURN + 2 * Math.round(clock.now() - begun), LONGEST_TURN);
       // This session's server might not have the winner's write yet.
-      await retryOnConnectionLoss(session, signal, () => session.sync(queue, { signal }));
+      await retried(session, signal, () => session.sync(queue, { signal }));
     }
     if (!(await turn.isCurrent(signal))) await turn.take(duration, signal);
     begun = clock.now();

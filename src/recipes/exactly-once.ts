@@ -7,7 +7,7 @@ import type { Clock } from '../seams/clock.ts';
 import { MultiError } from '../session/results.ts';
 import { confirming } from './lease.ts';
 import { type Marker, type MarkerLocation, Markers } from './markers.ts';
-import { connected, retryOnConnectionLoss, unlessAbandoned } from './waits.ts';
+import { isTransient, retried, sentOnce } from './retry.ts';
 
 /** Identifies the parent of the markers at the time of a read. */
 export type Incarnation = Pick<Stat, 'czxid' | 'pzxid'>;
@@ -67,7 +67,7 @@ export class ExactlyOnce {
 
   async #checkIncarnation({ czxid }: Incarnation, signal?: AbortSignal): Promise<void> {
     const { parent } = this.#location;
-    const stat = await retryOnConnectionLoss(this.#session, signal, () => this.#session.exists(parent, { signal }));
+    const stat = await retried(this.#session, signal, () => this.#session.exists(parent, { signal }));
     if (!stat?.czxid.equals(czxid))
       throw new ZabError(
         'BAD_VERSION',
@@ -84,15 +84,14 @@ export class ExactlyOnce {
   ): Promise<readonly MultiResult[] | null> {
     for (let isLost = false; ; ) {
       try {
-        await connected(this.#session, signal);
         const count: MultiOperation = { type: 'setData', path: mark.path, data: null, version: mark.version };
-        const write = confirming(this.#session, this.#session.multi([count, ...operations], { signal }));
-        const [, ...results] = await unlessAbandoned(this.#session, undefined, write);
+        const write = () => confirming(this.#session, this.#session.multi([count, ...operations], { signal }));
+        const [, ...results] = await sentOnce(this.#session, signal, write);
         return results;
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
         isLost ||= error.outcome === 'unknown';
-        if (error.code === 'CONNECTION_LOSS') continue;
+        if (isTransient(error)) continue;
         if (!(error instanceof MultiError)) throw isLost ? lost(error) : error;
         const [ofMark, ...results] = error.results;
         if (ofMark === null) throw refused(results);

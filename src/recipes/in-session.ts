@@ -1,7 +1,7 @@
 import type { KeptSession } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
-import { ZabError } from '../model/errors.ts';
 import { sessionOf } from './kept-session.ts';
+import { isUnknown } from './retry.ts';
 import { isUnusable } from './waits.ts';
 
 /**
@@ -19,8 +19,7 @@ export async function inSession<T>(
     try {
       return await work(session);
     } catch (error) {
-      const isUnknown = !isIdempotent && error instanceof ZabError && error.outcome === 'unknown';
-      if (session === source || !isUnusable(session) || isUnknown) throw error;
+      if (session === source || !isUnusable(session) || (!isIdempotent && isUnknown(error))) throw error;
     }
   }
 }

@@ -4,6 +4,7 @@ import { listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { abortable, sleep, until } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock } from '../seams/clock.ts';
+import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import { badArgument, show } from '../session/arguments.ts';
@@ -54,6 +55,7 @@ export function keepSession<Procedures = any>(
 interface Owner {
   readonly drain: Drain;
   readonly random: Random;
+  readonly logger: Logger;
   readonly listenerFailed: ListenerErrors;
 }
 
@@ -62,6 +64,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
   readonly #open: (signal: AbortSignal) => Promise<Session>;
   readonly #clock: Clock;
   #random: Random;
+  #logger: Logger | undefined;
   readonly #min: number;
   readonly #max: number;
   readonly #closing = new AbortController();
@@ -83,10 +86,15 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     this.#open = open;
     this.#clock = clock;
     this.#random = owner?.random ?? systemRandom();
+    this.#logger = owner?.logger;
     this.#min = min;
     this.#max = max;
     this.#drain = owner?.drain ?? new Drain();
+    const logger = (): Logger | undefined => (this.#logger === silent ? undefined : this.#logger);
     this[INTERNALS] = {
+      get logger() {
+        return logger();
+      },
       drain: this.#drain,
       clock,
       random: { below: (bound) => this.#random.below(bound) },
@@ -165,9 +173,10 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
   }
 
   #follow(session: Session): void {
-    const { clock, random = this.#random } = internalsOf(session);
+    const { clock, logger, random = this.#random } = internalsOf(session);
     if (clock !== undefined && this.#clock instanceof SessionClock) this.#clock.follow(clock);
     this.#random = random;
+    this.#logger = logger;
   }
 
   /** The caller's function might ignore the signal. A session that it opens too late is closed. */

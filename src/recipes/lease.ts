@@ -4,7 +4,8 @@ import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../session/internals.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { clockOf, connected, isUnusable, onState, sessionEndedError, unlessAbandoned } from './waits.ts';
+import { retried } from './retry.ts';
+import { clockOf, connected, isUnusable, onState, sessionEndedError } from './waits.ts';
 
 /*
  * The client's side of the argument in docs/internals/protocol/sessions.md#holds. The constants are fractions of the
@@ -59,9 +60,8 @@ class Lease {
   /** Sends a sync, unless one is in flight. */
   renew(): Promise<void> {
     if (this.#renewal !== null) return this.#renewal;
-    const sync = this.#session.sync('/');
-    this.renewBy(sync);
-    this.#renewal = sync.finally(() => {
+    const session = this.#session;
+    this.#renewal = retried(session, undefined, () => confirming(session, session.sync('/'))).finally(() => {
       this.#renewal = null;
     });
     return this.#renewal;
@@ -120,9 +120,7 @@ export async function confirmed(session: Session, signal?: AbortSignal): Promise
   for (let oldest = FRESH; ; oldest = DURATION) {
     await connected(session, signal);
     if (lease.age < oldest) return;
-    await until(signal, unlessAbandoned(session, undefined, lease.renew())).catch((error: unknown) => {
-      if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
-    });
+    await until(signal, lease.renew());
   }
 }
 

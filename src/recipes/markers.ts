@@ -9,7 +9,8 @@ import { Fifo } from '../util/fifo.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { childPath, remove, uniqueId } from './own-znode.ts';
 import { createParent } from './parents.ts';
-import { clockOf, onState, retryOnConnectionLoss } from './waits.ts';
+import { retried } from './retry.ts';
+import { clockOf, onState } from './waits.ts';
 
 /** Where markers are created. */
 export interface MarkerLocation {
@@ -199,16 +200,14 @@ export class Markers {
     for (let hasParent = true; pool.first !== undefined; ) {
       try {
         if (!hasParent) await createParent(session, parent, undefined, data);
-        return (
-          await retryOnConnectionLoss(session, undefined, () => session.create(path, null, { mode: 'ephemeral' }))
-        ).stat.czxid;
+        return (await retried(session, undefined, () => session.create(path, null, { mode: 'ephemeral' }))).stat.czxid;
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
         if (error.code === 'NODE_EXISTS') return session.lastZxid;
         // A second NO_NODE means that the parent was deleted again, or that the chroot is missing.
         if (
           error.code !== 'NO_NODE' ||
-          (!hasParent && (await retryOnConnectionLoss(session, undefined, () => session.exists('/'))) === null)
+          (!hasParent && (await retried(session, undefined, () => session.exists('/'))) === null)
         ) {
           throw new ZabError(error.code, error.message, 'not-done', error.path, { cause: error });
         }

@@ -4,8 +4,10 @@ import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Stat } from '../model/records.ts';
 import { acrossCopies } from '../util/across-copies.ts';
+import { cleanUpInBackground } from './cleanup.ts';
 import { confirming } from './lease.ts';
-import { connected, isOver, retryOnConnectionLoss, unlessAbandoned } from './waits.ts';
+import { hasCode, isTransient, isUnknown, retried, sentOnce } from './retry.ts';
+import { isOver } from './waits.ts';
 
 /** A znode that a recipe has created. */
 export interface OwnZnode {
@@ -53,20 +55,15 @@ export async function createOnce(
 ): Promise<OwnZnode> {
   for (;;) {
     try {
-      await connected(session, signal);
-      const creating = confirming(session, create(session, path, data, options, signal));
-      sent?.();
-      const { path: createdPath, stat } = await unlessAbandoned(session, undefined, creating);
+      const { path: createdPath, stat } = await sentOnce(session, signal, () => {
+        const creating = confirming(session, create(session, path, data, options, signal));
+        sent?.();
+        return creating;
+      });
       if (stat !== null) return { path: createdPath, czxid: stat.czxid };
     } catch (error) {
-      if (!(error instanceof ZabError)) throw error;
-      const isLost = error.outcome === 'unknown';
-      if (error.code === 'ABORTED') {
-        if (isLost) removeLater(session, path, options);
-        throw error;
-      }
-      if (error.code !== 'CONNECTION_LOSS') throw error;
-      if (!isLost) continue;
+      if (hasCode(error, 'ABORTED') && isUnknown(error)) removeLater(session, path, options);
+      if (!isTransient(error)) throw error;
     }
     const found = await find(session, path, options, signal).catch((reason: unknown) => {
       removeLater(session, path, options);
@@ -99,13 +96,11 @@ async function find(
   { mode }: CreateOptions,
   signal?: AbortSignal,
 ): Promise<OwnZnode | undefined> {
-  return retryOnConnectionLoss(session, signal, async () => {
-    await session.sync(split(path)[0], { signal });
-    const createdPath = mode?.includes('Sequential') ? await numbered(session, path, mode, signal) : path;
-    if (createdPath === undefined) return undefined;
-    const stat = await session.exists(createdPath, { signal });
-    return stat === null ? undefined : { path: createdPath, czxid: stat.czxid };
-  });
+  await retried(session, signal, () => session.sync(split(path)[0], { signal }));
+  const createdPath = mode?.includes('Sequential') ? await numbered(session, path, mode, signal) : path;
+  if (createdPath === undefined) return undefined;
+  const stat = await retried(session, signal, () => session.exists(createdPath, { signal }));
+  return stat === null ? undefined : { path: createdPath, czxid: stat.czxid };
 }
 
 /** The path of the sequential znode that was created as `path`, if there is one. */
@@ -117,31 +112,28 @@ async function numbered(
 ): Promise<string | undefined> {
   const [parent, prefix] = split(path);
   try {
-    const name = (await session.getChildren(parent, { signal })).children.find((child) => child.startsWith(prefix));
+    const { children } = await retried(session, signal, () => session.getChildren(parent, { signal }));
+    const name = children.find((child) => child.startsWith(prefix));
     return name && childPath(parent, name);
   } catch (error) {
-    if (error instanceof ZabError && error.code === 'NO_NODE') return undefined;
+    if (hasCode(error, 'NO_NODE')) return undefined;
     if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR' || mode !== 'ephemeralSequential')
       throw error;
     // The list exceeds the reply limit. getEphemerals is only the fallback, because ZooKeeper 3.5 lacks it.
-    return (await session.getEphemerals(path, { signal }))[0];
+    return (await retried(session, signal, () => session.getEphemerals(path, { signal })))[0];
   }
 }
 
 /** Deletes the znode that an abandoned create might have left. */
 function removeLater(session: Session, path: string, options: CreateOptions): void {
-  find(session, path, options)
-    .then((found) => (found === undefined ? undefined : remove(session, found.path)))
-    .catch(() => {});
+  const removal = find(session, path, options).then((found) => found && remove(session, found.path));
+  cleanUpInBackground(session, removal);
 }
 
-/**
- * Deletes a znode, retrying on connection loss. Resolves when the znode is gone, even if it was deleted with its
- * session.
- */
+/** Deletes a znode. Resolves when it is gone, even if it was deleted with its session. */
 export async function remove(session: Session, path: string): Promise<void> {
   try {
-    await retryOnConnectionLoss(session, undefined, () => session.delete(path));
+    await retried(session, undefined, () => session.delete(path));
   } catch (error) {
     if (error instanceof ZabError && (error.code === 'NO_NODE' || isOver(session))) return;
     throw error;

@@ -3,7 +3,7 @@ import type { Session } from '../api/session.ts';
 import type { WatchEvent } from '../api/watches.ts';
 import { ZabError } from '../model/errors.ts';
 import { childPath, split } from './own-znode.ts';
-import { retryOnConnectionLoss } from './waits.ts';
+import { hasCode, retried } from './retry.ts';
 
 /** Calls `write`, which creates a child of `parent`. If the parent is missing, creates it and retries. */
 export async function withParent<T>(
@@ -35,9 +35,9 @@ export async function createParent(
   data: DataInput = '',
 ): Promise<void> {
   try {
-    await retryOnConnectionLoss(session, signal, () => session.createPath(parent, data, { signal }));
+    await retried(session, signal, () => session.createPath(parent, data, { signal }));
   } catch (error) {
-    if (!(error instanceof ZabError) || error.code !== 'NODE_EXISTS') throw error;
+    if (!hasCode(error, 'NODE_EXISTS')) throw error;
   }
 }
 
@@ -54,7 +54,7 @@ function keepWhenWritten(session: Session, path: string): void {
     if (type !== 'deleted' && !isKept) check().catch(() => {});
   };
   const check = (): Promise<void> =>
-    retryOnConnectionLoss(session, undefined, async () => {
+    retried(session, undefined, async () => {
       const { stat } = await session.getData(path, { watch });
       if (stat.version === 0) return;
       await session.create(childPath(path, ANCHOR), '');

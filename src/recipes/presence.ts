@@ -2,7 +2,8 @@ import type { Session } from '../api/session.ts';
 import { anySignal } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import { confirmed } from './lease.ts';
-import { onState, retryOnConnectionLoss } from './waits.ts';
+import { retried } from './retry.ts';
+import { onState } from './waits.ts';
 import { znodeWhen } from './watched-state.ts';
 
 /** A waiter's znode was deleted by another client. The waiter must start over. */
@@ -72,13 +73,11 @@ export class Presence implements Disposable {
       await confirmed(session, signal);
       this.#deletion.signal.throwIfAborted();
       if (!this.#mustRead) return;
-      const stat = await retryOnConnectionLoss(session, signal, async () => {
-        const mustSync = this.#mustSync;
-        this.#mustSync = this.#mustRead = false;
-        // The new server might lag behind the events that the old one sent.
-        if (mustSync) await session.sync(path, { signal });
-        return session.exists(path, { signal });
-      });
+      const mustSync = this.#mustSync;
+      this.#mustSync = this.#mustRead = false;
+      // The new server might lag behind the events that the old one sent.
+      if (mustSync) await retried(session, signal, () => session.sync(path, { signal }));
+      const stat = await retried(session, signal, () => session.exists(path, { signal }));
       if (stat === null) this.#deleted();
     }
   }

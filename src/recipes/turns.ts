@@ -3,7 +3,8 @@ import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { childPath, createOnce, remove, split, uniqueId } from './own-znode.ts';
-import { clockOf, retryOnConnectionLoss, withWaitOptions } from './waits.ts';
+import { hasCode, retried } from './retry.ts';
+import { clockOf, withWaitOptions } from './waits.ts';
 import { whenDeleted } from './watched-state.ts';
 
 /*
@@ -29,8 +30,6 @@ interface Ticket {
 
 /** The queues in which a session is not permitted to delete its tickets. Each further one would delay the others. */
 const forbidden = new WeakMap<Session, Set<string>>();
-
-const hasCode = (error: unknown, code: string): boolean => error instanceof ZabError && error.code === code;
 
 /** The tickets among the children of a queue, oldest first. Sequence numbers wrap at 2^31. */
 function ticketsOf(names: readonly string[]): Ticket[] {
@@ -113,7 +112,7 @@ export class Turn {
   }
 
   #send<T>(signal: AbortSignal | undefined, request: () => Promise<T>): Promise<T> {
-    return retryOnConnectionLoss(this.#session, signal, request);
+    return retried(this.#session, signal, request);
   }
 
   /** Creates the container, but not its parent, which belongs to the recipe. */

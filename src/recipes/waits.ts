@@ -1,7 +1,7 @@
 import type { WaitOptions } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../async/abort.ts';
-import { anySignal } from '../async/waits.ts';
+import { abortable, anySignal } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
@@ -124,7 +124,7 @@ export const clockOf = (source: object): Clock => internalsOf(source ?? {}).cloc
 export const randomOf = (source: object): Random => internalsOf(source ?? {}).random ?? systemRandom();
 
 /** Whether `close()` was called. The state changes only when the reply arrives. */
-const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;
+export const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;
 
 const isFinal = ({ state }: Session): boolean => state === 'expired' || state === 'closed';
 
@@ -176,6 +176,18 @@ export function onEnd(session: Session, listener: () => void): () => void {
   return stop;
 }
 
+/** Waits for `ms`, or until the session has ended. */
+export function pause(session: Session, clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
+  return abortable<void>(signal, (resolve) => {
+    const timer = clock.setTimer(ms, () => resolve());
+    const unsubscribe = onEnd(session, () => resolve());
+    return () => {
+      clock.clearTimer(timer);
+      unsubscribe();
+    };
+  });
+}
+
 /**
  * Resolves when the session is connected. Rejects if it cannot reconnect: with SESSION_EXPIRED, or with NODE_STOPPED if
  * it belongs to a stopped node.
@@ -189,50 +201,5 @@ export async function connected(session: Session, signal?: AbortSignal): Promise
     throw isOver(session) ? sessionEndedError(session) : error;
   } finally {
     either.unsubscribe();
-  }
-}
-
-/**
- * Settles as `call` does. With `transparentFailover` a call waits while its session is suspended. If the session is
- * then closed or `signal` is aborted, this rejects with CONNECTION_LOSS, as a call in any other session would. The call
- * continues in the background.
- */
-export function unlessAbandoned<T>(session: Session, signal: AbortSignal | undefined, call: Promise<T>): Promise<T> {
-  if (!internalsOf(session).retainsCalls) return call;
-  return new Promise<T>((resolve, reject) => {
-    const check = (): void => {
-      if (session.state !== 'suspended' || !(isClosing(session) || signal?.aborted)) return;
-      reject(
-        new ZabError(
-          'CONNECTION_LOSS',
-          'CONNECTION_LOSS: the call was abandoned while the session was suspended',
-          'unknown',
-        ),
-      );
-    };
-    const listener: Abortable = { aborted: check };
-    const unsubscribe = onState(session, check);
-    listenToAbort(signal, listener);
-    check();
-    void call.then(resolve, reject).finally(() => {
-      unsubscribe();
-      unlistenToAbort(signal, listener);
-    });
-  });
-}
-
-/** Retries a call after each connection loss until it gets a reply. Only for reads and idempotent writes. */
-export async function retryOnConnectionLoss<T>(
-  session: Session,
-  signal: AbortSignal | undefined,
-  call: () => Promise<T>,
-): Promise<T> {
-  for (;;) {
-    await connected(session, signal);
-    try {
-      return await unlessAbandoned(session, signal, call());
-    } catch (error) {
-      if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
-    }
   }
 }

@@ -1,10 +1,11 @@
 import type { Session } from '../api/session.ts';
 import type { WatchEvent, Watcher } from '../api/watches.ts';
 import { abortable } from '../async/waits.ts';
-import { ZabError } from '../model/errors.ts';
+import type { Stat } from '../model/records.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { onEnd, retryOnConnectionLoss, sessionEndedError } from './waits.ts';
+import { hasCode, retried } from './retry.ts';
+import { onEnd, sessionEndedError } from './waits.ts';
 
 interface Waiter<T> {
   readonly update: (value: T | null) => void;
@@ -16,6 +17,9 @@ interface Waiter<T> {
  * repeatedly cancelled waits leak at most one.
  */
 class WatchedState<T> {
+  /** How many events it has received, and how many of them were creations. */
+  events = 0;
+  creations = 0;
   readonly #waiting = new Set<Waiter<T>>();
   readonly #session: Session;
   readonly #read: (watch: Watcher) => Promise<T>;
@@ -61,13 +65,13 @@ class WatchedState<T> {
   #refresh(): void {
     const round = ++this.#round;
     this.#value = undefined;
-    retryOnConnectionLoss(this.#session, undefined, () => this.#read(this.#changed)).then(
+    retried(this.#session, undefined, () => this.#read(this.#changed)).then(
       (value) => {
         if (round === this.#round) this.#update(value);
       },
       (error: unknown) => {
         if (round !== this.#round) return;
-        if (error instanceof ZabError && error.code === 'NO_NODE') return this.#update(null);
+        if (hasCode(error, 'NO_NODE')) return this.#update(null);
         this.#evict();
         for (const { fail } of [...this.#waiting]) fail(error);
       },
@@ -75,6 +79,8 @@ class WatchedState<T> {
   }
 
   readonly #changed = ({ type }: WatchEvent): void => {
+    this.events++;
+    if (type === 'created') this.creations++;
     if (type === 'deleted') this.markDeleted();
     else if (this.#waiting.size > 0) this.#refresh();
     else this.#evict();
@@ -90,6 +96,7 @@ class WatchedState<T> {
 
 class SessionCache {
   readonly data = new Map<string, WatchedState<ZnodeData>>();
+  readonly stats = new Map<string, WatchedState<{ readonly stat: Stat | null }>>();
   readonly children = new Map<string, WatchedState<string[]>>();
 }
 
@@ -162,4 +169,32 @@ export function childrenWhen(
 ): Promise<readonly string[] | null> {
   const read = async (watch: Watcher) => (await session.getChildren(path, { watch })).children;
   return shared(cacheOf(session).children, session, path, read).when(accept, signal);
+}
+
+/** A read of a znode that need not exist. */
+export interface WatchedStat {
+  readonly stat: Stat | null;
+  /** Resolves at the first change after the read: to whether the znode was created, even if it is gone again. */
+  changed(): Promise<boolean>;
+}
+
+/** Both waits end with `signal`, and reject with SESSION_EXPIRED when the session ends. */
+export async function watchStat(session: Session, path: string, signal: AbortSignal): Promise<WatchedStat> {
+  const read = async (watch: Watcher) => ({ stat: await session.exists(path, { watch }) });
+  const state = shared(cacheOf(session).stats, session, path, read);
+  let [events, creations] = [0, 0];
+  const remember = (): true => {
+    ({ events, creations } = state);
+    return true;
+  };
+  const found = await state.when(remember, signal);
+  const changed = (): Promise<boolean> =>
+    state.when(() => state.events > events, signal).then(() => state.creations > creations);
+  return { stat: found?.stat ?? null, changed };
+}
+
+/** Resolves when the znode exists, or has existed since the call. */
+export async function whenCreated(session: Session, path: string, signal: AbortSignal): Promise<void> {
+  const { stat, changed } = await watchStat(session, path, signal);
+  if (stat === null) await changed();
 }

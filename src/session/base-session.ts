@@ -18,6 +18,7 @@ import { Err, Op } from '../model/codes.ts';
 import { type Outcome, ZabError } from '../model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
+import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import { CONFIG_PATH, parentsOf } from '../tree/paths.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
@@ -28,7 +29,7 @@ import { copyOfData } from './copies.ts';
 import { inSteps, signalOf } from './deadline.ts';
 import type { Drain } from './drain.ts';
 import { INTERNALS, type SessionInternals } from './internals.ts';
-import { GuardedEmitter, type ListenerErrors } from './listeners.ts';
+import { GuardedEmitter, type ListenerErrors, silent } from './listeners.ts';
 import { membersIn, reconfigure } from './members.ts';
 import {
   createRequest,
@@ -66,6 +67,7 @@ export interface BaseSessionOptions {
   readonly isInProcess: boolean;
   readonly transparentFailover: boolean;
   readonly drain?: Drain;
+  readonly logger: Logger;
   /** Receives listener errors if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
 }
@@ -91,6 +93,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected readonly closeCalled = new AbortController();
   protected currentState: SessionState;
   protected suspendedAt = 0;
+  /** See {@link SessionInternals.withReserve}. */
+  protected usesReserve = false;
   /** The `close` or `detach` in progress. */
   protected ending: Promise<void> | null = null;
   /** Null if the state itself is the reason. */
@@ -110,6 +114,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       closing: this.closeCalled.signal,
       drain: options.drain,
       retainsCalls: options.transparentFailover,
+      logger: options.logger === silent ? undefined : options.logger,
+      withReserve: (call) => this.#withReserve(call),
       assuredTimeout: () => this.assuredTimeout,
       suspendedAt: () => this.suspendedAt,
       unavailableReason: () => (this.currentState === 'suspended' ? this.suspensionReason() : undefined),
@@ -130,6 +136,15 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   ready(options?: CallOptions): Promise<void> {
     return this.#inSteps(options, (steps) => this.readyCalls.wait(steps, (signal) => this.refusal('', signal, false)));
+  }
+
+  #withReserve<T>(call: () => T): T {
+    this.usesReserve = true;
+    try {
+      return call();
+    } finally {
+      this.usesReserve = false;
+    }
   }
 
   /** The signal that ends a call, including its `timeout`. Throws BAD_ARGUMENTS. */

@@ -1,5 +1,6 @@
 import type Long from 'long';
 import type { Clock } from '../seams/clock.ts';
+import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import type { Drain } from './drain.ts';
 
@@ -16,6 +17,10 @@ export interface SessionInternals {
   readonly retainsCalls?: boolean;
   /** Ends the recipes on this session when its node shuts down. A network session has none. */
   readonly drain?: Drain;
+  /** Undefined if the application has set none. */
+  readonly logger?: Logger;
+  /** Admits the requests that `call` makes before it returns up to twice the limits on calls in flight. */
+  withReserve<T>(call: () => T): T;
   /** A timeout that no leader undercuts, in ms (docs/internals/protocol/sessions.md#holds). */
   assuredTimeout(): number;
   /** When the session was last suspended, by `clock.now()`. */

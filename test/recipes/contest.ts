@@ -138,6 +138,15 @@ export function distanceClients(sim: Simulation): void {
 /** Demands a condition that must hold at some moment after the faults, while the clients go on. */
 export type Eventually = (rule: string, condition: () => boolean) => void;
 
+/** In every fourth run the recipes' own requests exceed the sessions' limit. */
+function withLimit(seed: number, { simulation }: Partial<ExploreOptions>) {
+  const given = typeof simulation === 'function' ? simulation(seed) : simulation;
+  return { ...given, ensemble: { maxOutstanding: seed % 4 === 0 ? 4 : undefined, ...given?.ensemble } };
+}
+
+/** For a rule about the calls of a session itself, which nothing repeats. */
+export const UNLIMITED = { maxOutstanding: undefined };
+
 /** Gets a client its next session. `open` has the client's usual options. */
 export type Opening = (open: (options: SessionOptions) => Promise<Session>, chance: Chance) => Promise<Session>;
 
@@ -197,20 +206,13 @@ export async function contest(
         });
       }
       for (const client of clients) {
+        const { machine } = client;
         client.spawn(async ({ connect, clock, sleep, chance, name }) => {
-          const source = keepSession((signal) => opening((more) => connect({ signal, timeout, ...more }), chance), {
+          const own = { timeout, maxOutstanding: withLimit(sim.seed, options).ensemble.maxOutstanding };
+          const source = keepSession((signal) => opening((more) => connect({ signal, ...own, ...more }), chance), {
             clock,
           });
-          await contender({
-            source,
-            timeout,
-            machine: client.machine,
-            clock,
-            sleep,
-            chance,
-            label: name,
-            turn: turn(name),
-          });
+          await contender({ source, timeout, machine, clock, sleep, chance, label: name, turn: turn(name) });
         });
       }
       // A step of a rolling deployment. The process can be killed meanwhile.
@@ -228,6 +230,7 @@ export async function contest(
       }
     },
     ...options,
+    simulation: (seed) => withLimit(seed, options),
     faults:
       fleet && faults && 'kinds' in faults
         ? { density: 5, longest: 5000, ...faults, kinds: [...faults.kinds!, ...FLEET_KINDS] }

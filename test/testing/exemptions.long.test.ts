@@ -2,9 +2,8 @@ import { readFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
 import { Lock } from 'zab-ensemble/recipes';
 import { type RunOptions, runSeed } from 'zab-ensemble/testing';
-import { EXEMPTIONS, type Exemption, exempt, WITHDRAWN } from '../../src/testing/checks/exemptions.ts';
+import { EXEMPTIONS, type Exemption, WITHDRAWN } from '../../src/testing/checks/exemptions.ts';
 import { ClearSignals } from '../recipes/signals.ts';
-import { Shop } from '../sim/fleet/shop.ts';
 
 /** For each known defect, a run that fails only without its exemption, and the rule that it breaks. */
 const DEFECTS: Record<Exemption, [Partial<RunOptions>, RegExp]> = {
@@ -25,20 +24,6 @@ const DEFECTS: Record<Exemption, [Partial<RunOptions>, RegExp]> = {
       },
     },
     /^ClearSignals/,
-  ],
-  'recipes-at-limit': [
-    {
-      simulation: () => ({ ensemble: { maxOutstanding: exempt('recipes-at-limit') ? undefined : 20 } }),
-      faults: false,
-      scenario: async (sim) => {
-        const shop = new Shop(sim);
-        const { session } = sim.node(1);
-        const flood = () => void Array.from({ length: 30 }, () => session.sync().catch(() => {}));
-        await sim.run(new Lock(session, '/shop/lock').run(flood).catch(() => {}));
-        await shop.finish();
-      },
-    },
-    /^ShopGoesOn.*the lock/,
   ],
   'shutdown-keeps-vote': [
     {

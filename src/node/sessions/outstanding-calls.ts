@@ -6,8 +6,8 @@ import { Fifo } from '../../util/fifo.ts';
 type Limits = Pick<ResolvedOptions, 'maxOutstanding' | 'maxOutstandingBytes' | 'maxRequestBytes'>;
 
 /**
- * Backpressure for in-process calls: counts those that are in flight or queued, and their bytes. A session without such
- * a call can exceed the limits up to twice their value, so that one busy session does not starve the others.
+ * Backpressure for in-process calls: counts those that are in flight or queued, and their bytes. A reserve of the same
+ * size admits a session without such a call, and the retries of recipes, so that one busy caller starves neither.
  */
 export class OutstandingCalls {
   count = 0;
@@ -23,13 +23,13 @@ export class OutstandingCalls {
     this.#batches.push({ left: 0 });
   }
 
-  /** The error for a call that exceeds a limit; null if it is admitted. `isIdle`: its session has no other call. */
-  refusal(bytes: number, isIdle: boolean, path: string | undefined): ZabError | null {
+  /** The error for a call that exceeds a limit; null if it is admitted. */
+  refusal(bytes: number, hasReserve: boolean, path: string | undefined): ZabError | null {
     const { maxOutstanding, maxOutstandingBytes, maxRequestBytes } = this.#limits;
-    if (this.count >= (isIdle ? 2 * maxOutstanding : maxOutstanding)) return overloaded(path);
+    if (this.count >= (hasReserve ? 2 * maxOutstanding : maxOutstanding)) return overloaded(path);
     if (bytes === 0 || this.#bytes === 0 || this.#bytes + bytes <= maxOutstandingBytes) return null;
     // A single request can be larger than the limit, and must not use up the reserve.
-    if (isIdle && this.#bytes + bytes <= 2 * Math.max(maxOutstandingBytes, maxRequestBytes)) return null;
+    if (hasReserve && this.#bytes + bytes <= 2 * Math.max(maxOutstandingBytes, maxRequestBytes)) return null;
     const why = `the in-flight writes of this process would exceed ${maxOutstandingBytes} bytes (maxOutstandingBytes)`;
     return new ZabError('OVERLOADED', `OVERLOADED: ${why}; nothing was sent`, 'not-done', path);
   }

@@ -8,6 +8,7 @@ import type { Acl, Id, LeaderRequest, MultiOp, Request, Stat, SyncRequest, Txn }
 import { frozenLong } from '../../model/zxid.ts';
 import type { ReplicaControl } from '../../replica/hooks.ts';
 import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import type { Access } from '../../session/access.ts';
 import {
@@ -52,6 +53,7 @@ export interface SessionHost {
   readonly control: ReplicaControl;
   readonly clock: Clock;
   readonly random: Random;
+  readonly logger: Logger;
   readonly watches: Watches;
   /** Receives listener errors if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
@@ -101,7 +103,7 @@ export class LocalSession extends BaseSession {
     { timeout, defaultAcl, transparentFailover }: SessionSettings,
     lastCxid: number,
   ) {
-    const { clock, random, maxRequestBytes, listenerFailed, drain } = host;
+    const { clock, random, maxRequestBytes, listenerFailed, drain, logger } = host;
     super({
       state: 'connected',
       isInProcess: true,
@@ -112,6 +114,7 @@ export class LocalSession extends BaseSession {
       transparentFailover,
       listenerFailed,
       drain,
+      logger,
     });
     this.#host = host;
     this.id = frozenLong(id);
@@ -135,6 +138,10 @@ export class LocalSession extends BaseSession {
   /** The number of calls that are not settled yet. */
   get #pendingCalls(): number {
     return this.#calls.length + (this.#failover?.length ?? 0);
+  }
+
+  get #hasReserve(): boolean {
+    return this.usesReserve || this.#pendingCalls === 0;
   }
 
   // ---- closing ----
@@ -212,7 +219,7 @@ export class LocalSession extends BaseSession {
     const host = this.#host;
     if (record.op !== Op.sync) checkSize(record, path, host.maxRequestBytes);
     const bytes = record.op === Op.sync ? 0 : sizeBound(record);
-    const excess = kind === CallKind.close ? null : host.outstanding.refusal(bytes, this.#pendingCalls === 0, path);
+    const excess = kind === CallKind.close ? null : host.outstanding.refusal(bytes, this.#hasReserve, path);
     if (excess !== null) return Promise.reject(excess);
     const { op } = record;
     const body = op === Op.reconfig ? requestBody(record) : null;
@@ -252,7 +259,7 @@ export class LocalSession extends BaseSession {
   }
 
   protected admitWaiting(call: Call): ZabError | null {
-    const excess = this.#host.outstanding.refusal(call.bytes, false, call.path);
+    const excess = this.#host.outstanding.refusal(call.bytes, this.usesReserve, call.path);
     if (excess === null) this.#host.outstanding.add(call);
     return excess;
   }
@@ -390,7 +397,7 @@ export class LocalSession extends BaseSession {
     } catch (error) {
       return Promise.reject(error);
     }
-    const excess = this.#host.outstanding.refusal(0, this.#pendingCalls === 0, path);
+    const excess = this.#host.outstanding.refusal(0, this.#hasReserve, path);
     return excess === null ? this.#queueRead(path, run, signal) : Promise.reject(excess);
   }
 

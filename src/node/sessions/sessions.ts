@@ -8,6 +8,7 @@ import { SESSION_RULES } from '../../options/tables.ts';
 import type { HolderHost, ReplicaControl, SessionHolder } from '../../replica/hooks.ts';
 import type { ResolvedOptions } from '../../replica/options.ts';
 import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import type { Access } from '../../session/access.ts';
 import { checkedTimeout, checkOptions } from '../../session/arguments.ts';
@@ -76,6 +77,7 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly control: ReplicaControl;
   readonly clock: Clock;
   readonly random: Random;
+  readonly logger: Logger;
   readonly watches: Watches;
   readonly listenerFailed: ListenerErrors;
   readonly maxRequestBytes: number;
@@ -113,6 +115,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.control = host.control;
     this.clock = options.clock;
     this.random = options.random;
+    this.logger = options.logger;
     this.watches = watches;
     this.listenerFailed = listenerFailed;
     this.maxRequestBytes = options.maxRequestBytes;

@@ -12,9 +12,8 @@ import { Listing } from '../locks/listing.ts';
 import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
 import { inContainers } from '../parents.ts';
 import { DeletedError } from '../presence.ts';
-import { Sentinel } from '../sentinel.ts';
-import { retryOnConnectionLoss, unlessAbandoned } from '../waits.ts';
-import { whenDeleted } from '../watched-state.ts';
+import { hasCode, isTransient, retried, sentOnce } from '../retry.ts';
+import { watchStat, whenDeleted } from '../watched-state.ts';
 
 /** The znode that opens the barrier. */
 const READY = 'ready';
@@ -64,11 +63,10 @@ export class BarrierRound {
 
   /** Waits for `size` members, and resolves to the zxid that started this member's round. */
   async opening({ path, czxid }: OwnZnode, size: number, signal: AbortSignal): Promise<Long> {
-    using ready = new Sentinel(this.#session, this.#ready);
     for (let isOpen = false; ; ) {
       // List the members first: a round that starts after this read changes the parent's version.
       const { names, parent } = await this.#list(path, signal);
-      const stat = await ready.stat(signal);
+      const { stat, changed } = await watchStat(this.#session, this.#ready, signal);
       const round = [stat?.czxid, lastOpening(parent)].find(
         (zxid) => zxid !== undefined && compareZxid(zxid, czxid) > 0,
       );
@@ -84,7 +82,7 @@ export class BarrierRound {
       this.waitingFor = `waiting for ${size} members`;
       if (members.length >= size) isOpen = await this.#open(members, parent.version, stat !== null, signal);
       // A round might have started between the two reads above, with its `ready` already deleted.
-      else if (await this.#hasVersion(parent.version, signal)) isOpen = (await ready.next(signal)) === 'created';
+      else if (await this.#hasVersion(parent.version, signal)) isOpen = await changed();
     }
   }
 
@@ -125,7 +123,7 @@ export class BarrierRound {
   /** Throws if the member at `own` is gone, or if the parent contains the wait queue of another recipe. */
   async #list(own: string, signal: AbortSignal): Promise<{ readonly names: readonly string[]; readonly parent: Stat }> {
     const found = await unlessMissing(
-      retryOnConnectionLoss(this.#session, signal, () => this.#session.getChildren(this.#parent, { signal })),
+      retried(this.#session, signal, () => this.#session.getChildren(this.#parent, { signal })),
     );
     if (!found?.children.includes(split(own)[1])) throw new DeletedError(own);
     const listing = await until(signal, Listing.of(this.#session, this.#parent, found.children));
@@ -137,8 +135,7 @@ export class BarrierRound {
 
   async #hasVersion(version: number, signal: AbortSignal): Promise<boolean> {
     return (
-      (await retryOnConnectionLoss(this.#session, signal, () => this.#session.exists(this.#parent, { signal })))
-        ?.version === version
+      (await retried(this.#session, signal, () => this.#session.exists(this.#parent, { signal })))?.version === version
     );
   }
 
@@ -197,12 +194,10 @@ export class BarrierRound {
     if (hasStaleReady) operations.push({ type: 'delete', path: this.#ready });
     operations.push({ type: 'create', path: this.#ready });
     try {
-      await unlessAbandoned(this.#session, undefined, this.#session.multi(operations, { signal }));
+      await sentOnce(this.#session, signal, () => this.#session.multi(operations, { signal }));
       return true;
     } catch (error) {
-      const hasChanged =
-        error instanceof ZabError && ['NO_NODE', 'NODE_EXISTS', 'BAD_VERSION', 'CONNECTION_LOSS'].includes(error.code);
-      if (!hasChanged) throw error;
+      if (!isTransient(error) && !hasCode(error, 'NO_NODE', 'NODE_EXISTS', 'BAD_VERSION')) throw error;
       return false;
     }
   }
@@ -211,9 +206,9 @@ export class BarrierRound {
   async #close(path: string): Promise<void> {
     const operations = [path, this.#ready].map((one): MultiOperation => ({ type: 'delete', path: one }));
     try {
-      await retryOnConnectionLoss(this.#session, undefined, () => this.#session.multi(operations));
+      await retried(this.#session, undefined, () => this.#session.multi(operations));
     } catch (error) {
-      if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
+      if (!hasCode(error, 'NO_NODE')) throw error;
       // One of them is gone, or both were deleted and the reply was lost.
       await remove(this.#session, path);
     }

@@ -1,10 +1,10 @@
 import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import { checkedTarget } from '../../session/arguments.ts';
-import { checkedWait, retryOnConnectionLoss } from '../waits.ts';
+import { hasCode, retried } from '../retry.ts';
+import { checkedWait } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
@@ -37,9 +37,9 @@ export class Barrier {
     const mode = checkedWait(options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
     return this.#calls.run(options, async (session, signal) => {
       try {
-        await retryOnConnectionLoss(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
+        await retried(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
       } catch (error) {
-        if (!(error instanceof ZabError) || error.code !== 'NODE_EXISTS') throw error;
+        if (!hasCode(error, 'NODE_EXISTS')) throw error;
       }
     });
   }
@@ -48,9 +48,9 @@ export class Barrier {
   remove(options?: WaitOptions): Promise<void> {
     return this.#calls.run(options, async (session, signal) => {
       try {
-        await retryOnConnectionLoss(session, signal, () => session.delete(this.#path, { signal }));
+        await retried(session, signal, () => session.delete(this.#path, { signal }));
       } catch (error) {
-        if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
+        if (!hasCode(error, 'NO_NODE')) throw error;
       }
     });
   }
@@ -60,7 +60,7 @@ export class Barrier {
     let first: Long | undefined;
     const pass = async (session: Session, signal: AbortSignal): Promise<void> => {
       // A lagging server might not have the barrier yet.
-      await retryOnConnectionLoss(session, signal, () => session.sync(this.#path, { signal }));
+      await retried(session, signal, () => session.sync(this.#path, { signal }));
       const wasRemoved = (czxid: Long): boolean => compareZxid(czxid, (first ??= czxid)) > 0;
       // A newer znode at the path is a different barrier.
       await znodeWhen(session, this.#path, (znode) => znode === null || wasRemoved(znode.stat.czxid), signal);

@@ -6,8 +6,9 @@ import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
 import { createParent } from '../parents.ts';
-import { Sentinel } from '../sentinel.ts';
-import { checkedWait, retryOnConnectionLoss, unlessAbandoned } from '../waits.ts';
+import { hasCode, isTransient, retried, sentOnce } from '../retry.ts';
+import { checkedWait } from '../waits.ts';
+import { watchStat } from '../watched-state.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
 /** Options of {@link CountdownLatch.countDown}. */
@@ -83,12 +84,11 @@ export class CountdownLatch {
   /** Resolves when the count is zero. */
   wait(options?: WaitOptions): Promise<void> {
     const pass = async (session: Session, signal: AbortSignal): Promise<void> => {
-      using opened = new Sentinel(session, this.#openPath);
       for (;;) {
-        const stat = await opened.stat(signal);
+        const { stat, changed } = await watchStat(session, this.#openPath, signal);
         // Read the count too, because `open` might have been deleted.
         const state = await this.#read(session, signal);
-        if (stat !== null || state?.left === 0 || (await opened.next(signal)) === 'created') return;
+        if (stat !== null || state?.left === 0 || (await changed())) return;
       }
     };
     return this.#calls.run(options, pass, () => `fewer than ${this.#count} counts were seen`);
@@ -120,14 +120,14 @@ export class CountdownLatch {
     ];
     if (left === 0) operations.push({ type: 'create', path: this.#openPath });
     try {
-      await unlessAbandoned(session, undefined, session.multi(operations, { signal }));
+      await sentOnce(session, signal, () => session.multi(operations, { signal }));
       return left;
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
       attempts.mayHaveCounted ||= error.outcome === 'unknown';
       // Already counted, possibly by an earlier attempt whose reply was lost.
       if (error.code === 'NODE_EXISTS') return (await this.#read(session, signal))?.left ?? 0;
-      if (!['BAD_VERSION', 'NO_NODE', 'CONNECTION_LOSS'].includes(error.code)) throw error;
+      if (!isTransient(error) && !hasCode(error, 'BAD_VERSION', 'NO_NODE')) throw error;
       return CONFLICT;
     }
   }
@@ -143,14 +143,14 @@ export class CountdownLatch {
   /** Undefined if the latch does not exist yet. Throws BAD_ARGUMENTS if the znode is not this latch. */
   async #read(session: Session, signal: AbortSignal): Promise<LatchState | undefined> {
     try {
-      const znode = await retryOnConnectionLoss(session, signal, () => session.getData(this.#path, { signal }));
+      const znode = await retried(session, signal, () => session.getData(this.#path, { signal }));
       const [, left, count] = /^(\d+)\/(\d+)$/.exec(znode.text()) ?? [];
       if (count === undefined) throw badArgument('this znode is not a latch', this.#path);
       if (Number(count) !== this.#count)
         throw badArgument(`the latch has a count of ${count}, not ${this.#count}`, this.#path);
       return { left: Number(left), version: znode.stat.version };
     } catch (error) {
-      if (error instanceof ZabError && error.code === 'NO_NODE') return undefined;
+      if (hasCode(error, 'NO_NODE')) return undefined;
       throw error;
     }
   }

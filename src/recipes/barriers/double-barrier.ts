@@ -4,6 +4,7 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
+import { cleanUpInBackground } from '../cleanup.ts';
 import { ZnodeHold } from '../locks/hold.ts';
 import type { OwnZnode } from '../own-znode.ts';
 import { DeletedError, Presence } from '../presence.ts';
@@ -62,7 +63,7 @@ export class DoubleBarrier {
           await presence.confirm(signal);
           return this.#participation(session, own, round);
         } catch (error) {
-          current.withdraw(own).catch(() => {});
+          cleanUpInBackground(session, current.withdraw(own));
           if (!(error instanceof DeletedError)) throw error;
         }
       }
@@ -99,7 +100,7 @@ export class DoubleBarrier {
       leaving ??= this.#calls
         .run(options, leaveIn, () => gathering?.waitingFor)
         .catch((error: unknown) => {
-          hold.release().catch(() => {});
+          cleanUpInBackground(session, hold.release());
           throw error;
         });
       await leaving;

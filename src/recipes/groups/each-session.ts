@@ -1,10 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { abortable } from '../../async/waits.ts';
-import { type ErrorCode, ZabError } from '../../model/errors.ts';
+import type { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { sessionOf } from '../kept-session.ts';
-import { isOver, onEnd, sessionEndedError } from '../waits.ts';
+import { inSession } from '../in-session.ts';
+import { hasCode, isEnding } from '../retry.ts';
+import { isOver, pause, sessionEndedError } from '../waits.ts';
 
 /** Work that is repeated in each successive session. */
 export interface SessionWork {
@@ -22,47 +22,24 @@ const PAUSE = 1000;
 const LONG_PAUSE = 60_000;
 
 /** Runs work in each session of a source until `signal` is aborted or no session follows. Resolves to the reason. */
-export async function inEachSession(
+export function inEachSession(
   source: Session | KeptSession,
   clock: Clock,
   signal: AbortSignal,
   { work, lost, failed }: SessionWork,
 ): Promise<unknown> {
-  try {
-    for (;;) {
-      const session = await sessionOf(source, signal);
+  const repeat = async (session: Session): Promise<never> => {
+    do {
       const reason = await work(session).catch((error: unknown) => error);
-      if (signal.aborted || hasCode(reason, 'NODE_STOPPED')) return reason;
-      if (!isOver(session)) {
-        if (!isEnding(reason)) failed(reason);
-        await pause(session, clock, isTooLong(reason) ? LONG_PAUSE : PAUSE, signal);
-      }
-      if (!isOver(session)) continue;
-      if (session === source) return sessionEndedError(session);
-      lost(sessionEndedError(session));
-    }
-  } catch (error) {
-    return error;
-  }
+      if (signal.aborted || hasCode(reason, 'NODE_STOPPED')) throw reason;
+      if (!isEnding(session, reason)) failed(reason);
+      await pause(session, clock, isTooLong(reason) ? LONG_PAUSE : PAUSE, signal);
+    } while (!isOver(session));
+    if (session !== source) lost(sessionEndedError(session));
+    throw sessionEndedError(session);
+  };
+  return inSession(source, signal, repeat, true).catch((error: unknown) => error);
 }
-
-/** Whether an error means that the session is ending, or has moved to another handle. */
-export const isEnding = (error: unknown): boolean =>
-  hasCode(error, 'SESSION_EXPIRED') || hasCode(error, 'SESSION_MOVED');
 
 /** Whether an error means that a reply exceeded `maxReplyBytes`. */
 export const isTooLong = (error: unknown): boolean => hasCode(error, 'MARSHALLING_ERROR');
-
-const hasCode = (error: unknown, code: ErrorCode): boolean => error instanceof ZabError && error.code === code;
-
-/** Ends early if the session ends. */
-function pause(session: Session, clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  return abortable<void>(signal, (resolve) => {
-    const timer = clock.setTimer(ms, () => resolve());
-    const unsubscribe = onEnd(session, () => resolve());
-    return () => {
-      clock.clearTimer(timer);
-      unsubscribe();
-    };
-  });
-}

@@ -9,7 +9,8 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import { awaitCleanup } from '../cleanup.ts';
 import { confirmed, onDoubt } from '../lease.ts';
 import { checkSession } from '../options.ts';
-import { clockOf, retryOnConnectionLoss, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { retried } from '../retry.ts';
+import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { inEachSession } from './each-session.ts';
 import { isOwnedBy, PathClaim } from './path-claim.ts';
@@ -185,7 +186,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     try {
       for (;;) {
         this.#wake = new AbortController();
-        const isRegistered = await retryOnConnectionLoss(session, signal, () => claim.reconcile(session));
+        const isRegistered = await retried(session, signal, () => claim.reconcile(session));
         if (isRegistered) await confirmed(session, signal);
         stopDoubt();
         if (isRegistered) {

@@ -7,8 +7,8 @@ import { copyOfData } from '../../session/copies.ts';
 import { confirming } from '../lease.ts';
 import { split } from '../own-znode.ts';
 import { inContainers } from '../parents.ts';
-import { isOver, retryOnConnectionLoss } from '../waits.ts';
-import { isEnding } from './each-session.ts';
+import { hasCode, isTransient, isUnknown, retried, sentOnce } from '../retry.ts';
+import { isOver } from '../waits.ts';
 
 /** The desired data of a znode. */
 interface Content {
@@ -131,14 +131,15 @@ export class PathClaim {
   async remove(session: Session): Promise<void> {
     const path = this.path;
     try {
-      await retryOnConnectionLoss(session, undefined, async () => {
+      await retried(session, undefined, async () => {
         await this.#reconciling;
         // A create whose reply was lost takes effect before a sync completes, or never.
-        if (this.#written === undefined) await session.sync(path);
-        if (isOwnedBy(session, await session.exists(path))) await session.delete(path);
+        if (this.#written === undefined) await retried(session, undefined, () => session.sync(path));
+        const stat = await retried(session, undefined, () => session.exists(path));
+        if (isOwnedBy(session, stat)) await sentOnce(session, undefined, () => session.delete(path));
       });
     } catch (error) {
-      if (!isOver(session) && !isEnding(error) && !(error instanceof ZabError && error.code === 'NO_NODE')) throw error;
+      if (!isOver(session) && !hasCode(error, 'SESSION_EXPIRED', 'SESSION_MOVED', 'NO_NODE')) throw error;
     }
   }
 }
@@ -155,7 +156,4 @@ function contentOf(data: DataInput): Content {
 
 /** Whether the ensemble rejected the data. */
 const isRefusal = (error: unknown, session: Session): boolean =>
-  error instanceof ZabError &&
-  error.outcome === 'not-done' &&
-  error.code !== 'CONNECTION_LOSS' &&
-  session.state === 'connected';
+  error instanceof ZabError && !isUnknown(error) && !isTransient(error) && session.state === 'connected';

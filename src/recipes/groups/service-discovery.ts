@@ -1,10 +1,10 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { sessionOf } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
-import { clockOf, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
+import { hasCode, retried } from '../retry.ts';
+import { clockOf, withWaitOptions } from '../waits.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
 import { type NewService, ServiceRegistration } from './service-registration.ts';
 
@@ -48,12 +48,10 @@ export class ServiceDiscovery<Payload = unknown> {
     return withWaitOptions(subject, options, async ({ signal }) => {
       const session = await sessionOf(this.#source, signal);
       try {
-        const { children } = await retryOnConnectionLoss(session, signal, () =>
-          session.getChildren(this.#basePath, { signal }),
-        );
+        const { children } = await retried(session, signal, () => session.getChildren(this.#basePath, { signal }));
         return children.sort();
       } catch (error) {
-        if (error instanceof ZabError && error.code === 'NO_NODE') return [];
+        if (hasCode(error, 'NO_NODE')) return [];
         throw error;
       }
     });

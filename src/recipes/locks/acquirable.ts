@@ -3,11 +3,12 @@ import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
+import { inSession } from '../in-session.ts';
 import { sessionOf } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
 import { DeletedError } from '../presence.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
-import { clockOf, isUnusable, Wait, withWaitOptions } from '../waits.ts';
+import { clockOf, Wait, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Held, Hold } from './hold.ts';
 import type { Report } from './ticket.ts';
@@ -109,14 +110,16 @@ export abstract class Acquirable<H extends Held = Hold> {
   }
 
   /** Retries if its znode was deleted, and in the next session of a `KeptSession`. */
-  async #enter(signal: AbortSignal, isBlocking: boolean, report: Report): Promise<H | undefined> {
-    for (;;) {
-      const session = await sessionOf(this.source, signal);
-      try {
-        return await this.enter(session, signal, isBlocking, report);
-      } catch (error) {
-        if (!(error instanceof DeletedError) && (session === this.source || !isUnusable(session))) throw error;
+  #enter(signal: AbortSignal, isBlocking: boolean, report: Report): Promise<H | undefined> {
+    const enter = async (session: Session): Promise<H | undefined> => {
+      for (;;) {
+        try {
+          return await this.enter(session, signal, isBlocking, report);
+        } catch (error) {
+          if (!(error instanceof DeletedError)) throw error;
+        }
       }
-    }
+    };
+    return inSession(this.source, signal, enter, true);
   }
 }

@@ -1,11 +1,10 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { childPath } from '../own-znode.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { hasCode, retried } from '../retry.ts';
 import { type EntryKind, entryOf, hasMark, isEntry } from './entries.ts';
 
 /** A client that holds or waits for a lock, a lease or the leadership. */
@@ -21,9 +20,7 @@ export interface Contender {
 
 /** The names of a znode's children; empty if the znode is missing. */
 export async function namesIn(session: Session, parent: string, signal?: AbortSignal): Promise<readonly string[]> {
-  const found = await unlessMissing(
-    retryOnConnectionLoss(session, signal, () => session.getChildren(parent, { signal })),
-  );
+  const found = await unlessMissing(retried(session, signal, () => session.getChildren(parent, { signal })));
   return found?.children ?? [];
 }
 
@@ -67,7 +64,7 @@ export async function readAll(
   const found: (readonly [string, ZnodeData])[] = [];
   const read = async (name: string): Promise<void> => {
     const znode = await unlessMissing(
-      retryOnConnectionLoss(session, signal, () => session.getData(childPath(parent, name), { signal })),
+      retried(session, signal, () => session.getData(childPath(parent, name), { signal })),
     );
     if (znode !== undefined) found.push([name, znode]);
   };
@@ -80,7 +77,7 @@ export async function unlessMissing<T>(read: Promise<T>): Promise<T | undefined>
   try {
     return await read;
   } catch (error) {
-    if (error instanceof ZabError && error.code === 'NO_NODE') return undefined;
+    if (hasCode(error, 'NO_NODE')) return undefined;
     throw error;
   }
 }

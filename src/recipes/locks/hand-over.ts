@@ -3,7 +3,8 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { remove } from '../own-znode.ts';
-import { isOver, retryOnConnectionLoss } from '../waits.ts';
+import { retried } from '../retry.ts';
+import { isOver } from '../waits.ts';
 import { announceDeletion, watchedZnode, znodeWhen } from '../watched-state.ts';
 import { isEntry } from './entries.ts';
 
@@ -23,13 +24,10 @@ export const handingOver = (ticket: string): MultiOperation[] => [
   { type: 'delete', path: ticket },
 ];
 
-/**
- * Executes those operations, retrying on connection loss. Resolves when the ticket is gone, even if that is because its
- * session ended.
- */
+/** Executes those operations. Resolves when the ticket is gone, even if that is because its session ended. */
 export async function handOver(session: Session, ticket: string): Promise<void> {
   try {
-    await retryOnConnectionLoss(session, undefined, () => session.multi(handingOver(ticket)));
+    await retried(session, undefined, () => session.multi(handingOver(ticket)));
   } catch (error) {
     if (error instanceof ZabError && (error.code === 'NO_NODE' || isOver(session))) return;
     // A quota might forbid the additional znode.

@@ -2,9 +2,10 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { sessionOf } from '../kept-session.ts';
+import { inSession } from '../in-session.ts';
+import { retried } from '../retry.ts';
 import { isShuttingDown, shutdownSignal } from '../shutdown.ts';
-import { isUnusable, onState, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
+import { onState, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
 
@@ -60,19 +61,33 @@ export class LeaderObserver {
     for (;;) {
       if (last?.isCurrent && this.#succession?.session.state !== 'connected')
         return Object.freeze({ ...last, isCurrent: false });
-      const session = await sessionOf(this.#source, signal);
-      const interruption = new AbortController();
-      const either = anySignal([signal, interruption.signal]);
-      const stop = onState(session, () => session.state === 'connected' || interruption.abort());
-      try {
-        return Object.freeze({ leader: await this.#nextLeader(session, last, either.signal), isCurrent: true });
-      } catch (error) {
-        const canRetry = interruption.signal.aborted || (session !== this.#source && isUnusable(session));
-        if (signal.aborted || !canRetry) throw error;
-      } finally {
-        stop();
-        either.unsubscribe();
-      }
+      const next = await inSession(
+        this.#source,
+        signal,
+        (session) => this.#whileConnected(session, last, signal),
+        true,
+      );
+      if (next !== undefined) return next;
+    }
+  }
+
+  /** Resolves to undefined if the session loses its connection first. */
+  async #whileConnected(
+    session: Session,
+    last: Leadership | undefined,
+    signal: AbortSignal,
+  ): Promise<Leadership | undefined> {
+    const interruption = new AbortController();
+    const either = anySignal([signal, interruption.signal]);
+    const stop = onState(session, () => session.state === 'connected' || interruption.abort());
+    try {
+      return Object.freeze({ leader: await this.#nextLeader(session, last, either.signal), isCurrent: true });
+    } catch (error) {
+      if (signal.aborted || !interruption.signal.aborted) throw error;
+      return undefined;
+    } finally {
+      stop();
+      either.unsubscribe();
     }
   }
 
@@ -83,7 +98,7 @@ export class LeaderObserver {
   ): Promise<Contender | undefined> {
     if (this.#succession?.session !== session) this.#succession = new Succession(session, this.#path, this.#mark);
     // A lagging server could report a leader whose term ended long ago.
-    if (!last?.isCurrent) await retryOnConnectionLoss(session, signal, () => session.sync(this.#path, { signal }));
+    if (!last?.isCurrent) await retried(session, signal, () => session.sync(this.#path, { signal }));
     for (;;) {
       const leader = await this.#succession.leader(signal);
       if (!last?.isCurrent || !isSame(leader, last.leader)) return leader;

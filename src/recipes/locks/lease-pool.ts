@@ -7,9 +7,8 @@ import { confirming } from '../lease.ts';
 import { childPath } from '../own-znode.ts';
 import { createParent, inContainers, withParent } from '../parents.ts';
 import { DeletedError } from '../presence.ts';
-import { Sentinel } from '../sentinel.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
-import { childrenWhen } from '../watched-state.ts';
+import { retried } from '../retry.ts';
+import { childrenWhen, whenCreated } from '../watched-state.ts';
 import { type Contender, contenderOf, namesIn, readAll, unlessMissing } from './contenders.ts';
 import type { Ticket } from './ticket.ts';
 import type { LockOptions } from './wait-queue.ts';
@@ -45,9 +44,7 @@ export class LeasePool {
     if (!this.#isKazoo) return;
     const [path, limit] = [this.#parent, String(this.#limit)];
     for (;;) {
-      const znode = await unlessMissing(
-        retryOnConnectionLoss(session, signal, () => session.getData(path, { signal })),
-      );
+      const znode = await unlessMissing(retried(session, signal, () => session.getData(path, { signal })));
       if (znode !== undefined) {
         const known = Number.parseInt(znode.text(), 10);
         if (Number.isNaN(known) || known === this.#limit) return;
@@ -72,9 +69,7 @@ export class LeasePool {
       const names = await childrenWhen(session, this.#parent, (now) => now !== last, signal);
       if ((await this.#hasFreeLease(session, names, signal)) === (wanted === 'free')) return;
       last = names ?? undefined;
-      if (names !== null) continue;
-      using created = new Sentinel(session, this.#parent);
-      if ((await created.stat(signal)) === null) await created.next(signal);
+      if (names === null) await whenCreated(session, this.#parent, signal);
     }
   }
 
@@ -102,9 +97,7 @@ export class LeasePool {
   async exchange(session: Session, ticket: Ticket, path: string): Promise<void> {
     const lease: MultiOperation = { type: 'create', path, data: this.#label, mode: 'ephemeral' };
     const write = (parents: readonly MultiOperation[] = []): Promise<unknown> =>
-      retryOnConnectionLoss(session, undefined, () =>
-        confirming(session, session.multi([...parents, lease, ...ticket.passing()])),
-      );
+      retried(session, undefined, () => confirming(session, session.multi([...parents, lease, ...ticket.passing()])));
     try {
       await (this.#isKazoo
         ? withParent(session, this.#parent, write, undefined, String(this.#limit))

@@ -3,7 +3,7 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { anySignal, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
-import { awaitCleanup } from '../cleanup.ts';
+import { awaitCleanup, cleanUpInBackground } from '../cleanup.ts';
 import { checkedOptions } from '../options.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
@@ -67,7 +67,7 @@ export class MultiLock extends Acquirable<MultiHold> {
         );
       }
     } catch (error) {
-      passAll().catch(() => {});
+      cleanUpInBackground(session, passAll());
       throw error;
     }
     await until(signal, awaitCleanup(session, passAll()));

@@ -3,7 +3,7 @@ import type { Session } from '../../api/session.ts';
 import { anySignal, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { checkedPath } from '../../session/arguments.ts';
-import { awaitCleanup } from '../cleanup.ts';
+import { awaitCleanup, cleanUpInBackground } from '../cleanup.ts';
 import { checkedOptions } from '../options.ts';
 import { childPath, remove, uniqueId } from '../own-znode.ts';
 import { Presence } from '../presence.ts';
@@ -59,7 +59,7 @@ export class Semaphore extends Acquirable {
       if (isBlocking || (await this.#pool.isFree(session, signal)))
         return await this.#takeLease(session, ticket, signal);
     } catch (error) {
-      ticket.pass().catch(() => {});
+      cleanUpInBackground(session, ticket.pass());
       throw error;
     }
     await until(signal, awaitCleanup(session, ticket.pass()));
@@ -97,7 +97,13 @@ export class Semaphore extends Acquirable {
       await presence.confirm(signal);
       return new ZnodeHold(session, { path, czxid: ticket.czxid });
     } catch (error) {
-      exchanged.then(() => remove(session, path)).catch(() => {});
+      cleanUpInBackground(
+        session,
+        exchanged.then(
+          () => remove(session, path),
+          () => {},
+        ),
+      );
       throw error;
     }
   }

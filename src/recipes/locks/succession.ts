@@ -2,8 +2,7 @@ import type { Session } from '../../api/session.ts';
 import { until } from '../../async/waits.ts';
 import { childStats } from '../child-stats.ts';
 import { childPath } from '../own-znode.ts';
-import { Sentinel } from '../sentinel.ts';
-import { childrenWhen, znodeWhen } from '../watched-state.ts';
+import { childrenWhen, whenCreated, znodeWhen } from '../watched-state.ts';
 import { type Contender, contenderOf, namesIn } from './contenders.ts';
 import { entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
 import { Listing } from './listing.ts';
@@ -51,10 +50,8 @@ export class Succession {
       const entry = entryOf(name);
       return entry !== undefined && hasMark(entry, this.#marks) && !this.#directories.has(name);
     };
-    if ((await childrenWhen(this.session, this.#parent, (names) => names?.some(isCandidate) ?? true, signal)) !== null)
-      return;
-    using created = new Sentinel(this.session, this.#parent);
-    if ((await created.stat(signal)) === null) await created.next(signal);
+    const names = await childrenWhen(this.session, this.#parent, (now) => now?.some(isCandidate) ?? true, signal);
+    if (names === null) await whenCreated(this.session, this.#parent, signal);
   }
 
   async #list(signal: AbortSignal): Promise<void> {

@@ -3,11 +3,11 @@ import type { Session } from '../../api/session.ts';
 import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { childStats } from '../child-stats.ts';
-import { awaitCleanup } from '../cleanup.ts';
+import { awaitCleanup, cleanUpInBackground } from '../cleanup.ts';
 import { childPath, createOnce, type OwnZnode, remove, split } from '../own-znode.ts';
 import { inContainers, withParent } from '../parents.ts';
 import { DeletedError, Presence } from '../presence.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { retried } from '../retry.ts';
 import { watchedZnode, znodeWhen } from '../watched-state.ts';
 import { areAdjacent, compare, type EntryKind, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
 import { handedOver, handingOver, handOver, wakeLocalWaiters } from './hand-over.ts';
@@ -132,7 +132,7 @@ export class Ticket implements OwnZnode {
     try {
       if (await hasTurn) return true;
     } catch (error) {
-      this.leave().catch(() => {});
+      cleanUpInBackground(this.#session, this.leave());
       throw error;
     }
     await until(signal, awaitCleanup(this.#session, this.leave()));
@@ -231,7 +231,7 @@ export class Ticket implements OwnZnode {
       if (listing.select(family).has(this.#entry)) return listing;
       if (isSynced) throw new DeletedError(this.path);
       // The sync fails if the session has ended. Otherwise the server might have been lagging.
-      await retryOnConnectionLoss(this.#session, signal, () => this.#session.sync(this.#parent, { signal }));
+      await retried(this.#session, signal, () => this.#session.sync(this.#parent, { signal }));
       this.#since = this.#queue.now();
     }
   }

@@ -5,7 +5,8 @@ import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { inSession } from '../in-session.ts';
-import { randomOf, retryOnConnectionLoss } from '../waits.ts';
+import { isUnknown, retried } from '../retry.ts';
+import { randomOf } from '../waits.ts';
 import type { Expiry, Revision } from './contents.ts';
 import { hasChildrenError } from './errors.ts';
 import type { Draft, MapParts } from './transaction.ts';
@@ -115,9 +116,8 @@ export class Sweeper<T, Input> {
       }
     } catch (error) {
       // A lost session or an unknown outcome needs no pause: the map shows what remains to be deleted.
-      const isTransient = error instanceof ZabError && error.outcome === 'unknown';
-      if (!isTransient) this.#pausedUntil = clock.now() + RETRY_PAUSE;
-      if (!isTransient && !closing.aborted && this.#host.isCurrent()) this.#host.failed(error);
+      if (!isUnknown(error)) this.#pausedUntil = clock.now() + RETRY_PAUSE;
+      if (!isUnknown(error) && !closing.aborted && this.#host.isCurrent()) this.#host.failed(error);
     }
     this.#isSweeping = false;
     this.plan();
@@ -146,7 +146,7 @@ export class Sweeper<T, Input> {
   async #askLeader(): Promise<Now> {
     const { source, parts, clock, closing: signal } = this.#host;
     const touch = (session: Session) =>
-      retryOnConnectionLoss(session, signal, () => session.setData(parts.layout.internal, '', { signal }));
+      retried(session, signal, () => session.setData(parts.layout.internal, '', { signal }));
     const now = await inSession(source(), signal, touch, true);
     this.#offset = now.mtime - clock.wall();
     return now;

@@ -7,7 +7,7 @@ import { MultiError } from '../../session/results.ts';
 import { CONFLICT, compareAndSet } from '../compare-and-set.ts';
 import { ExactlyOnce, type Incarnation } from '../exactly-once.ts';
 import { inSession } from '../in-session.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { hasCode, retried } from '../retry.ts';
 import { explained } from './errors.ts';
 import { Draft, type MapParts } from './transaction.ts';
 
@@ -48,7 +48,7 @@ export class Writer<T, Input> {
 
   /** Resolves when the map shows everything that was committed before the call. */
   async sync(session: Session, signal: AbortSignal): Promise<void> {
-    await retryOnConnectionLoss(session, signal, () => session.sync(this.#parts.layout.path, { signal }));
+    await retried(session, signal, () => session.sync(this.#parts.layout.path, { signal }));
     await this.#catchUp(session, signal);
   }
 
@@ -130,9 +130,9 @@ export class Writer<T, Input> {
 
   async #checkReadable(session: Session, path: string, signal: AbortSignal): Promise<void> {
     try {
-      await retryOnConnectionLoss(session, signal, () => session.getData(path, { signal }));
+      await retried(session, signal, () => session.getData(path, { signal }));
     } catch (error) {
-      if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
+      if (!hasCode(error, 'NO_NODE')) throw error;
     }
   }
 }

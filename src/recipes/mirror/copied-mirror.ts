@@ -6,8 +6,8 @@ import { ZabError } from '../../model/errors.ts';
 import type { LongInput } from '../../model/zxid.ts';
 import { LocalTree } from '../../session/local-tree.ts';
 import { ReadyCalls } from '../../session/ready.ts';
-import { sessionOf } from '../kept-session.ts';
-import { connected, isOver, onState, withWaitOptions } from '../waits.ts';
+import { inSession } from '../in-session.ts';
+import { connected, onState, withWaitOptions } from '../waits.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 import { SubtreeTracker, type TrackerHost, type TrackerOptions } from './subtree-tracker.ts';
 import { TreeCopy } from './tree-copy.ts';
@@ -110,14 +110,13 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   async #run(): Promise<void> {
     const { signal } = this.#closing;
     try {
-      for (;;) await this.#follow(await sessionOf(this.#source, signal));
+      await inSession(this.#source, signal, (session) => this.#follow(session), true);
     } catch (error) {
       this.#finish(error);
     }
   }
 
-  /** Resolves when the session has ended and another can follow. Otherwise rejects with the reason. */
-  async #follow(session: Session): Promise<void> {
+  async #follow(session: Session): Promise<never> {
     const { signal } = this.#closing;
     const tracker = new SubtreeTracker(session, this.path, this.#copy, this, this.#options);
     this.#session = session;
@@ -129,8 +128,6 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
         await suspended(session, signal);
         this.#setCurrent(false);
       }
-    } catch (error) {
-      if (signal.aborted || session === this.#source || !isOver(session)) throw error;
     } finally {
       tracker.stop();
       this.#setCurrent(false);

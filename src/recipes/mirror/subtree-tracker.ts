@@ -2,37 +2,22 @@ import type Long from 'long';
 import type { ReadOptions } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import type { WatchEvent } from '../../api/watches.ts';
-import { sleep } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
+import type { ZabError } from '../../model/errors.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { childPath } from '../own-znode.ts';
-import { isOver, retryOnConnectionLoss } from '../waits.ts';
+import { ReadWindow } from '../read-window.ts';
+import { hasCode, isEnding, retried } from '../retry.ts';
 import { Cut } from './cut.ts';
 import type { TreeCopy } from './tree-copy.ts';
 
-/** The maximum number of reads in flight. More would delay the session's other calls. */
-const MAX_READS = 256;
-/** The delay before a failed read is retried, in ms. */
-const RETRY_PAUSE = 10;
 /**
  * Without a `maxDelay`, how long single reads may take to reach a consistent state before a {@link Cut} does, in ms.
  */
 const CUT_DELAY = 20;
 /** The same after a cut has failed, in which case single reads must reduce the backlog or report the cause. */
 const CUT_RETRY_DELAY = 500;
-
-/** A read of one znode that is in flight. */
-interface PendingRead {
-  /** Whether it lists the children even if they are known. */
-  readonly lists: boolean;
-  /**
-   * Set if the znode changed after the read was sent, so that the reply might be stale. The value is `lists` for the
-   * next read.
-   */
-  again?: boolean;
-}
 
 interface ReadReply {
   readonly znode: ZnodeData;
@@ -76,13 +61,7 @@ export class SubtreeTracker {
   #hasBegun = false;
   /** False before the first full scan and after `stop`, when events are ignored. */
   #isActive = false;
-  readonly #ending = new AbortController();
-  /** The znodes to read, in order, and whether to list their children even if they are known. */
-  readonly #waiting = new Map<string, boolean>();
-  /** Dequeues from `#waiting`. A new iterator each time would have to skip all deleted entries. */
-  #queue = this.#waiting.entries();
-  readonly #pending = new Map<string, PendingRead>();
-  #reads = 0;
+  readonly #outdated: ReadWindow<ReadReply>;
   /** While it is set, it receives the events and no single reads are sent. */
   #cut: Cut | null = null;
   #timer: TimerHandle | null = null;
@@ -96,6 +75,16 @@ export class SubtreeTracker {
     this.#copy = copy;
     this.#host = host;
     this.#options = options;
+    this.#outdated = new ReadWindow(options.clock, {
+      read: (path, isScan) => (this.#readOptions === undefined ? this.#read(path, isScan) : this.#readAndWatch(path)),
+      found: (path, { znode, names }, isScan) => {
+        copy.found(path, znode);
+        if (names !== undefined) this.#compare(path, names, isScan);
+      },
+      refused: (path, error) => this.#refused(path, error),
+      settled: () => this.#checkComplete(),
+      failed: this.#failed,
+    });
   }
 
   /**
@@ -106,11 +95,13 @@ export class SubtreeTracker {
     if (this.#isActive) return this.#want(this.#root, false);
     if (this.#hasBegun) return;
     this.#hasBegun = true;
-    this.#begin().catch((error: unknown) => {
-      // A ZabError means that the session has ended, which its owner already knows.
-      if (!(error instanceof ZabError)) this.#host.failed(error);
-    });
+    this.#begin().catch(this.#failed);
   }
+
+  /** The owner of the session learns of its end by itself. */
+  readonly #failed = (error: unknown): void => {
+    if (!this.#outdated.signal.aborted && !isEnding(this.#session, error)) this.#host.failed(error);
+  };
 
   /** Watches the subtree, syncs the server and starts reading. */
   async #begin(): Promise<void> {
@@ -130,7 +121,7 @@ export class SubtreeTracker {
 
   stop(): void {
     this.#isActive = false;
-    this.#ending.abort();
+    this.#outdated.close();
     this.#stopWatch();
     this.#setTimer(false);
   }
@@ -146,23 +137,18 @@ export class SubtreeTracker {
     this.resume();
   }
 
-  async #sync(): Promise<void> {
-    const { signal } = this.#ending;
-    for (;;) {
-      try {
-        return await retryOnConnectionLoss(this.#session, signal, () => this.#session.sync(this.#root, { signal }));
-      } catch (error) {
-        if (!(error instanceof ZabError) || signal.aborted || isOver(this.#session)) throw error;
-        await sleep(this.#options.clock, RETRY_PAUSE, signal);
-      }
-    }
+  #sync(): Promise<void> {
+    return this.#request((session) => session.sync(this.#root, { signal: this.#outdated.signal }));
+  }
+
+  #request<T>(call: (session: Session) => Promise<T>): Promise<T> {
+    return retried(this.#session, this.#outdated.signal, () => call(this.#session));
   }
 
   /** Reads the whole subtree. */
   #scan(): void {
     this.#cut = null;
-    this.#waiting.clear();
-    this.#pending.clear();
+    this.#outdated.clear();
     this.#copy.forget();
     this.#want(this.#root, true);
   }
@@ -176,75 +162,33 @@ export class SubtreeTracker {
     if (path === this.#root) return this.#want(path, false);
     if (type === 'deleted') {
       // Another event follows if it is recreated, so memory is only used for znodes that exist.
-      this.#waiting.delete(path);
-      this.#pending.delete(path);
+      this.#outdated.delete(path);
       this.#copy.missing(path);
     } else this.#want(path, false);
     // The parent's Stat has changed too.
     if (type === 'created' || type === 'deleted') this.#want(outer(parentOf(path)), false);
   };
 
-  /** Schedules a read of a znode, or a second one if a read is in flight. */
+  /** `lists` also reads the children of a znode that is known. */
   #want(path: string, lists: boolean): void {
-    const pending = this.#pending.get(path);
-    if (pending === undefined) this.#waiting.set(path, lists || this.#waiting.get(path) === true);
-    else pending.again = lists || pending.again === true;
     if (this.#timer === null) this.#setTimer(true);
-    this.#fillWindow();
+    if (this.#cut === null) this.#outdated.add(path, lists);
   }
-
-  readonly #fillWindow = (): void => {
-    if (this.#cut !== null) return;
-    while (this.#reads < MAX_READS && this.#waiting.size > 0 && this.#isActive && this.#session.state === 'connected') {
-      const next = this.#queue.next();
-      if (next.done) this.#queue = this.#waiting.entries();
-      else this.#fetch(...next.value).catch((error: unknown) => this.#host.failed(error));
-    }
-  };
-
-  async #fetch(path: string, lists: boolean): Promise<void> {
-    const pending: PendingRead = { lists };
-    const counts = (): boolean => this.#isActive && this.#pending.get(path) === pending;
-    this.#waiting.delete(path);
-    this.#pending.set(path, pending);
-    this.#reads++;
-    try {
-      const { znode, names } =
-        this.#readOptions === undefined ? await this.#read(path, lists) : await this.#readAndWatch(path);
-      if (counts()) {
-        this.#copy.found(path, znode);
-        if (names !== undefined) this.#compare(path, names, lists);
-      }
-    } catch (error) {
-      if (counts()) await this.#failed(path, pending, error);
-    }
-    // Deferred to the end of the turn: in-process reads complete immediately, and thousands in a row would block the
-    // event loop.
-    this.#options.clock.defer(this.#release);
-    if (!counts()) return;
-    this.#pending.delete(path);
-    if (pending.again !== undefined) this.#want(path, pending.again);
-    else this.#checkComplete();
-  }
-
-  readonly #release = (): void => {
-    this.#reads--;
-    this.#fillWindow();
-  };
 
   /** Reads a znode, with the names of its children if it is new or `lists` is true. */
   async #read(path: string, lists: boolean): Promise<ReadReply> {
-    const znode = await this.#session.getData(path);
+    const znode = await this.#request((session) => session.getData(path));
     if (!lists && this.#copy.has(path)) return { znode };
-    return { znode, names: znode.stat.numChildren === 0 ? [] : (await this.#session.getChildren(path)).children };
+    if (znode.stat.numChildren === 0) return { znode, names: [] };
+    return { znode, names: (await this.#request((session) => session.getChildren(path))).children };
   }
 
   /** Like `#read`, with one-shot watches. The data is read last, so that its Stat is not older than the names. */
   async #readAndWatch(path: string): Promise<ReadReply> {
     // Parents report new children. A missing root needs a watch of its own for its creation.
-    if (path === this.#root) await this.#session.exists(path, this.#readOptions);
-    const { children } = await this.#session.getChildren(path, this.#readOptions);
-    return { znode: await this.#session.getData(path, this.#readOptions), names: children };
+    if (path === this.#root) await this.#request((session) => session.exists(path, this.#readOptions));
+    const { children } = await this.#request((session) => session.getChildren(path, this.#readOptions));
+    return { znode: await this.#request((session) => session.getData(path, this.#readOptions)), names: children };
   }
 
   /** Reads the new children, or all of them during a full scan, and removes the deleted ones. */
@@ -254,35 +198,28 @@ export class SubtreeTracker {
       const child = childPath(path, name);
       left.delete(name);
       if (this.#options.omits?.(child)) continue;
-      if (isScan || !(this.#copy.has(child) || this.#pending.has(child))) this.#want(child, isScan);
+      if (isScan || !(this.#copy.has(child) || this.#outdated.has(child))) this.#want(child, isScan);
     }
     for (const name of left) {
       const child = childPath(path, name);
       // A child created after the listing has been reported by the watch and is about to be read.
-      if (!this.#waiting.has(child) && !this.#pending.has(child)) this.#copy.missing(child);
+      if (!this.#outdated.has(child)) this.#copy.missing(child);
     }
   }
 
-  async #failed(path: string, pending: PendingRead, error: unknown): Promise<void> {
-    if (!(error instanceof ZabError)) throw error;
-    if (error.code === 'NO_NODE') this.#copy.missing(path);
-    else if (error.code === 'NO_AUTH' || error.code === 'BAD_ARGUMENTS') {
-      this.#copy.missing(path);
-      this.#host.unreadable(error);
-    } else if (error.code === 'MARSHALLING_ERROR') {
+  #refused(path: string, error: unknown): void {
+    if (!hasCode(error, 'NO_NODE', 'NO_AUTH', 'BAD_ARGUMENTS')) {
       // Omitting the znode would mean requesting the same oversized reply after each change below it.
-      this.#host.unreadable(error);
-      this.#host.failed(error);
-    } else {
-      // The session is disconnected, has too many calls in flight, or has ended.
-      await sleep(this.#options.clock, RETRY_PAUSE);
-      pending.again = pending.lists || pending.again === true;
+      if (hasCode(error, 'MARSHALLING_ERROR')) this.#host.unreadable(error as ZabError);
+      throw error;
     }
+    this.#copy.missing(path);
+    if (!hasCode(error, 'NO_NODE')) this.#host.unreadable(error as ZabError);
   }
 
   #checkComplete(): void {
     if (this.#cut !== null) return;
-    if (this.#waiting.size + this.#pending.size > 0 || this.#session.state !== 'connected') return;
+    if (!this.#outdated.isEmpty || this.#session.state !== 'connected') return;
     this.#setTimer(false);
     this.#host.complete();
   }
@@ -298,19 +235,18 @@ export class SubtreeTracker {
     if (isStrict && this.#readOptions !== undefined) return;
     this.#timer = clock.setTimer(isStrict ? cutDelay : maxDelay, () => {
       this.#setTimer(true);
-      if (this.#session.state !== 'connected' || this.#isScanning) return;
+      if (this.#session.state !== 'connected' || this.#outdated.isScanning) return;
       if (!isStrict) this.#host.delayed();
-      else if (this.#cut === null) this.#readCut().catch((error: unknown) => this.#host.failed(error));
+      else if (this.#cut === null) this.#readCut().catch(this.#failed);
     });
   }
 
   /** Replaces the outstanding reads with a cut. */
   async #readCut(): Promise<void> {
-    const cut = new Cut(this.#session, this.#root, [...this.#waiting.keys(), ...this.#pending.keys()]);
+    const cut = new Cut(this.#session, this.#root, this.#outdated.paths);
     const isWanted = (): boolean => this.#isActive && this.#cut === cut;
     this.#cut = cut;
-    this.#waiting.clear();
-    this.#pending.clear();
+    this.#outdated.clear();
     const state = await cut.find(isWanted).catch(() => undefined);
     if (!isWanted()) return;
     // Only a single read lists the children of a znode that was unreadable until now.
@@ -329,7 +265,6 @@ export class SubtreeTracker {
     this.#cut = null;
     this.#setTimer(true);
     for (const event of state.later()) this.#changed(event);
-    this.#fillWindow();
     this.#checkComplete();
   }
 
@@ -341,12 +276,6 @@ export class SubtreeTracker {
     }
     for (const [path, znode] of znodes)
       if (znode !== null && !this.#copy.has(path) && znode.stat.numChildren > (children.get(path) ?? 0)) return true;
-    return false;
-  }
-
-  get #isScanning(): boolean {
-    for (const lists of this.#waiting.values()) if (lists) return true;
-    for (const { lists } of this.#pending.values()) if (lists) return true;
     return false;
   }
 }

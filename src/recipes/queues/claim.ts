@@ -4,9 +4,11 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { MultiError } from '../../session/results.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { cleanUpInBackground } from '../cleanup.ts';
 import { refused } from '../exactly-once.ts';
 import { childPath, split } from '../own-znode.ts';
-import { isOver, isUnusable, onEnd, retryOnConnectionLoss, sessionEndedError } from '../waits.ts';
+import { hasCode, retried, sentOnce } from '../retry.ts';
+import { isOver, isUnusable, onEnd, sessionEndedError } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
@@ -41,9 +43,10 @@ interface Claimed {
  */
 export async function deleteClaim(session: Session, path: string, token?: Long): Promise<void> {
   try {
-    await retryOnConnectionLoss(session, undefined, async () => {
+    await retried(session, undefined, async () => {
       const [, stat] = await Promise.all([session.sync(path), session.exists(path)]);
-      if (stat?.ephemeralOwner.equals(session.id) && stat.czxid.equals(token ?? stat.czxid)) await session.delete(path);
+      if (stat?.ephemeralOwner.equals(session.id) && stat.czxid.equals(token ?? stat.czxid))
+        await sentOnce(session, undefined, () => session.delete(path));
     });
   } catch (error) {
     if (!isMissing(error) && !isOver(session)) throw error;
@@ -103,7 +106,7 @@ export class Claim {
 
   /** Releases the claim without waiting. */
   abandon(): void {
-    this.giveBack().catch(() => {});
+    cleanUpInBackground(this.context.session, this.giveBack());
   }
 
   /** Counts an attempt before it starts, so that it also counts if the process crashes. */
@@ -228,7 +231,7 @@ export class Claim {
     const { session, parents } = this.context;
     await endGenerations(this.context, signal, this.#generation);
     try {
-      await retryOnConnectionLoss(session, signal, async () => {
+      await retried(session, signal, async () => {
         const stat = await session.exists(this.path, { signal });
         if (!stat?.czxid.equals(this.#czxid)) return this.#lose(this.path, 'deleted');
         const create: MultiOperation = { type: 'create', path: this.#generation };
@@ -236,7 +239,7 @@ export class Claim {
       });
     } catch (error) {
       if (isMissing(error, this.#generation)) await createQueueParent(this.context, parents.marks, signal);
-      else if (!isMissing(error) && !(error instanceof ZabError && error.code === 'NODE_EXISTS')) throw error;
+      else if (!isMissing(error) && !hasCode(error, 'NODE_EXISTS')) throw error;
     }
   }
 

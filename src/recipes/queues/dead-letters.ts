@@ -1,7 +1,7 @@
 import { badArgument, show } from '../../session/arguments.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath } from '../own-znode.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { retried } from '../retry.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { forgetFailure, readFailure, sweepFailures } from './failures.ts';
 import { withLink } from './id-upkeep.ts';
@@ -53,7 +53,7 @@ export async function readDeadLetter(
   try {
     const [failure, { data, stat }, link] = await Promise.all([
       readFailure(context, id, signal),
-      retryOnConnectionLoss(session, signal, () => session.getData(path, { signal })),
+      retried(session, signal, () => session.getData(path, { signal })),
       linkAt(context, path, signal),
     ]);
     return {

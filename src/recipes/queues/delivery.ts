@@ -3,11 +3,12 @@ import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfOperation } from '../../session/copies.ts';
 import { observerOf } from '../activity.ts';
+import { checkedDelay } from '../attempts.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import type { Hold } from '../locks/hold.ts';
-import { checkedDelay } from '../retries.ts';
+import { isTransient, isUnknown } from '../retry.ts';
 import { delayShutdown } from '../shutdown.ts';
 import { checkedWait, clockOf, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
@@ -207,7 +208,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     try {
       await (this.#ending = how());
     } catch (error) {
-      this.#isOver = error instanceof ZabError && (error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS');
+      this.#isOver = isUnknown(error) || isTransient(error);
       if (this.#isOver) this.#claim.abandon();
       throw error;
     } finally {

@@ -1,9 +1,9 @@
 import type { MultiOperation } from '../../api/operations.ts';
+import { messageOf } from '../attempts.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove } from '../own-znode.ts';
 import { parseRecord } from '../records.ts';
-import { messageOf } from '../retries.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { retried } from '../retry.ts';
 import type { QueueContext } from './context.ts';
 import { failuresOf, isMissing, type QueueParents } from './layout.ts';
 
@@ -37,7 +37,7 @@ export async function readFailure(
   signal: AbortSignal,
 ): Promise<Failure | undefined> {
   try {
-    const record = await retryOnConnectionLoss(session, signal, () =>
+    const record = await retried(session, signal, () =>
       session.getData(childPath(failuresOf(parents), name), { signal }),
     );
     const { attempts, error } = Object(parseRecord(record.text())) as Partial<Failure>;
@@ -60,9 +60,7 @@ export function forgetFailure({ session, parents }: QueueContext, name: string):
 export async function sweepFailures({ session, parents }: QueueContext): Promise<void> {
   const directory = failuresOf(parents);
   const paths = [parents.deadLetters, directory, parents.deadLetters];
-  const stats = await retryOnConnectionLoss(session, undefined, () =>
-    Promise.all(paths.map((path) => session.exists(path))),
-  );
+  const stats = await retried(session, undefined, () => Promise.all(paths.map((path) => session.exists(path))));
   const [before, records, after] = stats.map((stat) => stat?.numChildren ?? 0);
   if (records <= Math.max(before, after)) return;
   // Records first: one that is created between the two lists must not look like an orphan.

@@ -6,7 +6,8 @@ import { ZabError } from '../../model/errors.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, split } from '../own-znode.ts';
-import { retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
+import { hasCode, retried } from '../retry.ts';
+import { withWaitOptions } from '../waits.ts';
 import type { QueueContext } from './context.ts';
 import { createQueueParent, notDone } from './generation.ts';
 import { inspectId, isFree, type Link, linkAt, ownLink, read, statOf, taggedElement } from './ids.ts';
@@ -81,8 +82,8 @@ async function apply(
   cleanup: readonly MultiOperation[],
   signal?: AbortSignal,
 ): Promise<void> {
-  await retryOnConnectionLoss(session, signal, () => session.multi(cleanup, { signal })).catch((error: unknown) => {
-    if (!isMissing(error) && !(error instanceof ZabError && error.code === 'BAD_VERSION')) notDone(error);
+  await retried(session, signal, () => session.multi(cleanup, { signal })).catch((error: unknown) => {
+    if (!isMissing(error) && !hasCode(error, 'BAD_VERSION')) notDone(error);
   });
 }
 

@@ -4,7 +4,7 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { unlessMissing } from '../locks/contenders.ts';
 import { childPath } from '../own-znode.ts';
 import { parseRecord } from '../records.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { retried } from '../retry.ts';
 import type { QueueContext } from './context.ts';
 import { notDone } from './generation.ts';
 import { entryOf, idsOf, type QueueParents, tagsOf } from './layout.ts';
@@ -112,7 +112,7 @@ export async function inspectId(
 /** Like {@link inspectId}, but never outdated: a stale read would ignore the put of an id that is free again. */
 export async function findId(context: QueueContext, id: string, signal?: AbortSignal): ReturnType<typeof inspectId> {
   const { session, parents } = context;
-  await retryOnConnectionLoss(session, signal, () => session.sync(parents.marks, { signal }));
+  await retried(session, signal, () => session.sync(parents.marks, { signal }));
   return inspectId(context, id, signal);
 }
 
@@ -128,16 +128,16 @@ async function linkOf(context: QueueContext, id: string, signal?: AbortSignal): 
 
 /** The clock that set the ctime of an index, so that the clocks of producers do not matter. */
 async function leaderTime({ session, parents }: QueueContext, signal?: AbortSignal): Promise<number> {
-  const touch = retryOnConnectionLoss(session, signal, () => session.setData(idsOf(parents), null, { signal }));
+  const touch = retried(session, signal, () => session.setData(idsOf(parents), null, { signal }));
   const stat = await unlessMissing(touch).catch(notDone);
   return stat === undefined ? Number.POSITIVE_INFINITY : Number(stat.mtime);
 }
 
 export const read = ({ session }: QueueContext, path: string, signal?: AbortSignal): Promise<ZnodeData | undefined> =>
-  unlessMissing(retryOnConnectionLoss(session, signal, () => session.getData(path, { signal })));
+  unlessMissing(retried(session, signal, () => session.getData(path, { signal })));
 
 export const statOf = ({ session }: QueueContext, path: string, signal?: AbortSignal): Promise<Link['index'] | null> =>
-  retryOnConnectionLoss(session, signal, () => session.exists(path, { signal }));
+  retried(session, signal, () => session.exists(path, { signal }));
 
 /** Empty for a znode that is missing or corrupt. */
 function fieldsOf(znode: ZnodeData | undefined): Readonly<Record<string, unknown>> {

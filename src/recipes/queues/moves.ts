@@ -1,6 +1,6 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import { childPath, split } from '../own-znode.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { retried } from '../retry.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { createQueueParent } from './generation.ts';
 import { withLink } from './id-upkeep.ts';
@@ -36,7 +36,7 @@ export async function enqueue(
   for (;;) {
     try {
       const [{ data, stat }, found] = await Promise.all([
-        retryOnConnectionLoss(session, signal, () => session.getData(from, { signal })),
+        retried(session, signal, () => session.getData(from, { signal })),
         linkAt(context, from, signal),
       ]);
       const { czxid } = stat;

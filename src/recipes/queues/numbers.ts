@@ -1,6 +1,6 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { childPath } from '../own-znode.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { retried } from '../retry.ts';
 import type { QueueContext } from './context.ts';
 import { notDone } from './generation.ts';
 import { outOfNames } from './layout.ts';
@@ -28,9 +28,7 @@ export async function reserveNumbers(
   const operations: MultiOperation[] = [];
   for (let i = 0; i < count; i++) operations.push({ type: 'create', path }, { type: 'delete', path });
   operations.push({ type: 'setData', path: directory, data: null, version });
-  const results = await retryOnConnectionLoss(session, signal, () => session.multi(operations, { signal })).catch(
-    notDone,
-  );
+  const results = await retried(session, signal, () => session.multi(operations, { signal })).catch(notDone);
   const [{ stat }] = results.filter((result) => result.type === 'setData');
   // `cversion` counts creations and deletions, in 32 bits.
   const end = (stat.cversion + stat.numChildren) >>> 1;

@@ -6,7 +6,8 @@ import { ZabError } from '../../model/errors.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { childPath } from '../own-znode.ts';
-import { connected, retryOnConnectionLoss } from '../waits.ts';
+import { retried } from '../retry.ts';
+import { connected } from '../waits.ts';
 import { type Batch, bytesOf, creates, reserveFor } from './batches.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { createQueueParent } from './generation.ts';
@@ -217,7 +218,7 @@ export class Producer {
     const { limit } = this.#terms;
     for (;;) {
       // An element that moves between the two parents meanwhile is counted twice, or changes the version.
-      const [before, later, now] = await retryOnConnectionLoss(session, signal, () =>
+      const [before, later, now] = await retried(session, signal, () =>
         Promise.all(
           [parents.entries, parents.delayed, parents.entries].map((path) => session.exists(path, { signal })),
         ),

@@ -7,15 +7,16 @@ import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { checkedDelay } from '../attempts.ts';
 import { inSession } from '../in-session.ts';
 import { confirmed } from '../lease.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { checkSession, warnOfIgnored } from '../options.ts';
 import { split } from '../own-znode.ts';
-import { checkedDelay } from '../retries.ts';
+import { retried } from '../retry.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { type Codec, checkedCodec, decoded, encoded, type SchemaCodec } from '../values/codecs.ts';
-import { checkedWait, clockOf, retryOnConnectionLoss, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
 import type { QueueContext } from './context.ts';
@@ -291,7 +292,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   counts(options?: WaitOptions): Promise<QueueCounts> {
     return this.#work(options, async ({ session, parents }, signal) => {
       const paths = [parents.entries, parents.taken, parents.delayed, parents.deadLetters];
-      const stats = await retryOnConnectionLoss(session, signal, () =>
+      const stats = await retried(session, signal, () =>
         Promise.all(paths.map((path) => session.exists(path, { signal }))),
       );
       const [entries, taken, delayed, setAside] = stats.map((stat) => stat?.numChildren ?? 0);

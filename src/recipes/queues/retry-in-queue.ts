@@ -1,8 +1,9 @@
-import { ZabError } from '../../model/errors.ts';
 import { ChangeDetector } from '../change-detector.ts';
+import { cleanUpInBackground } from '../cleanup.ts';
 import type { EntryKind } from '../locks/entries.ts';
 import { Ticket } from '../locks/ticket.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
+import { hasCode } from '../retry.ts';
 import { withWaitOptions } from '../waits.ts';
 import { whenDeleted } from '../watched-state.ts';
 import type { QueueContext } from './context.ts';
@@ -70,7 +71,7 @@ async function waitWithTicket<T>(
       await waited(pause?.(), (own) => changed.next(own));
     }
   } finally {
-    ticket.leave().catch(() => {});
+    cleanUpInBackground(session, ticket.leave());
   }
 }
 
@@ -80,7 +81,7 @@ async function untilLimit(wait: Promise<void>): Promise<boolean> {
     await wait;
     return true;
   } catch (error) {
-    if (error instanceof ZabError && error.code === 'OPERATION_TIMEOUT') return false;
+    if (hasCode(error, 'OPERATION_TIMEOUT')) return false;
     throw error;
   }
 }

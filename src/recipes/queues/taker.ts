@@ -1,7 +1,9 @@
 import type { DataInput } from '../../api/operations.ts';
 import { ZabError } from '../../model/errors.ts';
+import { cleanUpInBackground } from '../cleanup.ts';
 import { childPath } from '../own-znode.ts';
-import { isOver, retryOnConnectionLoss, sessionEndedError } from '../waits.ts';
+import { retried } from '../retry.ts';
+import { isOver, sessionEndedError } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { Claim, deleteClaim } from './claim.ts';
 import { type QueueContext, transactions } from './context.ts';
@@ -28,7 +30,7 @@ export async function claimElement(
     isOurs = true;
     // Read after the claim, because names repeat. The Claim continues with the watches of these reads.
     const [directory, element, claim, found] = await Promise.all([
-      retryOnConnectionLoss(session, undefined, () => session.exists(parents.entries)),
+      retried(session, undefined, () => session.exists(parents.entries)),
       znodeWhen(session, path, () => true),
       znodeWhen(session, claimPath, () => true),
       linkAt(context, path),
@@ -43,7 +45,7 @@ export async function claimElement(
     // Everything claimed in a session that has ended is back in the queue.
     if (isOver(session)) throw sessionEndedError(session);
     if (!(error instanceof ZabError)) throw error;
-    if (isOurs || error.outcome === 'unknown') deleteClaim(session, claimPath).catch(() => {});
+    if (isOurs || error.outcome === 'unknown') cleanUpInBackground(session, deleteClaim(session, claimPath));
     if (error.code !== 'NO_NODE' && error.code !== 'NODE_EXISTS') throw error;
     if (!isMissing(error, claimPath)) return undefined;
     await createQueueParent(context, parents.taken);

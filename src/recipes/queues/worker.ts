@@ -1,10 +1,10 @@
 import { anySignal } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
 import { badArgument, isTooLarge, show } from '../../session/arguments.ts';
+import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries } from '../attempts.ts';
 import { confirmed } from '../lease.ts';
 import { refuseLookalikes } from '../options.ts';
-import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries } from '../retries.ts';
-import { checkedWait, isUnusable } from '../waits.ts';
+import { isEnding, isTransient, isUnknown } from '../retry.ts';
+import { checkedWait } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { awaitClaimCleanup, awaitOutcome, type Delivery, ElementDelivery } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
@@ -138,9 +138,9 @@ export class Worker<T> {
       await this.#attempt(claim, new ElementDelivery(claim, decoded.value, stop));
     } catch (error) {
       if (isTooLarge(error)) return this.#park(claim, error);
-      const isTransient = isInterruption(error, claim);
+      const isFatal = !isInterruption(error, claim);
       claim.abandon();
-      if (!isTransient) throw error;
+      if (isFatal) throw error;
     }
   }
 
@@ -174,8 +174,5 @@ export class Worker<T> {
 
 /** Whether an error means only that this consumer has lost the element or its connection. */
 function isInterruption(error: unknown, { context: { session }, lost }: Claim): boolean {
-  if (!(error instanceof ZabError)) return false;
-  return (
-    error === lost.reason || error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS' || isUnusable(session)
-  );
+  return error === lost.reason || isTransient(error) || isUnknown(error) || isEnding(session, error);
 }

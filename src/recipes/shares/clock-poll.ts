@@ -2,7 +2,6 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { sleep } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
 import type { Stat } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -13,7 +12,7 @@ import { inSession } from '../in-session.ts';
 import { sessionOf } from '../kept-session.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove, uniqueId } from '../own-znode.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { hasCode, retried } from '../retry.ts';
 
 /** A clock within this distance of the agreed time counts as correct, in ms. */
 const TOLERANCE = 1000;
@@ -62,7 +61,7 @@ export class ClockPoll {
   async now(maxAge: number, signal: AbortSignal): Promise<number> {
     const clock = this.#clock;
     const session = await sessionOf(this.#source, signal);
-    const parent = await retryOnConnectionLoss(session, signal, () => session.exists(this.#parent, { signal }));
+    const parent = await retried(session, signal, () => session.exists(this.#parent, { signal }));
     const isValid = ({ at, wall, pzxid }: Agreement): boolean => {
       const age = clock.now() - at;
       return parent?.pzxid.equals(pzxid) === true && age < maxAge && Math.abs(clock.wall() - wall - age) < TOLERANCE;
@@ -125,9 +124,6 @@ function median(votes: readonly number[]): number {
   return all.sort((a, b) => a - b)[all.length >> 1];
 }
 
-const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
-  error instanceof ZabError && codes.includes(error.code);
-
 /** Sets the data of a znode, creating it if it is missing. `data` is called for each attempt. */
 async function write(
   session: Session,
@@ -138,20 +134,18 @@ async function write(
 ): Promise<Stat> {
   for (;;) {
     try {
-      return await retryOnConnectionLoss(session, signal, () => session.setData(path, data(), { signal }));
+      return await retried(session, signal, () => session.setData(path, data(), { signal }));
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error;
     }
-    await retryOnConnectionLoss(session, signal, () => session.createPath(path, data(), { mode, signal })).catch(
-      (error: unknown) => {
-        if (!hasCode(error, 'NODE_EXISTS', 'NO_NODE')) throw error;
-      },
-    );
+    await retried(session, signal, () => session.createPath(path, data(), { mode, signal })).catch((error: unknown) => {
+      if (!hasCode(error, 'NODE_EXISTS', 'NO_NODE')) throw error;
+    });
   }
 }
 
 function read(session: Session, path: string, signal: AbortSignal): Promise<ZnodeData | undefined> {
-  return retryOnConnectionLoss(session, signal, () => session.getData(path, { signal })).catch((error: unknown) => {
+  return retried(session, signal, () => session.getData(path, { signal })).catch((error: unknown) => {
     if (hasCode(error, 'NO_NODE')) return undefined;
     throw error;
   });

@@ -7,8 +7,8 @@ import { Election } from '../locks/election.ts';
 import { childPath } from '../own-znode.ts';
 import { createParent } from '../parents.ts';
 import { recordCodec } from '../records.ts';
+import { retried } from '../retry.ts';
 import { SharedValue } from '../values/shared-value.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
 import { ABANDONED, type History, type OpenRun, parseHistory, withResult } from './runs.ts';
 
 /** The state of a schedule, and the versions at which it was read. */
@@ -46,7 +46,7 @@ export class RunLog {
   async read(signal?: AbortSignal): Promise<LogReading> {
     const session = this.#session;
     const [znode, { value, version }] = await Promise.all([
-      unlessMissing(retryOnConnectionLoss(session, signal, () => session.getData(this.#historyPath, { signal }))),
+      unlessMissing(retried(session, signal, () => session.getData(this.#historyPath, { signal }))),
       this.#last.get({ signal }),
     ]);
     const history = parseHistory(znode?.text() ?? '');
@@ -95,6 +95,6 @@ export class RunLog {
   }
 
   async #sync(signal?: AbortSignal): Promise<void> {
-    await retryOnConnectionLoss(this.#session, signal, () => this.#session.sync(this.#historyPath, { signal }));
+    await retried(this.#session, signal, () => this.#session.sync(this.#historyPath, { signal }));
   }
 }

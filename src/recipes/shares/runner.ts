@@ -1,9 +1,9 @@
 import type { Session } from '../../api/session.ts';
 import { sleep, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
+import { checkedDelay, messageOf, type Retries } from '../attempts.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import type { Term } from '../locks/election.ts';
-import { checkedDelay, messageOf, type Retries } from '../retries.ts';
 import { type AttemptTerms, attemptJob } from './attempt.ts';
 import type { Pacer } from './pacer.ts';
 import { type LogReading, RunLog } from './run-log.ts';

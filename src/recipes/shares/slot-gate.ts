@@ -9,7 +9,8 @@ import { inSession } from '../in-session.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
 import { createParent } from '../parents.ts';
-import { isUnusable, retryOnConnectionLoss } from '../waits.ts';
+import { hasCode, retried } from '../retry.ts';
+import { isUnusable } from '../waits.ts';
 import { whenDeleted } from '../watched-state.ts';
 import { Division, type Participant } from './division.ts';
 
@@ -93,7 +94,7 @@ async function becomeCandidate(session: Session, parent: string, clock: Clock, s
       const prefix = childPath(parent, `_c_${uniqueId(session, clock.wall())}-${MARK}`);
       return await createOnce(session, prefix, '', { mode: 'ephemeralSequential' }, signal);
     } catch (error) {
-      if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
+      if (!hasCode(error, 'NO_NODE')) throw error;
     }
   }
 }
@@ -104,7 +105,7 @@ async function reachFront(session: Session, own: OwnZnode, signal: AbortSignal):
   for (const name of await namesIn(session, parent, signal)) {
     if (!SINGLE.test(name)) continue;
     const path = childPath(parent, name);
-    const stat = await retryOnConnectionLoss(session, signal, () => session.exists(path, { signal }));
+    const stat = await retried(session, signal, () => session.exists(path, { signal }));
     if (stat !== null && compareZxid(stat.czxid, own.czxid) < 0) await whenDeleted(session, path, signal);
   }
 }
@@ -122,12 +123,12 @@ async function deleteLocks(session: Session, parent: string, signal: AbortSignal
 async function deleteLock(session: Session, lock: string, signal: AbortSignal): Promise<void> {
   for (;;) {
     try {
-      return await retryOnConnectionLoss(session, signal, () => session.delete(lock, { signal }));
+      return await retried(session, signal, () => session.delete(lock, { signal }));
     } catch (error) {
       if (!(error instanceof ZabError) || (error.code !== 'NO_NODE' && error.code !== 'NOT_EMPTY')) throw error;
       if (error.code === 'NO_NODE') return;
     }
-    await retryOnConnectionLoss(session, signal, () => session.sync(lock, { signal }));
+    await retried(session, signal, () => session.sync(lock, { signal }));
     const names = await namesIn(session, lock, signal);
     const holder = names.find((name) => SINGLE.test(name));
     if (holder !== undefined) await whenDeleted(session, childPath(lock, holder), signal);

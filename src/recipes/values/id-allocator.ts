@@ -8,9 +8,9 @@ import { badArgument, show } from '../../session/arguments.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
+import { unlessUnknown } from '../retry.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
-import { unlessUnknown } from './unknown-outcome.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
 
 /** Options of {@link IdAllocator}. */

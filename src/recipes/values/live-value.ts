@@ -2,10 +2,11 @@ import type { EventEmitter } from 'eventemitter3';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
+import type { ZabError } from '../../model/errors.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { ChangeDetector } from '../change-detector.ts';
 import { inSession } from '../in-session.ts';
+import { hasCode } from '../retry.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
 
 /** Events of a {@link LiveValue}. */
@@ -124,10 +125,9 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
       if (before === undefined) this.#begun();
       else if (!before.zxid.equals(now.zxid)) this.emit('change', now);
     } catch (error) {
-      const isUnreadable = error instanceof ZabError && error.code === 'MARSHALLING_ERROR';
-      if (this.#current === undefined || !isUnreadable) throw error;
+      if (this.#current === undefined || !hasCode(error, 'MARSHALLING_ERROR')) throw error;
       this.#session = session;
-      this.emit('unreadable', error);
+      this.emit('unreadable', error as ZabError);
     }
   }
 }

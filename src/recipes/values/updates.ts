@@ -6,6 +6,7 @@ import type { Clock } from '../../seams/clock.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
+import { isUnknown } from '../retry.ts';
 import { withWaitOptions } from '../waits.ts';
 import type { Stored } from './codecs.ts';
 import { PendingUpdate, type UpdateResult, type Updater } from './pending-update.ts';
@@ -115,9 +116,8 @@ class Updates {
       } catch (error) {
         // All calls of this round were aborted. Those now waiting arrived later.
         if (signal.aborted) continue;
-        const isUnknown = error instanceof ZabError && error.outcome === 'unknown';
         // Updates that were not part of a lost transaction go into the next one.
-        for (const change of [...this.#waiting]) if (change.isSent || !isUnknown) change.reject(error);
+        for (const change of [...this.#waiting]) if (change.isSent || !isUnknown(error)) change.reject(error);
       }
     }
     running.get(this.#source)?.delete(this.#path);

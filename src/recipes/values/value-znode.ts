@@ -1,13 +1,12 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
 import { ZXID_NONE } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { type Octets, octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
 import { ExactlyOnce } from '../exactly-once.ts';
 import { createParent } from '../parents.ts';
-import { retryOnConnectionLoss } from '../waits.ts';
+import { hasCode, retried } from '../retry.ts';
 import {
   bytesOf,
   type Codec,
@@ -54,10 +53,10 @@ export const octetsOf = (data: Uint8Array | string): Octets =>
 /** Reads a znode from the session's server. */
 export async function snapshotOf(session: Session, path: string, signal?: AbortSignal): Promise<Snapshot> {
   try {
-    const { data, stat } = await retryOnConnectionLoss(session, signal, () => session.getData(path, { signal }));
+    const { data, stat } = await retried(session, signal, () => session.getData(path, { signal }));
     return { data, version: stat.version, zxid: stat.mzxid, czxid: stat.czxid, pzxid: stat.pzxid };
   } catch (error) {
-    if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
+    if (!hasCode(error, 'NO_NODE')) throw error;
     return { data: null, version: MISSING, zxid: ZXID_NONE, czxid: ZXID_NONE, pzxid: ZXID_NONE };
   }
 }
@@ -138,7 +137,7 @@ export class ValueZnode<T, Input = T> {
       await once.multi([{ type: 'setData', path: this.path, data, version: expected }], signal, snapshot);
       return true;
     } catch (error) {
-      if (error instanceof ZabError && error.code === 'BAD_VERSION') return false;
+      if (hasCode(error, 'BAD_VERSION')) return false;
       throw error;
     }
   }
@@ -150,7 +149,7 @@ export class ValueZnode<T, Input = T> {
   async create(session: Session, signal?: AbortSignal): Promise<Snapshot | undefined> {
     await createParent(session, this.path, signal, this.#initialData).catch((error: unknown) => {
       // A parent was deleted concurrently. The write's marker recreates it.
-      if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
+      if (!hasCode(error, 'NO_NODE')) throw error;
     });
     const found = await snapshotOf(session, this.path, signal);
     return found.version <= 0 && this.#isInitial(found.data) ? found : undefined;

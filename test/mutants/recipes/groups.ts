@@ -48,8 +48,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a member that has left stays in the list',
     rule: 'group',
     file: view,
-    find: '    this.#reads.delete(name);\n    this.#waiting.delete(name);\n',
-    replace: '    this.#waiting.delete(name);\n',
+    find: '    this.#outdated.delete(name);\n',
+    replace: '',
     seeds: 50,
   },
   {
@@ -66,8 +66,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a member that has left during a loss of the connection stays in the list',
     rule: 'group',
     file: view,
-    find: '[...(answer?.children ?? []), ...this.#reader.known()]',
-    replace: '[...(answer?.children ?? [])]',
+    find: '[...names, ...this.#reader.known()]',
+    replace: '[...names]',
     seeds: 40,
   },
   {

@@ -11,7 +11,6 @@ const presence = 'src/recipes/presence.ts';
 const multiLock = 'src/recipes/locks/multi-lock.ts';
 const layouts = 'src/recipes/locks/layouts.ts';
 const own = 'src/recipes/own-znode.ts';
-const waits = 'src/recipes/waits.ts';
 const kept = 'src/recipes/kept-session.ts';
 
 /** Faults in the wait queue of a lock and in its ownership. */
@@ -30,8 +29,8 @@ const inLocks: readonly LockMutant[] = [
     why: 'earlier waiters may still be ahead of its successor',
     rule: 'lock',
     file: line,
-    find: '      this.leave().catch(() => {});\n',
-    replace: '      this.pass().catch(() => {});\n',
+    find: 'cleanUpInBackground(this.#session, this.leave());',
+    replace: 'this.pass().catch(() => {});',
     seeds: 10,
   },
   {
@@ -39,7 +38,7 @@ const inLocks: readonly LockMutant[] = [
     why: 'all later waiters would block until its session ends',
     rule: 'lock',
     file: line,
-    find: '      this.leave().catch(() => {});\n',
+    find: 'cleanUpInBackground(this.#session, this.leave());',
     replace: '',
     seeds: 10,
   },
@@ -75,8 +74,8 @@ const inLocks: readonly LockMutant[] = [
     why: 'earlier waiters may still be ahead of that task',
     rule: 'lock',
     file: line,
-    find: '      this.leave().catch(() => {});\n',
-    replace: '      this.release().catch(() => {});\n',
+    find: 'cleanUpInBackground(this.#session, this.leave());',
+    replace: 'this.release().catch(() => {});',
     seeds: 10,
   },
   {
@@ -102,7 +101,7 @@ const inLocks: readonly LockMutant[] = [
     why: 'acquisition is all or nothing',
     rule: 'multiLock',
     file: multiLock,
-    find: '      passAll().catch(() => {});\n',
+    find: 'cleanUpInBackground(session, passAll());',
     replace: '',
     seeds: 10,
   },
@@ -141,8 +140,8 @@ const inSemaphores: readonly LockMutant[] = [
     why: 'it would be unavailable until the session ends',
     rule: 'semaphore',
     file: semaphore,
-    find: '      exchanged.then(() => remove(session, path)).catch(() => {});\n',
-    replace: '',
+    find: '() => remove(session, path),',
+    replace: '() => {},',
     seeds: 120,
   },
 ];
@@ -203,8 +202,8 @@ const inCommonGround: readonly LockMutant[] = [
     why: 'the znode exists, and others wait for it until the session ends',
     rule: 'lock',
     file: own,
-    find: '      if (!isLost) continue;\n',
-    replace: '      if (isLost) continue;\n',
+    find: '      if (!isTransient(error)) throw error;\n',
+    replace: '      if (!isTransient(error)) throw error;\n      continue;\n',
     seeds: 70,
   },
   {
@@ -212,17 +211,17 @@ const inCommonGround: readonly LockMutant[] = [
     why: 'a cancelled wait leaves no znode',
     rule: 'lock',
     file: own,
-    find: '        if (isLost) removeLater(session, path, options);\n',
+    find: "if (hasCode(error, 'ABORTED') && isUnknown(error)) removeLater(session, path, options);",
     replace: '',
     seeds: 45,
   },
   {
-    name: 'waits: a connection loss fails the call',
+    name: 'retry: a connection loss fails the call',
     why: 'an idempotent call is retried',
     rule: 'lock',
-    file: waits,
-    find: "      if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;\n",
-    replace: '      throw error;\n',
+    file: 'src/recipes/retry.ts',
+    find: 'if (!isTransient(error) || (!isIdempotent && isUnknown(error))) throw error;',
+    replace: 'if (!isTransient(error) || isUnknown(error)) throw error;',
     seeds: 50,
   },
   {

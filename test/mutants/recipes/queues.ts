@@ -10,8 +10,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     rule: 'lostAnswers',
     file: producer,
     find: 'await transactions(this.#context).multi(operations, signal);',
-    replace:
-      'await retryOnConnectionLoss(this.#context.session, signal, () => this.#context.session.multi(operations, { signal }));',
+    replace: 'await retried(this.#context.session, signal, () => this.#context.session.multi(operations, { signal }));',
     seeds: 10,
   },
   {
@@ -118,7 +117,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a lagging server still has the completed element, so the put is lost',
     rule: 'ids',
     file: 'src/recipes/queues/ids.ts',
-    find: 'await retryOnConnectionLoss(session, signal, () => session.sync(parents.marks, { signal }));',
+    find: 'await retried(session, signal, () => session.sync(parents.marks, { signal }));',
     replace: '',
     seeds: 30,
   },

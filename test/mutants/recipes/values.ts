@@ -16,8 +16,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'an addition that the leader never got is acknowledged',
     rule: 'counter',
     file: 'src/recipes/exactly-once.ts',
-    find: "        if (error.code === 'CONNECTION_LOSS') continue;\n",
-    replace: "        if (isLost) return null;\n        if (error.code === 'CONNECTION_LOSS') continue;\n",
+    find: 'if (isTransient(error)) continue;',
+    replace: 'if (isTransient(error)) return null;',
     seeds: 20,
   },
   {
@@ -34,8 +34,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the change may have been made in the session that has ended',
     rule: 'expiredCounter',
     file: 'src/recipes/in-session.ts',
-    find: ' || isUnknown) throw error;',
-    replace: ') throw error;',
+    find: ' || (!isIdempotent && isUnknown(error))',
+    replace: '',
     seeds: 120,
   },
   {

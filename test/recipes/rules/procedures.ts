@@ -1,6 +1,6 @@
 import { type MultiOperation, type Procedure, type ProcedureTree, type Transaction, ZabError } from 'zab-ensemble';
 import type { Simulation } from 'zab-ensemble/testing';
-import { contest, type Rule } from '../contest.ts';
+import { contest, type Rule, UNLIMITED } from '../contest.ts';
 
 const ACCOUNTS = ['a', 'b', 'c', 'd'].map((name) => `/bank/${name}`);
 const START = 100;
@@ -177,5 +177,5 @@ export const transfers: Rule = (options) =>
         }
       };
     },
-    { simulation: { ensemble: { procedures } }, ...options },
+    { simulation: { ensemble: { ...UNLIMITED, procedures } }, ...options },
   );

@@ -1,4 +1,3 @@
-import { exempt } from '../../../src/testing/checks/exemptions.ts';
 import { drawFaults, FAULT_KINDS, type Fault, FLEET_KINDS, STATIC_KINDS } from '../../../src/testing/explore/faults.ts';
 import type { OwnRunOptions } from '../../../src/testing/explore/run.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
@@ -64,13 +63,13 @@ export function fleet(seed: number): OwnRunOptions {
       const plan = { clientsPerServer: 1, largeSize: 5000, oneName: 1, oneServer: 0 };
       const workload = startWorkload(sim, duration, { workload: plan, places: () => sim.servers, calls: 300 });
       const streams = sim.chance.chance(0.3) ? new Streams(sim) : undefined;
-      const shop = isAtLimit && exempt('recipes-at-limit') ? undefined : new Shop(sim, clocksJump);
+      const shop = new Shop(sim, clocksJump);
       const [rounds = []] = await Promise.all([rollout?.run(duration), sim.advance(duration)]);
       control.calm();
       await sim.advance(Math.max(0, ...sim.servers.map((id) => sim.machine(id).pausedUntil - sim.now)));
       await env.fleet.restored();
       return new Map([
-        ...((await shop?.finish()) ?? []),
+        ...(await shop.finish()),
         ...(await finishWorkload(sim, workload, { simulation }, 60_000)),
         ...((await streams?.finish()) ?? []),
         ...rounds,

@@ -3,7 +3,7 @@ import { int, Lock, Queue, Schedule, SharedMap } from 'zab-ensemble/recipes';
 import { type Program, type Simulation, Violation } from 'zab-ensemble/testing';
 
 const TIMEOUT = 10_000;
-const EXPECTED = ['CONNECTION_LOSS', 'SESSION_EXPIRED', 'NODE_STOPPED', 'OPERATION_TIMEOUT', 'OVERLOADED'];
+const EXPECTED = ['CONNECTION_LOSS', 'SESSION_EXPIRED', 'NODE_STOPPED', 'OPERATION_TIMEOUT'];
 /** After the faults, in ms. The sessions of dead processes must expire first. */
 const PATIENCE = 120_000;
 

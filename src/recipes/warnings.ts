@@ -1,0 +1,18 @@
+import { internalsOf } from '../session/internals.ts';
+import { getOrAdd } from '../util/get-or-add.ts';
+import { emitHostWarning } from '../util/host-warning.ts';
+import { LogThrottle } from '../util/log-throttle.ts';
+import { clockOf } from './waits.ts';
+
+const throttles = new WeakMap<object, LogThrottle>();
+
+/**
+ * Reports a problem that no caller or listener has received: to the logger of a session or kept session, or else as a
+ * process warning. Each `kind` is reported at most once a minute.
+ */
+export function warn(source: object, kind: string, text: string): void {
+  if (!getOrAdd(throttles, source, () => new LogThrottle()).admits(kind, clockOf(source).now())) return;
+  const { logger } = internalsOf(source);
+  if (logger === undefined) emitHostWarning(text);
+  else logger('warn', text);
+}
