@@ -10,12 +10,13 @@ import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import { badArgument, show } from '../session/arguments.ts';
 import { Drain, ShutdownError } from '../session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
-import { GuardedEmitter, type ListenerErrors, logListenerErrors, silent } from '../session/listeners.ts';
+import { GuardedEmitter, type ListenerErrors, silent } from '../session/listeners.ts';
 import { detached } from '../util/detached.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { checkedOptions } from './options.ts';
 import { SessionClock } from './session-clock.ts';
 import { isUnusable, onEnd, withWaitOptions } from './waits.ts';
+import { listenerErrorsOf } from './warnings.ts';
 
 /** An attempt that fails after this many ms has waited itself. A longer pause after it would only prolong an outage. */
 const SLOW_ATTEMPT = 1000;
@@ -79,7 +80,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     { backoff = {}, clock = new SessionClock(systemClock()) }: KeepOptions,
     owner?: Owner,
   ) {
-    super(owner?.listenerFailed ?? logListenerErrors(silent));
+    super((error, listener) => listenerErrorsOf(owner ?? this.current)(error, listener));
     const { min = 50, max = Math.max(5000, min) } = backoff;
     if (!(min > 0 && max >= min))
       throw new ZabError('BAD_OPTIONS', 'option backoff: min must be greater than 0 and at most max');

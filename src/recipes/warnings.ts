@@ -1,4 +1,5 @@
 import { internalsOf } from '../session/internals.ts';
+import { type ListenerErrors, logListenerErrors, silent } from '../session/listeners.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
@@ -16,3 +17,7 @@ export function warn(source: object, kind: string, text: string): void {
   if (logger === undefined) emitHostWarning(text);
   else logger('warn', text);
 }
+
+/** Takes the errors of a recipe's listeners that have no handler of their own: the session or node does. */
+export const listenerErrorsOf = (source: object | undefined): ListenerErrors =>
+  (source as { readonly listenerFailed?: ListenerErrors } | undefined)?.listenerFailed ?? logListenerErrors(silent);

@@ -4,6 +4,7 @@ import type { Session, SessionOptions } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
+import { badArgument, show } from '../session/arguments.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { asError } from '../util/assert.ts';
 import { awaitable } from './awaitable.ts';
@@ -342,6 +343,7 @@ export class Simulation implements Disposable {
 
   /** Advances simulated time. */
   advance(ms: number): Promise<void> {
+    if (typeof ms !== 'number' || Number.isNaN(ms)) throw badArgument(`advance takes a number of ms, not ${show(ms)}`);
     return this.kernel.sleep(ms);
   }
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { json, Lock, Schedule, SharedMap } from 'zab-ensemble/recipes';
+import { json, keepSession, Lock, Queue, Schedule, SharedMap } from 'zab-ensemble/recipes';
 import { Chance, createSimulation, type ExploreOptions, explore, type Scenario, Violation } from 'zab-ensemble/testing';
 import { drawFleetFaults, fleetDuration } from '../../src/testing/fleet/default-faults.ts';
 
@@ -124,4 +124,21 @@ test.for([
   const long = faults.filter(({ at, ms }) => ms > timeout && ms < 3 * timeout && at + ms < fleetDuration(sim));
   expect(long.map(({ kind }) => kind.replace('isolate', 'partition')).sort()).toEqual(['partition', 'pause']);
   expect(faults.map(({ kind }) => kind)).toContain('deploy');
+});
+
+test.each([
+  ['node.session', (node) => node.session],
+  ['a kept session', (node) => keepSession((signal) => node.openSession({ signal }))],
+])("an assertion that a queue's listener rethrows fails the run and names its job, on %s", async (_, sourceOf) => {
+  const { error, printed } = await failureOf(async (sim) => {
+    sim.spawn(1, async ({ node, sleep }) => {
+      const queue = new Queue(sourceOf(node), '/orders', { codec: json() });
+      queue.on('failed', (thrown) => Promise.reject(thrown));
+      await queue.putAll(Array.from({ length: 30 }, (_, i) => ({ id: `o${i}` })));
+      await queue.work(({ value }) => (value.id === 'o29' ? Promise.reject(new Error('o7 is unpaid')) : sleep(10)));
+    });
+    await sim.advance(5000);
+  });
+  expect(error.message).toContain('o7 is unpaid');
+  expect(printed).toContain('starts job {"id":"o7"} of /orders');
 });

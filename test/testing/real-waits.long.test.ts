@@ -165,3 +165,21 @@ describe('an exploration that would test nothing', () => {
     ]);
   });
 });
+
+describe('the real process', () => {
+  test('is not ended by a program', async () => {
+    const sim = start(({ sleep }) => sleep(100).then(() => process.exit()));
+    await expect(sim.advance(1000)).rejects.toMatchObject({ rule: 'RealIo', message: expect.stringContaining('exit') });
+  });
+
+  test('gets no signal handler from a program', async () => {
+    const before = process.listenerCount('SIGTERM');
+    await start(() => void process.once('SIGTERM', () => {})).advance(1000);
+    expect(process.listenerCount('SIGTERM')).toBe(before);
+    expect(warnings).toEqual([expect.stringContaining('handles a signal')]);
+  });
+});
+
+test('advance refuses what would stop the clock for good', () => {
+  expect(() => start(() => {}).advance({ duration: 1 })).toThrow('advance takes a number of ms');
+});

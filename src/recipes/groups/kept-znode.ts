@@ -5,12 +5,13 @@ import { Waiters } from '../../async/waiters.ts';
 import { anySignal } from '../../async/waits.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { GuardedEmitter } from '../../session/listeners.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { confirmed, onDoubt } from '../lease.ts';
 import { checkSession } from '../options.ts';
 import { retried } from '../retry.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { listenerErrorsOf } from '../warnings.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { inEachSession } from './each-session.ts';
 import { isOwnedBy, PathClaim } from './path-claim.ts';
@@ -32,8 +33,8 @@ export interface RegistrationEvents {
   /** The ensemble rejected the znode. It is retried every second. */
   failed: [error: unknown];
   /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
-   * the console.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
+   * `listenerError` of the session.
    */
   listenerError: [error: unknown, listener: string];
 }
@@ -74,7 +75,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     clock: Clock = clockOf(source),
     place?: { readonly path: string; readonly hasContainers?: boolean },
   ) {
-    super(logListenerErrors(silent));
+    super(listenerErrorsOf(source));
     checkSession(source);
     this.#clock = clock;
     this.#source = source;

@@ -5,11 +5,12 @@ import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath } from '../../session/arguments.ts';
-import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { GuardedEmitter } from '../../session/listeners.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { checkSession } from '../options.ts';
 import { childPath } from '../own-znode.ts';
 import { clockOf, onState, withWaitOptions } from '../waits.ts';
+import { listenerErrorsOf } from '../warnings.ts';
 import { ChildrenView } from './children-view.ts';
 import { inEachSession, isTooLong } from './each-session.ts';
 import { SortedEntries } from './sorted-entries.ts';
@@ -25,8 +26,8 @@ export interface LiveListEvents<Item> {
    */
   failed: [error: unknown];
   /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
-   * the console.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
+   * `listenerError` of the session.
    */
   listenerError: [error: unknown, listener: string];
 }
@@ -55,7 +56,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
   #isPublishing = false;
 
   protected constructor(source: Session | KeptSession, parent: string, clock: Clock = clockOf(source)) {
-    super(logListenerErrors(silent));
+    super(listenerErrorsOf(source));
     checkSession(source);
     this.folder = checkedPath(parent);
     this.clock = clock;

@@ -5,7 +5,7 @@ import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
-import { GuardedEmitter, type ListenerErrors, logListenerErrors, silent } from '../../session/listeners.ts';
+import { GuardedEmitter } from '../../session/listeners.ts';
 import { inSession } from '../in-session.ts';
 import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
@@ -13,6 +13,7 @@ import { NodeMirror } from '../mirror/node-mirror.ts';
 import { checkedOptions, warnOfIgnored } from '../options.ts';
 import { type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
 import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { listenerErrorsOf } from '../warnings.ts';
 import { Backlog } from './backlog.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { readable } from './immutable.ts';
@@ -79,7 +80,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   readonly #closing = new AbortController();
 
   private constructor(from: EnsembleNode | Session | KeptSession, path: string, options: SharedMapOptions<T, Input>) {
-    super((from as { readonly listenerFailed?: ListenerErrors }).listenerFailed ?? logListenerErrors(silent));
+    super(listenerErrorsOf(from));
     this.path = checkedPath(path) || '/';
     const codec = definiteCodec(options.codec);
     const isNode = 'tree' in from;

@@ -34,7 +34,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   #isPolling = false;
 
   constructor(source: Session | KeptSession, path: string, options: TrackerOptions) {
-    super(path);
+    super(source, path);
     this.#copy = new TreeCopy(this.path);
     this.tree = new LocalTree(this.#copy, options.clock);
     this.#source = source;

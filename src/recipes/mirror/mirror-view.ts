@@ -5,8 +5,9 @@ import type { TreeReader } from '../../api/tree.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { LongInput } from '../../model/zxid.ts';
 import { checkedPath } from '../../session/arguments.ts';
-import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { GuardedEmitter } from '../../session/listeners.ts';
 import { childPath } from '../own-znode.ts';
+import { listenerErrorsOf } from '../warnings.ts';
 import type { MirrorChange } from './tree-copy.ts';
 
 /**
@@ -29,8 +30,8 @@ export interface MirrorEvents {
    */
   unreadable: [error: ZabError];
   /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
-   * the console.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
+   * `listenerError` of the session.
    */
   listenerError: [error: unknown, listener: string];
 }
@@ -62,8 +63,8 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   protected abstract readonly tree: TreeReader;
   readonly #prefix: string;
 
-  constructor(path: string) {
-    super(logListenerErrors(silent));
+  constructor(source: object, path: string) {
+    super(listenerErrorsOf(source));
     this.path = checkedPath(path) || '/';
     this.#prefix = childPath(this.path, '');
   }

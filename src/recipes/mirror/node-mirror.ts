@@ -15,7 +15,7 @@ export class NodeMirror extends MirrorView {
   #isClosed = false;
 
   constructor(node: EnsembleNode, path: string, clock: Clock) {
-    super(path);
+    super(node, path);
     this.tree = node.tree;
     this.#node = node;
     this.#clock = clock;

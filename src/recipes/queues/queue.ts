@@ -6,7 +6,7 @@ import type { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
-import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { GuardedEmitter } from '../../session/listeners.ts';
 import { checkedDelay } from '../attempts.ts';
 import { inSession } from '../in-session.ts';
 import { confirmed } from '../lease.ts';
@@ -17,6 +17,7 @@ import { retried } from '../retry.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { type Codec, checkedCodec, decoded, encoded, type SchemaCodec } from '../values/codecs.ts';
 import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { listenerErrorsOf } from '../warnings.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
 import type { QueueContext } from './context.ts';
@@ -86,8 +87,8 @@ export interface QueueEvents {
     letter: { readonly id: string; readonly callerId?: string; readonly attempts: number; readonly error: string },
   ];
   /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
-   * the console.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
+   * `listenerError` of the session.
    */
   listenerError: [error: unknown, listener: string];
 }
@@ -137,7 +138,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   /** With any other codec, which has one type. */
   constructor(source: Session | KeptSession, path: string, options: QueueOptions<T>);
   constructor(source: Session | KeptSession, path: string, options: QueueOptions<T, Input>) {
-    super(logListenerErrors(silent));
+    super(listenerErrorsOf(source));
     const { codec, limit = Number.POSITIVE_INFINITY, label = '', clock = clockOf(source) } = options ?? {};
     checkSession(source);
     warnOfIgnored('Queue', options, ['keepId'], 'pass it to put');

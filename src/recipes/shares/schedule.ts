@@ -3,7 +3,7 @@ import type { Session } from '../../api/session.ts';
 import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
-import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { GuardedEmitter } from '../../session/listeners.ts';
 import { ATTEMPTS_LOOKALIKES, checkedRetries } from '../attempts.ts';
 import { inSession } from '../in-session.ts';
 import { sessionOf } from '../kept-session.ts';
@@ -12,6 +12,7 @@ import { checkedOptions, refuseLookalikes, warnOfIgnored } from '../options.ts';
 import { childPath } from '../own-znode.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
 import { checkedWait, clockOf, withWaitOptions } from '../waits.ts';
+import { listenerErrorsOf } from '../warnings.ts';
 import type { Occurrence } from './attempt.ts';
 import { ClockPoll } from './clock-poll.ts';
 import { nextDue, Pacer } from './pacer.ts';
@@ -74,8 +75,8 @@ export interface ScheduleEvents {
   /** This process has recorded that the job was not started for the times from `due` to `lastDue`. */
   missed: [run: ScheduledRun];
   /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
-   * the console.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
+   * `listenerError` of the session.
    */
   listenerError: [error: unknown, listener: string];
 }
@@ -92,7 +93,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   readonly #terms: Omit<RunnerHost, 'job' | 'stop'>;
 
   constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
-    super(logListenerErrors(silent));
+    super(listenerErrorsOf(source));
     const checked = checkedOptions(options, path);
     const { label, keep = 20, timeout = Number.POSITIVE_INFINITY, clock = clockOf(source) } = checked;
     if ('cron' in checked) refuseLookalikes(checked, { timezone: 'timeZone', tz: 'timeZone' }, path);

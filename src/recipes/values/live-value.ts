@@ -3,10 +3,11 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { until } from '../../async/waits.ts';
 import type { ZabError } from '../../model/errors.ts';
-import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
+import { GuardedEmitter } from '../../session/listeners.ts';
 import { ChangeDetector } from '../change-detector.ts';
 import { inSession } from '../in-session.ts';
 import { hasCode } from '../retry.ts';
+import { listenerErrorsOf } from '../warnings.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
 
 /** Events of a {@link LiveValue}. */
@@ -18,8 +19,8 @@ export interface LiveValueEvents<T> {
   /** Updates have stopped, because the session has ended and no other will follow. */
   end: [error: unknown];
   /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
-   * the console.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
+   * `listenerError` of the session.
    */
   listenerError: [error: unknown, listener: string];
 }
@@ -67,7 +68,7 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
   #current: Versioned<T> | undefined;
 
   constructor(source: Session | KeptSession, znode: Readable<T>, begun: () => void, failed: (error: unknown) => void) {
-    super(logListenerErrors(silent));
+    super(listenerErrorsOf(source));
     this.#znode = znode;
     this.#begun = begun;
     this.#failed = failed;

@@ -21,15 +21,15 @@ const LINES = 13;
  * cause can be a whole session timeout earlier.
  */
 export function excerpt(entries: readonly Entry[], message: string): string[] {
-  const words = wordsOf(message);
-  const named = entries.filter(({ subject = '' }) => /\w/.test(subject) && words.includes(wordsOf(subject)));
+  const named = namedIn(message, entries);
   const last = (count: number, kind: Entry['kind']): Entry[] =>
     entries.filter((entry) => entry.kind === kind).slice(-count);
   const byImportance = [
     entries.slice(-2),
     named.slice(-3),
     last(2, 'fault'),
-    last(1, 'takeover'),
+    // A paused process loses all its holds at once, and any of them can matter.
+    last(2, 'takeover'),
     last(1, 'repeat'),
     last(2, 'note'),
     entries.slice(-LINES),
@@ -38,6 +38,18 @@ export function excerpt(entries: readonly Entry[], message: string): string[] {
     .slice(0, LINES)
     .sort((a, b) => a.seq - b.seq)
     .map(formatLine);
+}
+
+/** The entries whose subject the message contains, or identifies by a word such as the id of a job. */
+function namedIn(message: string, entries: readonly Entry[]): Entry[] {
+  const words = wordsOf(message);
+  const subjects = [...new Set(entries.flatMap(({ subject = '' }) => (/\w/.test(subject) ? subject : [])))];
+  const named = new Set(subjects.filter((subject) => words.includes(wordsOf(subject))));
+  for (const word of new Set(words.match(/ \S*[a-z]\S*(?= )/gi))) {
+    const matches = subjects.filter((subject) => wordsOf(subject).includes(`${word} `));
+    if (matches.length === 1) named.add(matches[0]);
+  }
+  return entries.filter(({ subject = '' }) => named.has(subject));
 }
 
 const wordsOf = (text: string): string => ` ${text.match(/[\w/-]+/g)?.join(' ')} `;

@@ -95,6 +95,14 @@ export class Scope {
     kernel.fail(new Error(`${whoIs(id)}: ${what}`, { cause }));
   }
 
+  reportExit(site: string): void {
+    this.#fail('RealIo', 'calls process.exit(), which would end the test. Keep that in the entry point.', site);
+  }
+
+  reportSignalHandler(site: string): void {
+    warnOnce('a simulated process handles a signal, which it never gets: a deployment calls node.shutdown().', site);
+  }
+
   reportIo(name: string, site: string): void {
     const why = 'which does not follow simulated time. Use a fake or a synchronous call, or do it before the run.';
     if (this.kind === 'scenario') warnOnce(`a scenario starts real I/O (${name}), ${why}`, site);

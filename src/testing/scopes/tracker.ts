@@ -1,3 +1,4 @@
+import { ZabError } from '../../model/errors.ts';
 import { simulatedHost } from '../../seams/system-clock.ts';
 import { keptStorages } from '../../util/detached.ts';
 import { afterTurn } from '../../util/host-timers.ts';
@@ -60,6 +61,9 @@ export class Tracker {
     this.#patches.intercept(Error, 'prepareStackTrace', outside);
     this.#patches.intercept(this.#builtins.net.Socket.prototype, 'write', this.#writeToSocket);
     this.#patches.intercept(this.#builtins.mainProcess, 'emit', this.#emitOnProcess);
+    this.#patches.intercept(this.#builtins.process, 'exit', this.#exit);
+    for (const name of ['on', 'once', 'addListener'])
+      this.#patches.intercept(this.#builtins.process, name, this.#listen);
     for (const name of ['setTimeout', 'setInterval']) this.#patches.intercept(globalThis, name, this.#setTimer);
     if (!simulatesGlobals) return;
     this.#hasPatchedGlobals = true;
@@ -158,6 +162,23 @@ export class Tracker {
     if (scope === undefined || scope.kind === 'scenario') return emit();
     this.run(undefined, () => scope.reportRejection(reason));
     return true;
+  };
+
+  /** It would end the test's process, possibly with the status of a success. */
+  readonly #exit = (exit: () => unknown): unknown => {
+    const scope = this.#current();
+    if (scope === undefined || scope.kind === 'scenario') return exit();
+    const site = callSite(this.#exit);
+    this.run(undefined, () => scope.reportExit(site));
+    throw new ZabError('NODE_STOPPED', 'NODE_STOPPED: the program has called process.exit()');
+  };
+
+  readonly #listen = (listen: () => unknown, [event]: unknown[], emitter: unknown): unknown => {
+    const scope = this.#current();
+    if (scope === undefined || scope.kind === 'scenario' || !String(event).startsWith('SIG')) return listen();
+    const site = callSite(this.#listen);
+    this.run(undefined, () => scope.reportSignalHandler(site));
+    return emitter;
   };
 
   /** A write to a connection that was opened outside the scope, such as a database pool's, creates no resource. */
