@@ -19,7 +19,7 @@ import { Call, CallKind, type CallKindCode, nextCxid, overloaded } from '../sess
 import { logListenerErrors } from '../session/listeners.ts';
 import { clientAddresses, membersIn } from '../session/members.ts';
 import { WatchOwner } from '../session/watch-owner.ts';
-import { CONFIG_PATH, outer } from '../tree/paths.ts';
+import { CONFIG_PATH, EMBARGO_PATH, outer } from '../tree/paths.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { decodeWatcherEvent, type ReplyHeader, readChildrenAndStat, readStat } from '../wire/client-replies.ts';
 import { Xid } from '../wire/client-requests.ts';
@@ -60,6 +60,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   /** Called once, when the session is open or has failed to open. */
   #opened: ((error: ZabError | null) => void) | null;
   #connection: ServerConnection | null = null;
+  #freeOfEmbargo: ServerConnection | null = null;
   #lastXid: number;
   /** Set at the start of `#finish`, before the state changes. */
   #hasEnded = false;
@@ -262,6 +263,17 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   protected readConfigZnode(options: CallOptions | undefined): Promise<ZnodeData> {
     const request = (): ClientRequest => ({ op: Op.getData, path: CONFIG_PATH, watch: false });
     return this.#read('getConfig', CONFIG_PATH, options, request, replies.data);
+  }
+
+  /** An embargo begins only while no server has a leader, so one read per connection rules it out. */
+  protected isEmbargoed(): boolean | Promise<boolean> {
+    const connection = this.#connection;
+    if (connection !== null && connection === this.#freeOfEmbargo) return false;
+    const request = (): ClientRequest => ({ op: Op.exists, path: EMBARGO_PATH, watch: false });
+    return this.#read<Stat | null>('exists', EMBARGO_PATH, undefined, request, readStat).then((stat) => {
+      if (stat === null) this.#freeOfEmbargo = connection;
+      return stat !== null;
+    });
   }
 
   #serverPath(path: string): string {

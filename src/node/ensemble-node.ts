@@ -247,6 +247,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.portsChanged();
   };
 
+  /** For a test tool that knows that the node will stay without a quorum: its holds need not wait for their leases. */
+  withdrawLeases(): void {
+    for (const session of this.#sessions.all) session.lease.withdraw();
+  }
+
   // ---- lifecycle ----
 
   /** Whether a stop or a shutdown has begun. */
@@ -576,6 +581,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
         if (!this.#life.hasEnded)
           this.#opening.finish(this.#port, this.#listening, (error) => this.#fail(error), proceed);
       },
+      paused: (ms) => this.#sessions.replicaPaused(ms),
       identified: (ensembleId) => {
         this.#ensembleId = ensembleId;
       },

@@ -5,7 +5,7 @@ import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../session/internals.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { retried } from './retry.ts';
-import { clockOf, connected, isUnusable, onState, sessionEndedError } from './waits.ts';
+import { clockOf, connected, isUnusable, onState, pause, sessionEndedError } from './waits.ts';
 
 /*
  * The client's side of the argument in docs/internals/protocol/sessions.md#holds. The constants are fractions of the
@@ -20,8 +20,10 @@ const RENEW_AFTER = 1 / 6;
 const FRESH = 1 / 4;
 /** A timer this late indicates that the process was paused or its event loop was blocked. */
 const PAUSE = 1 / 12;
-/** The time allowed for a renewal after such a pause. Another thread might have kept the session alive. */
-const GRACE = 1 / 6;
+/** The time allowed for a renewal after such a pause. */
+export const GRACE = 1 / 6;
+/** How often a hold that waits for the end of an embargo looks, in ms. */
+const EMBARGO_POLL = 100;
 
 const timeoutOf = (session: Session): number => internalsOf(session).assuredTimeout?.() ?? session.timeout;
 
@@ -33,14 +35,18 @@ class Lease {
   /** The send time of the latest request that the leader answered. */
   #confirmedAt = Number.NEGATIVE_INFINITY;
   #graceUntil = Number.NEGATIVE_INFINITY;
-  /** Whether a grace period was granted since the last reply. */
+  /** The length of the pause for which a grace period was granted. */
+  #pausedFor = 0;
+  /** Whether one was granted since the last reply. */
   #hadGrace = false;
   #renewal: Promise<void> | null = null;
   #timer: TimerHandle | null = null;
+  #due = Number.POSITIVE_INFINITY;
 
   constructor(session: Session) {
     this.#session = session;
     this.#clock = clockOf(session);
+    onState(session, () => this.#timer !== null && this.#check());
   }
 
   /** As a fraction of the timeout. */
@@ -72,26 +78,39 @@ class Lease {
     this.#users.add(lapsed);
     if (this.#timer === null) this.#check();
     return () => {
-      if (!this.#users.delete(lapsed) || this.#users.size > 0 || this.#timer === null) return;
-      this.#clock.clearTimer(this.#timer);
-      this.#timer = null;
+      if (this.#users.delete(lapsed) && this.#users.size === 0) this.#clearTimer();
     };
   }
 
-  #check(due = Number.POSITIVE_INFINITY): void {
+  #clearTimer(): void {
+    if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
+    this.#timer = null;
+    this.#due = Number.POSITIVE_INFINITY;
+  }
+
+  #check(): void {
     const timeout = timeoutOf(this.#session);
     const now = this.#clock.now();
-    this.#timer = null;
-    if (now - due > PAUSE * timeout && !this.#hadGrace) {
+    if (now - this.#due > PAUSE * timeout && !this.#hadGrace) {
       this.#hadGrace = true;
+      this.#pausedFor = now - this.#due;
       this.#graceUntil = now + GRACE * timeout;
     }
-    const end = Math.max(this.#confirmedAt + DURATION * timeout, this.#graceUntil);
+    this.#clearTimer();
+    const end = Math.max(this.#confirmedAt + DURATION * timeout, Math.min(this.#graceUntil, this.#graceLimit));
     if (now >= end) return this.#lapse(now - this.#confirmedAt);
     const renewAt = this.#confirmedAt + RENEW_AFTER * timeout;
     if (now >= renewAt) this.renew().catch(() => {});
-    const next = Math.min(now < renewAt ? renewAt : now + PAUSE * timeout, end);
-    this.#timer = this.#clock.setTimer(next - now, () => this.#check(next));
+    this.#due = Math.min(now < renewAt ? renewAt : now + PAUSE * timeout, end);
+    this.#timer = this.#clock.setTimer(this.#due - now, () => this.#check());
+  }
+
+  /** Until when the session is probably alive after a pause. Only a replica thread keeps it beyond its timeout. */
+  get #graceLimit(): number {
+    const session = this.#session;
+    if (session.state !== 'connected') return Number.NEGATIVE_INFINITY;
+    const wasKept = internalsOf(session).lease?.wasKept(this.#confirmedAt, this.#pausedFor);
+    return wasKept ? Number.POSITIVE_INFINITY : this.#confirmedAt + timeoutOf(session);
   }
 
   #lapse(silence: number): void {
@@ -111,10 +130,20 @@ export function confirming<T>(session: Session, write: Promise<T>): Promise<T> {
   return write;
 }
 
-/**
- * Resolves when the session is connected and the leader has recently confirmed it, which every hold requires before it
- * starts. Rejects like `connected`.
- */
+/** Resolves when a hold can start: there is no embargo, and the session is {@link confirmed}. */
+export async function mayHold(session: Session, signal?: AbortSignal): Promise<void> {
+  const { isEmbargoed = () => false } = internalsOf(session);
+  while (
+    await until(
+      signal,
+      retried(session, signal, async () => isEmbargoed()),
+    )
+  )
+    await pause(session, clockOf(session), EMBARGO_POLL, signal);
+  await confirmed(session, signal);
+}
+
+/** Resolves when the session is connected and the leader has recently confirmed it. Rejects like `connected`. */
 export async function confirmed(session: Session, signal?: AbortSignal): Promise<void> {
   const lease = leaseOf(session);
   for (let oldest = FRESH; ; oldest = DURATION) {
@@ -126,8 +155,8 @@ export async function confirmed(session: Session, signal?: AbortSignal): Promise
 
 /**
  * Calls `listener` once, before any other client can observe that the session's ephemeral znodes are gone: when the
- * session is suspended, closing, ended, or no longer confirmed by the leader. The call can be synchronous. `path` is
- * used in the error. Returns a function that removes the listener.
+ * session is closing or has ended, or its lease has. A lease that is not assured ends with the connection. The call can
+ * be synchronous. `path` is used in the error. Returns a function that removes the listener.
  */
 export function onDoubt(session: Session, path: string, listener: (reason: ZabError) => void): () => void {
   const stops: (() => void)[] = [];
@@ -145,7 +174,8 @@ export function onDoubt(session: Session, path: string, listener: (reason: ZabEr
     doubt(new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${path} may be lost: ${why}`, 'not-done', path));
   const check = (): void => {
     if (isUnusable(session)) doubt(sessionEndedError(session));
-    else if (session.state === 'suspended') mayBeLost('the session is suspended');
+    else if (session.state === 'suspended' && !internalsOf(session).lease?.isAssured)
+      mayBeLost('the session is suspended');
   };
   const observer = (clockOf(session) as ObservingClock)[HOLD_OBSERVER];
   if (observer !== undefined) stops.push(observer(session.id, timeoutOf(session), path));

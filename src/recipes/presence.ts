@@ -1,7 +1,7 @@
 import type { Session } from '../api/session.ts';
 import { anySignal } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
-import { confirmed } from './lease.ts';
+import { mayHold } from './lease.ts';
 import { retried } from './retry.ts';
 import { onState } from './waits.ts';
 import { znodeWhen } from './watched-state.ts';
@@ -66,11 +66,11 @@ export class Presence implements Disposable {
     }
   }
 
-  /** Resolves when a hold can start: the znode exists and the session is `confirmed`. */
+  /** Resolves when a hold can start: the znode exists and the session `mayHold`. */
   async confirm(signal: AbortSignal | undefined): Promise<void> {
     const [session, path] = [this.#session, this.#path];
     for (;;) {
-      await confirmed(session, signal);
+      await mayHold(session, signal);
       this.#deletion.signal.throwIfAborted();
       if (!this.#mustRead) return;
       const mustSync = this.#mustSync;

@@ -147,9 +147,9 @@ export function sessionEndedError(session: Session): ZabError {
 const stateListeners = new WeakMap<Session, Set<() => void>>();
 
 /**
- * Calls `listener` when the session's state changes, and when `close()` is called. Returns a function that removes the
- * listener. All listeners share one registration on the session, because removing one of thousands from its emitter is
- * slow.
+ * Calls `listener` when the session's state or the terms of its lease change, and when `close()` is called. Returns a
+ * function that removes the listener. All listeners share one registration on the session, because removing one of
+ * thousands from its emitter is slow.
  */
 export function onState(session: Session, listener: () => void): () => void {
   let listeners = stateListeners.get(session);
@@ -160,6 +160,7 @@ export function onState(session: Session, listener: () => void): () => void {
     };
     session.on('state', changed);
     listenToAbort(internalsOf(session).closing, { aborted: changed });
+    internalsOf(session).lease?.listeners.add(changed);
     stateListeners.set(session, (listeners = all));
   }
   listeners.add(listener);

@@ -61,6 +61,8 @@ export interface ReplicaHooks {
   located(proceed: () => void): void;
   /** The sessions of this process that must be kept alive, read at each heartbeat. */
   liveSessions(): readonly SessionTouch[];
+  /** The replica's thread has not run for up to this many ms, and so has kept no session alive. */
+  paused?(ms: number): void;
   /** The identity of the ensemble is known. */
   identified(ensembleId: string): void;
   /** Corrupt, diverged or foreign data was detected. */
@@ -121,6 +123,8 @@ export interface ReplicaControl {
   readonly leaderId: number | undefined;
   readonly epoch: number;
   readonly serving: boolean;
+  /** While it serves: whether the leader is known to keep its promise to a session. */
+  readonly hasLeases?: boolean;
   /** Whether it already rejects requests, although `servingChanged` or `fatal` has yet to report that. */
   readonly isWithdrawing?: boolean;
   /** Whether `tree` is still the initial empty tree, although the ensemble has data. */

@@ -12,10 +12,10 @@ import type {
   WriteRequest,
   ZnodeRecord,
 } from '../model/records.ts';
-import { compareZxid, formatZxid, ZXID_NONE } from '../model/zxid.ts';
+import { compareZxid, epochOf, formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import { ExactSnapshot } from '../tree/exact-snapshot.ts';
 import { findNextInLine } from '../tree/next-in-line.ts';
-import { CONFIG_PATH } from '../tree/paths.ts';
+import { CONFIG_PATH, EMBARGO_PATH } from '../tree/paths.ts';
 import { Preparer } from '../tree/prepare.ts';
 import { type TreeOptions, type TxnResult, ZnodeTree } from '../tree/tree.ts';
 import { TreeLoader } from '../tree/tree-loader.ts';
@@ -28,10 +28,12 @@ import { decodeTxn, encodeTxn, isValidSetData, txnTypeOf } from '../wire/txn.ts'
 import type { StateMachine } from '../zab/context.ts';
 import { type EnsembleConfig, versionOf } from '../zab/ensemble-config.ts';
 import { LogEntry } from '../zab/entry.ts';
+import type { Identity } from '../zab/identity.ts';
 import type { LearnerHandle } from '../zab/learner-handle.ts';
 import type { SessionTouch } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
 import { Cleaner } from './cleaner.ts';
+import { addEmbargo, EMBARGO_SESSION, Embargo, embargoRequests } from './embargo.ts';
 import { REQUEST_OVERHEAD } from './fair-queue.ts';
 import type { ReplicaReport } from './hooks.ts';
 import type { ResolvedOptions } from './options.ts';
@@ -72,6 +74,7 @@ export class ReplicaState implements StateMachine {
   #preparer: Preparer | null = null;
   #tracker: SessionTracker | null = null;
   #cleaner: Cleaner | null = null;
+  #embargo: Embargo | null = null;
   /** The last reconfiguration that this server has proposed. */
   #lastReconfig: Long = ZXID_NONE;
   readonly #proposals = new SizeRange();
@@ -224,6 +227,7 @@ export class ReplicaState implements StateMachine {
   /** Stages a state from a backup like a received snapshot, as the change `zxid`. The current membership is kept. */
   stageRestored(tree: ZnodeTree, zxid: Long): void {
     markRestored(tree, zxid);
+    addEmbargo(tree, this.tree, zxid);
     const text = this.configInTree;
     tree.setConfig(octetsFromText(text), versionOf(text) ?? ZXID_NONE, 0);
     this.#received = tree;
@@ -274,8 +278,11 @@ export class ReplicaState implements StateMachine {
     return (this.incoming ?? this.tree).nodeCount;
   }
 
-  /** This server starts leading: every session gets its full timeout again (docs/internals/protocol/sessions.md). */
-  startLeading(): void {
+  /**
+   * This server starts leading: every session gets its full timeout again (docs/internals/protocol/sessions.md).
+   * Returns the requests that must precede all others.
+   */
+  startLeading(identity: Pick<Identity, 'isForcedAfter'>): Request[] {
     const options = this.#options;
     const now = this.#host.now();
     this.#preparer = new Preparer(this.tree, {
@@ -292,12 +299,20 @@ export class ReplicaState implements StateMachine {
     this.#tracker = new SessionTracker(options.tickTime);
     for (const { id, timeout } of this.tree.sessions.values()) this.#tracker.touch(id, timeout, now);
     this.#cleaner = new Cleaner(this.tree, options.containerCheckInterval, now);
+    const isForced = identity.isForcedAfter(epochOf(this.tree.lastZxid));
+    this.#embargo = isForced || !this.tree.has(EMBARGO_PATH) ? null : new Embargo(this.tree);
+    // A lease lasts half of its session's timeout.
+    const requests = embargoRequests(this.tree, isForced, Math.ceil(options.maxSessionTimeout / 2));
+    if (requests.length > 0 || this.#embargo !== null)
+      options.logger('info', `new locks and jobs wait until ${EMBARGO_PATH} is deleted`, { server: options.id });
+    return requests.map((record) => own(EMBARGO_SESSION, record));
   }
 
   stopLeading(): void {
     this.#preparer = null;
     this.#tracker = null;
     this.#cleaner = null;
+    this.#embargo = null;
   }
 
   prepare(request: Request, zxid: Long, from: LinkToken | null): LogEntry {
@@ -364,6 +379,7 @@ export class ReplicaState implements StateMachine {
 
   revalidate(sessionId: Long, timeout: number, from: LinkToken | null): boolean {
     if (from !== null) this.#options.metrics.revalidations.add();
+    this.#embargo?.revalidated(sessionId);
     if (!this.#touchKnown(sessionId, timeout, this.#host.now())) return false;
     this.#tracker?.setOwner(sessionId, from ?? this.#localOwner);
     return true;
@@ -400,6 +416,10 @@ export class ReplicaState implements StateMachine {
       logger('info', `Expiring session ${formatZxid(id)}, timeout of ${timeout}ms exceeded`, { server });
       return own(id, { op: Op.closeSession });
     });
+    if (this.#embargo?.canEndEarly) {
+      this.#embargo = null;
+      requests.push(own(EMBARGO_SESSION, { op: Op.closeSession }));
+    }
     const isDeleted = (path: string): boolean => this.#preparer?.isDeleted(path) === true;
     for (const path of this.#cleaner?.next(now, this.#options.clock.wall(), isDeleted) ?? []) {
       requests.push(own(Long.UZERO, { op: Op.deleteContainer, path }));

@@ -188,6 +188,9 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   get serving(): boolean {
     return this.#published.serving;
   }
+  get hasLeases(): boolean {
+    return this.#peer.hasLeases;
+  }
   get isWithdrawing(): boolean {
     return this.#life.hasFailed || (this.serving && !this.#peer.serving);
   }
@@ -781,7 +784,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   #beginServing(): void {
     const old = this.#state.publishIncoming();
-    if (this.#peer.kind === 'leading') this.#state.startLeading();
+    if (this.#peer.kind === 'leading')
+      for (const request of this.#state.startLeading(this.#peer.identity)) this.#peer.request(request);
     // The founders of a fleet have adopted no configuration, and `members --force` needs a stored one.
     if (this.#fleet?.guidance.isNew) this.#keepConfig();
     if (old !== null) this.#hooks.treeReplaced(old, this.#state.tree);

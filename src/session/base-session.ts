@@ -29,6 +29,7 @@ import { copyOfData } from './copies.ts';
 import { inSteps, signalOf } from './deadline.ts';
 import type { Drain } from './drain.ts';
 import { INTERNALS, type SessionInternals } from './internals.ts';
+import { LeaseTerms } from './lease-terms.ts';
 import { GuardedEmitter, type ListenerErrors, silent } from './listeners.ts';
 import { membersIn, reconfigure } from './members.ts';
 import {
@@ -83,6 +84,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   abstract readonly readOnly: boolean;
   abstract readonly lastZxid: Long;
   readonly [INTERNALS]: SessionInternals;
+  readonly lease = new LeaseTerms();
   protected readonly settler = new CallSettler();
   /** A subclass passes a call to it if it {@link SetQueue.claimsCall | claims} that. */
   protected readonly sets: SetQueue = new SetQueue(this, this.settler, {
@@ -115,6 +117,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       drain: options.drain,
       retainsCalls: options.transparentFailover,
       logger: options.logger === silent ? undefined : options.logger,
+      lease: this.lease,
+      isEmbargoed: () => this.isEmbargoed(),
       withReserve: (call) => this.#withReserve(call),
       assuredTimeout: () => this.assuredTimeout,
       suspendedAt: () => this.suspendedAt,
@@ -375,6 +379,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   /** The error for a call that is rejected because the session is suspended. */
   protected abstract suspendedError(path: string): ZabError;
+
+  protected abstract isEmbargoed(): boolean | Promise<boolean>;
 
   /** Why the session is suspended, for the errors of recipes. */
   protected abstract suspensionReason(): string;

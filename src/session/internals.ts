@@ -3,6 +3,7 @@ import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import type { Drain } from './drain.ts';
+import type { LeaseTerms } from './lease-terms.ts';
 
 /** The key under which a session exposes its non-public state to the recipes. */
 export const INTERNALS: unique symbol = Symbol.for('zab-ensemble.session-internals');
@@ -17,6 +18,9 @@ export interface SessionInternals {
   readonly retainsCalls?: boolean;
   /** Ends the recipes on this session when its node shuts down. A network session has none. */
   readonly drain?: Drain;
+  readonly lease: LeaseTerms;
+  /** Whether new holds must wait for the holders from before a restore or a forced membership. */
+  isEmbargoed(): boolean | Promise<boolean>;
   /** Undefined if the application has set none. */
   readonly logger?: Logger;
   /** Admits the requests that `call` makes before it returns up to twice the limits on calls in flight. */

@@ -115,7 +115,7 @@ export class Simulation implements Disposable {
     const [min, max] = options.latency ?? [0.1, 2];
     this.network.latency = { min, max };
     this.checks = new Checks(options.fleet ? [] : specs, (violation) => this.kernel.fail(violation));
-    this.#holds = new Holds(this.kernel);
+    this.#holds = new Holds(this.kernel, options.threadLatency?.[1]);
     this.#probes = new ProbeFanOut([this.checks, this.durable, this.#holds]);
     this.tickTime = this.#ensemble.tickTime ?? 2000;
     const { network, checks } = this;

@@ -36,6 +36,7 @@ export interface PacketsMessage {
 export interface ServingMessage {
   readonly kind: 'serving';
   readonly generation: number;
+  readonly hasLeases?: boolean;
 }
 
 /** Messages from the replica to the application. */
@@ -58,6 +59,7 @@ export type ToApplication =
   /** The response to `readBatch`. */
   | { readonly kind: 'batch'; readonly id: number; readonly error: ErrorRecord | null; readonly batch?: LogBatch }
   | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>> }
+  | { readonly kind: 'paused'; readonly ms: number }
   | { readonly kind: 'verdict'; readonly verdict: Verdict | null }
   | {
       readonly kind: 'log';

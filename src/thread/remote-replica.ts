@@ -50,6 +50,7 @@ export class RemoteReplica implements Engine, Guided {
   leaderId: number | undefined;
   epoch = 0;
   serving = false;
+  hasLeases = false;
   tree = new ZnodeTree();
   servers: readonly ConfigServer[];
   readonly self: ConfigServer;
@@ -188,6 +189,7 @@ export class RemoteReplica implements Engine, Guided {
       case 'packets':
         return this.#onPackets(message);
       case 'serving':
+        this.hasLeases = message.hasLeases === true;
         return this.#setGeneration(message.generation);
       case 'role':
         this.role = message.role;
@@ -220,6 +222,8 @@ export class RemoteReplica implements Engine, Guided {
       case 'metrics':
         this.#metrics = message.metrics;
         return this.#link?.post({ kind: 'metricsRead' });
+      case 'paused':
+        return this.#hooks.paused?.(message.ms);
       case 'verdict':
         this.verdict = message.verdict;
         return this.verdictChanged();

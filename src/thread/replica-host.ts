@@ -6,6 +6,7 @@ import type { HolderHost, ReplicaHooks } from '../replica/hooks.ts';
 import type { LogQuery } from '../replica/log-batches.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { TimerHandle } from '../seams/clock.ts';
+import { NOTICED_PAUSE } from '../session/lease-terms.ts';
 import { asError } from '../util/assert.ts';
 import { QuorumDecoder } from '../wire/quorum.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
@@ -154,7 +155,13 @@ export class ReplicaHost {
       this.#areMetricsUnread = true;
       this.#feed.notify({ kind: 'metrics', metrics: this.#node.metrics() });
     }
-    this.#metricsTimer = this.#options.clock.setTimer(METRICS_PERIOD, () => this.#postMetrics());
+    const { clock } = this.#options;
+    const began = clock.now();
+    this.#metricsTimer = clock.setTimer(METRICS_PERIOD, () => {
+      const ms = clock.now() - began;
+      if (ms > NOTICED_PAUSE) this.#link.post({ kind: 'paused', ms });
+      this.#postMetrics();
+    });
   }
 
   /** In each period the application has metrics to acknowledge. */

@@ -185,7 +185,7 @@ export class StateFeed {
   }
 
   #notifyServing(generation: number): void {
-    this.notify({ kind: 'serving', generation });
+    this.notify({ kind: 'serving', generation, hasLeases: this.#control().hasLeases });
     this.generation = generation;
   }
 

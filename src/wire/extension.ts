@@ -49,6 +49,7 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   sessionOrder: isFlag,
   cumulativeCommits: isFlag,
   progress: isFlag,
+  leases: isFlag,
   epoch: isUint32,
   last: isText,
   previous: isText,

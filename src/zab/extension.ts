@@ -62,6 +62,8 @@ export interface Extension {
   readonly mismatchEpoch?: number;
 
   // From a leader:
+  /** With LEADERINFO: it keeps the promise on which a hold rests, also across a restore. */
+  readonly leases?: boolean;
   /** The fingerprint of the entry at which a synchronisation starts. */
   readonly fingerprint?: string;
   /** Why the learner's history is not a prefix of the leader's. */

@@ -11,6 +11,9 @@ export interface IdentityRecord {
   readonly isAlone?: boolean;
 }
 
+/** The epochs that a forced membership skips: the lost servers might have had some that the survivors never saw. */
+export const FORCED_EPOCHS = 1000;
+
 export const isEnsembleId = (value: unknown): value is string =>
   typeof value === 'string' && /^[0-9a-f]{16}$/.test(value);
 
@@ -106,6 +109,12 @@ export class Identity {
 
   isShared(other: Extension | undefined): boolean {
     return this.committed !== undefined && other?.ensemble === this.committed;
+  }
+
+  /** Whether the operator has forced the members, and `epoch` is from before that. */
+  isForcedAfter(epoch: number): boolean {
+    const forced = this.#record?.forced;
+    return forced !== undefined && epoch <= forced.epoch + FORCED_EPOCHS;
   }
 
   /** Whether other servers might have the stored identity. */

@@ -503,7 +503,7 @@ export class Leader {
 
   #sendLeaderInfo(handle: LearnerHandle, fields?: Extension): void {
     const info = { type: Packet.LEADERINFO, zxid: makeZxid(this.#epoch, 0), protocolVersion: PROTOCOL_VERSION };
-    this.#ctx.out.send(handle.link, { ...info, ...this.#extend(handle, { progress: true, ...fields }) });
+    this.#ctx.out.send(handle.link, { ...info, ...this.#extend(handle, { progress: true, leases: true, ...fields }) });
   }
 
   #ackEpoch(handle: LearnerHandle, m: AckEpochMessage): void {

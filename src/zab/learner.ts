@@ -106,6 +106,8 @@ export abstract class Learner {
   /** The last extension that the leader has sent. Undefined for Apache ZooKeeper and earlier releases. */
   #extension: Extension | undefined;
   #reportsProgress = false;
+  /** Whether the leader has announced `leases`. */
+  hasLeases = false;
   /** A number that grows with the input, as of the last check during the transfer. */
   #checkedInput: number | undefined;
   /** From SNAP. */
@@ -431,6 +433,7 @@ export abstract class Learner {
     }
     this.#enter('discovery');
     this.#reportsProgress = this.#extension?.progress === true;
+    this.hasLeases = this.#extension?.leases === true;
     this.#epoch = epoch;
     // If the last zxid is the start of an epoch, the leader finds no common point and sends a snapshot.
     this.#snapshotOnly = history.wantsSnapshot;

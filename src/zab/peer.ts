@@ -117,6 +117,12 @@ export class Peer implements ZabContext {
     return role.kind !== 'looking' && role.kind !== 'stopped' ? role.leaderId : undefined;
   }
 
+  /** Whether the leader is known to keep its promise to a session (docs/internals/protocol/sessions.md#holds). */
+  get hasLeases(): boolean {
+    const role = this.#role;
+    return role.kind === 'leading' || (role.kind !== 'looking' && role.kind !== 'stopped' && role.hasLeases);
+  }
+
   /** Epoch of the current role, or the last one that this server took part in. */
   get epoch(): number {
     const role = this.#role;

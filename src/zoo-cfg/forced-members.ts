@@ -6,7 +6,7 @@ import type { Recovered, RecoverySink, Storage } from '../seams/storage.ts';
 import { sha1 } from '../tree/sha1.ts';
 import { toHex } from '../util/bytes.ts';
 import { configText, EnsembleConfig } from '../zab/ensemble-config.ts';
-import { formatIdentity, type IdentityRecord, parseIdentity } from '../zab/identity.ts';
+import { FORCED_EPOCHS, formatIdentity, type IdentityRecord, parseIdentity } from '../zab/identity.ts';
 
 /** The server whose membership is forced. It must not be running. */
 export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers' | 'configVersion' | 'standalone'> {
@@ -60,7 +60,7 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
     const lost = known.filter((other) => !ids.includes(other));
     const identity = successorOf(found, voters);
     if (force) {
-      await call((done) => storage.setAcceptedEpoch(found.acceptedEpoch + SKIPPED_EPOCHS, done));
+      await call((done) => storage.setAcceptedEpoch(found.acceptedEpoch + FORCED_EPOCHS, done));
       if (identity !== undefined) await call((done) => storage.keepIdentity!(formatIdentity(identity), done));
       await call((done) => storage.keepConfig!(text, done));
     }
@@ -84,9 +84,6 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
     await new Promise<void>((resolve) => storage.close(resolve));
   }
 }
-
-/** The lost servers might have had epochs that the survivors never saw. Their zxids must not be reused. */
-const SKIPPED_EPOCHS = 1000;
 
 /** An earlier forced membership under which no leader has been elected yet. The next command replaces it. */
 function pendingForce({ identity, currentEpoch }: Recovered): IdentityRecord['forced'] {

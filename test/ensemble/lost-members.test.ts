@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../examples/support/ports.ts';
 import { configFromZooCfg, createEnsembleNode, fileStorage, systemClock, zxidHex } from '../../src/index.ts';
+import { Lock } from '../../src/recipes/index.ts';
+import { EMBARGO_PATH } from '../../src/tree/paths.ts';
 import { forceMembers } from '../../src/zoo-cfg/forced-members.ts';
 
 /* A member whose configuration files have lost server lines does not serve without the other members. */
@@ -61,6 +63,22 @@ test('a member of a static ensemble is refused alone, until that is forced', asy
   await using node = createEnsembleNode((await configure(1, own)).options);
   await node.start();
   expect(node.tree.exists('/kept')).toBeDefined();
+});
+
+test('holds wait after a forced membership, because a lost server can still have a lease', async () => {
+  await runEnsemble();
+  const { options } = await configure(1, lines);
+  const parts = { storage: fileStorage({ dataDir: options.dataDir! }), clock: systemClock(), logger: () => {} };
+  await forceMembers({ ...options, ...parts }, [1], true);
+  const embargoes: boolean[] = [];
+  for (let starts = 0; starts < 2; starts++) {
+    await using node = createEnsembleNode((await configure(1, [...lines, 'tickTime=100'])).options);
+    await node.start();
+    await node.session.sync();
+    embargoes.push(node.tree.exists(EMBARGO_PATH) !== undefined);
+    await new Lock(node.session, '/lock').run(() => expect(node.tree.exists(EMBARGO_PATH)).toBeUndefined());
+  }
+  expect(embargoes).toEqual([true, false]);
 });
 
 test('a dynamic file must have all members of the version in its name', async () => {

@@ -114,7 +114,7 @@ it('replaces the registration of an earlier process, which registers again once 
   await sim.run(newest.close());
 });
 
-it('is in doubt while its session is suspended', async () => {
+it('is in doubt while its session is not confirmed', async () => {
   const id = sim.servers.find((server) => server !== sim.leader)!;
   const entry = new Registration(await sim.openSession(id), '/doubtful', 'one', { clock: sim.machine(id).clock });
   const story = storyOf(entry);

@@ -158,8 +158,7 @@ describe.each(Object.entries(EXCLUSIVE))('the waits of %s', (_name, make) => {
 
   it('end `run` soon after its signal without a quorum', async () => {
     const leaving = new AbortController();
-    const work = ({ signal }: Held) =>
-      new Promise((resolve) => signal.addEventListener('abort', () => resolve('stopped')));
+    const work = () => new Promise((resolve) => leaving.signal.addEventListener('abort', () => resolve('stopped')));
     const running = of(a, 'a').run(work, { signal: leaving.signal });
     expect(await waits(running)).toBe(true);
     for (const id of [2, 3]) sim.crash(id);

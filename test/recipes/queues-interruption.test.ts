@@ -20,8 +20,6 @@ async function filled(): Promise<{ queue: Queue<string>; session: Session }> {
 }
 
 const CAUSES: Record<string, (session: Session, id: string) => unknown> = {
-  'the leader shuts down': () => bed.sim.node(3).shutdown(),
-  'the leader crashes': () => bed.sim.crash(3),
   'its server is cut off': () => bed.sim.isolate(1),
   'the leader does not confirm the session': () => bed.sim.network.slow(1, 3, { bytesPerMs: 0.001 }),
   'the session is closed': (session) => session.close(),
@@ -80,19 +78,21 @@ describe.each(Object.entries(CAUSES))('work that gives up because %s', (_cause, 
   });
 });
 
-async function election(): Promise<void> {
-  bed.sim.crash(3);
-  await bed.sim.until(() => bed.sim.leader !== undefined && bed.sim.serves(1, bed.sim.leader));
+/** It outlasts the lease, but not the session. */
+async function outage(): Promise<void> {
+  bed.sim.isolate(1);
+  await bed.sim.advance(4100);
+  bed.sim.heal();
 }
 
-describe.each(Object.entries(CONSUMERS))('%s completes work that outlasts an election', (_name, consume) => {
+describe.each(Object.entries(CONSUMERS))('%s completes work that outlasts an outage', (_name, consume) => {
   it.each<[string, Work]>([
-    ['never accessed its signal', election],
-    ['watches only whether it is lost', ({ lost }) => election().then(() => lost.throwIfAborted())],
+    ['never accessed its signal', outage],
+    ['watches only whether it is lost', ({ lost }) => outage().then(() => lost.throwIfAborted())],
     [
       'calls done',
       async ({ signal, done }) => {
-        await election();
+        await outage();
         expect(signal.aborted).toBe(true);
         await done();
       },
@@ -108,7 +108,9 @@ it('an interrupted last attempt leaves a dead letter that names the cause', asyn
   const { queue } = await filled();
   const stop = new AbortController();
   queue.on('deadLetter', (letter) => stop.abort(letter));
-  await run(queue.work(({ signal }) => election().then(() => signal.aborted), { attempts: 1, signal: stop.signal }));
-  expect(stop.signal.reason.error).toMatch(/session is suspended; the work returned after its signal was aborted/);
+  await run(queue.work(({ signal }) => outage().then(() => signal.aborted), { attempts: 1, signal: stop.signal }));
+  expect(stop.signal.reason.error).toMatch(
+    /not confirmed the session for \d+ ms; the work returned after its signal was aborted/,
+  );
   expect(await run(queue.counts())).toEqual({ ...EMPTY, setAside: 1 });
 });

@@ -85,23 +85,37 @@ it('any process reads the last and the next run', async () => {
   expect(events).toEqual([]);
 });
 
-describe('an election in the ensemble', () => {
+it('an election in the ensemble interrupts no job', async () => {
+  await start(({ signal }) => pause(30_000).then(() => signal.throwIfAborted()));
+  await called(1);
+  sim.crash(sim.leader!);
+  await sim.advance(31_000);
+  expect([await statuses(), events]).toEqual([['done'], []]);
+});
+
+describe('an outage that outlasts the lease', () => {
+  async function outage(): Promise<void> {
+    sim.isolate(follower());
+    await sim.advance(11_000);
+    sim.heal();
+  }
+
   it.each([
     ['throws', ({ signal }: Occurrence) => aborted(signal).then(() => signal.throwIfAborted())],
     ['returns', ({ signal }: Occurrence) => aborted(signal)],
   ])('interrupts a job that %s when it is aborted', async (_how, job) => {
     await start(job);
     await called(1);
-    sim.crash(sim.leader!);
+    await outage();
     await sim.until(() => events.length > 0);
     expect(await history()).toMatchObject([{ status: 'interrupted', error: expect.stringMatching(/CONNECTION_LOSS/) }]);
     expect([calls.length, events]).toEqual([1, [['interrupted', 'interrupted', 1]]]);
   });
 
   it('does not interrupt a job that finishes without its signal', async () => {
-    await start(() => pause(100), { attempts: 2 });
+    await start(() => pause(10_500), { attempts: 2 });
     await called(1);
-    sim.crash(sim.leader!);
+    await outage();
     await sim.advance(10_000);
     expect([await statuses(), calls.length, events]).toEqual([['done'], 1, []]);
   });
@@ -109,7 +123,7 @@ describe('an election in the ensemble', () => {
   it('causes another attempt if the schedule has one', async () => {
     await start(({ signal }, attempt) => attempt === 1 && aborted(signal), { attempts: 2 });
     await called(1);
-    sim.crash(sim.leader!);
+    await outage();
     await sim.advance(10_000);
     expect(await history()).toMatchObject([{ status: 'done', attempts: 2, error: undefined }]);
     expect(events).toEqual([['interrupted', 'retrying', 1]]);

@@ -1,5 +1,5 @@
 import type { Simulation } from 'zab-ensemble/testing';
-import { exempt } from '../../src/testing/checks/exemptions.ts';
+import { HOLDS } from '../../src/testing/checks/holds.ts';
 import type { Client } from './contest.ts';
 
 export interface HoldFacts {
@@ -19,8 +19,7 @@ interface Entry extends HoldFacts {
 }
 
 /**
- * The rule that at most `limit` holders of a resource have clear signals. A process does not count
- * while it is paused, nor for a session timeout after that, in which it finds out.
+ * The rule that at most `limit` holders of a resource have clear signals. A paused process does not count.
  */
 export class ClearSignals {
   readonly #sim: Simulation;
@@ -51,12 +50,11 @@ export class ClearSignals {
   }
 
   #check(resource: string, entries: Set<Entry>): void {
-    const { now } = this.#sim;
+    const { now, kernel } = this.#sim;
     for (const entry of entries)
       if (entry.signal.aborted || entry.life !== entry.client.machine.life) entries.delete(entry);
-    const isPaused = ({ machine, timeout }: Client): boolean =>
-      machine.pausedUntil > 0 && now <= machine.pausedUntil + (exempt('grace-after-pause') ? timeout : 0);
-    const clear = [...entries].filter(({ client }) => !isPaused(client));
+    const holds = HOLDS.get(kernel)!;
+    const clear = [...entries].filter(({ client }) => !holds.isUnaware(client.machine, client.timeout));
     const isBroken = (all: readonly Entry[]): boolean =>
       all.length > this.#limit && all.some(({ isShared }) => !isShared);
     if (!isBroken(clear) || !isBroken(clear.filter(({ isDeleted }) => !isDeleted?.()))) return;

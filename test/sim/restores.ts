@@ -2,7 +2,6 @@ import type Long from 'long';
 import type { Session } from '../../src/api/session.ts';
 import type { TreeReader } from '../../src/api/tree.ts';
 import type { WatchEvent } from '../../src/api/watches.ts';
-import { StateSink } from '../../src/archive/state-sink.ts';
 import { ZabError } from '../../src/model/errors.ts';
 import { epochOf, formatZxid, makeZxid, maxZxid, ZXID_NONE } from '../../src/model/zxid.ts';
 import type { SavedState } from '../../src/replica/restore.ts';
@@ -14,12 +13,12 @@ import type { Program } from '../../src/testing/program.ts';
 import { REPLICAS } from '../../src/testing/server.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
-import { ExactSnapshot } from '../../src/tree/exact-snapshot.ts';
 import { CONFIG_PATH } from '../../src/tree/paths.ts';
 import type { ZnodeTree } from '../../src/tree/tree.ts';
 import { restorePoint } from '../../src/tree/tree-diff.ts';
 import type { ZnodeData } from '../../src/tree/znode-data.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
+import { backupOf } from './backup.ts';
 import { proof } from './proof.ts';
 
 const KINDS: readonly FaultKind[] = [
@@ -135,17 +134,14 @@ class RestoreRun {
   /** Some backups are of another ensemble, with other data under the same zxids, which went on for longer. */
   #backUp(tree: ZnodeTree): void {
     const chance = this.#chance;
-    const [source, sink] = [new ExactSnapshot(tree), new StateSink(tree.digestOn)];
     const isForeign = chance.chance(0.5);
     const data = octetsFromText(`foreign ${this.#attempts.length}`);
-    sink.begin(source.zxid, source.head);
-    for (let batch = source.next(); batch.length > 0; batch = source.next()) {
-      sink.nodes(batch.map((record) => (isForeign && record.path.startsWith('/w') ? { ...record, data } : record)));
-    }
-    const zxid = isForeign ? makeZxid(epochOf(source.zxid) + chance.pick([0, 0, 0, 2]), 1) : source.zxid;
-    sink.end({ ...source.digest(), zxid });
-    source.close();
-    const state = sink.state();
+    const zxid = isForeign ? makeZxid(epochOf(tree.lastZxid) + chance.pick([0, 0, 0, 2]), 1) : tree.lastZxid;
+    const state = backupOf(
+      tree,
+      (record) => (isForeign && record.path.startsWith('/w') ? { ...record, data } : record),
+      zxid,
+    );
     const content = textOf(written(state.tree).filter(([, { stat }]) => stat.ephemeralOwner.isZero()));
     const issued = isForeign ? maxZxid(zxid, makeZxid(1_000_000, 1)) : zxid;
     this.#attempts.push({ state, content, issued, pointBefore: restorePoint(state.tree.table), outcome: 'unused' });

@@ -1,30 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
-import { Lock } from 'zab-ensemble/recipes';
 import { type RunOptions, runSeed } from 'zab-ensemble/testing';
 import { EXEMPTIONS, type Exemption, WITHDRAWN } from '../../src/testing/checks/exemptions.ts';
-import { ClearSignals } from '../recipes/signals.ts';
 
 /** For each known defect, a run that fails only without its exemption, and the rule that it breaks. */
 const DEFECTS: Record<Exemption, [Partial<RunOptions>, RegExp]> = {
-  'grace-after-pause': [
-    {
-      faults: [
-        { at: 1000, kind: 'pause', servers: [1], ms: 30_000 },
-        { at: 1000, kind: 'isolate', servers: [1], ms: 40_000 },
-      ],
-      scenario: async (sim) => {
-        const signals = new ClearSignals(sim);
-        sim.spawn(async ({ node, server, sleep }) => {
-          await sleep(100 * server);
-          const { signal } = await new Lock(node.session, '/lock').acquire();
-          signals.hold({ machine: sim.machine(server), timeout: 20_000, label: server }, '/lock', signal);
-        });
-        await sim.advance(35_000);
-      },
-    },
-    /^ClearSignals/,
-  ],
   'shutdown-keeps-vote': [
     {
       simulation: { servers: 5 },

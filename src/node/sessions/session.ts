@@ -39,7 +39,7 @@ import { sessionPassword } from '../../session/session-id.ts';
 import { WatchOwner } from '../../session/watch-owner.ts';
 import type { Watches } from '../../session/watches.ts';
 import { copyOfAcl } from '../../tree/acl.ts';
-import { CONFIG_PATH, inner } from '../../tree/paths.ts';
+import { CONFIG_PATH, EMBARGO_PATH, inner } from '../../tree/paths.ts';
 import type { TxnResult } from '../../tree/tree.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
@@ -121,6 +121,8 @@ export class LocalSession extends BaseSession {
     this.timeout = timeout;
     this.password = sessionPassword(id);
     this.#lastCxid = lastCxid;
+    this.lease.isAssured = host.control.hasLeases === true;
+    if (host.control.holds !== undefined) this.lease.keptSince = Number.NEGATIVE_INFINITY;
     this.watchOwner = new WatchOwner(host.watches, this.listenerFailed);
     const release = (call: Call): void => host.outstanding.remove(call);
     const admit = (call: Call): void => host.outstanding.add(call);
@@ -281,6 +283,10 @@ export class LocalSession extends BaseSession {
 
   protected suspendedError(path: string): ZabError {
     return notServing(path);
+  }
+
+  protected isEmbargoed(): boolean {
+    return this.#host.control.tree.has(EMBARGO_PATH);
   }
 
   protected suspensionReason(): string {
@@ -496,6 +502,8 @@ export class LocalSession extends BaseSession {
 
   /** The replica serves again. The session stays suspended until the leader has revalidated it. */
   revalidate(): void {
+    // The request tells the leader that the session's holds are in doubt, and can end an embargo.
+    if (!this.#host.control.tree.sessions.has(this.id)) this.lease.withdraw();
     this.#host.control.revalidate(this.id, this.timeout);
     this.#failover?.sendBarrier();
   }
@@ -510,6 +518,7 @@ export class LocalSession extends BaseSession {
   #resume(): void {
     if (this.currentState !== 'suspended') return;
     this.currentState = 'connected';
+    this.lease.isAssured = this.#host.control.hasLeases === true;
     this.#failover?.resume();
     // Otherwise the node would keep a session alive forever if its `close()` was lost.
     if (this.closeCalled.signal.aborted) this.close().catch(() => {});
@@ -561,6 +570,7 @@ export class LocalSession extends BaseSession {
     this.watchOwner.end();
     this.readyCalls.fail(() => stoppedError('not-done', cause));
     this.#setState('suspended', (call) => stoppedError(call.outcome, cause, call.path));
+    this.lease.withdraw();
   }
 
   /** Changes the state and fails all pending calls, or leaves them pending if `errorOf` is null. */

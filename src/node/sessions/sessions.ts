@@ -284,6 +284,11 @@ export class Sessions implements SessionHost, SessionHolder {
     this.#sessions.get(sessionId)?.moved();
   }
 
+  /** A shorter pause cannot take a lease and its grace beyond the timeout. */
+  replicaPaused(ms: number): void {
+    for (const { lease, timeout } of this.all) if (ms > timeout / 3) lease.paused(this.clock.now());
+  }
+
   /** The replica has lost its quorum, and with it all requests in flight. */
   suspend(): void {
     for (const session of this.all) session.suspend();

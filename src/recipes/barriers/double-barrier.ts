@@ -20,7 +20,7 @@ export interface DoubleBarrierOptions extends BarrierOptions {
 
 /** One member's participation in a round, from entering the barrier to leaving it. */
 export interface Participation {
-  /** Aborted as soon as the participation is in doubt: the session is suspended, or the participation has ended. */
+  /** Aborted as soon as the participation is in doubt, like the signal of a hold, or has ended. */
   readonly signal: AbortSignal;
   /** Aborted when the participation has definitely ended. The other members then no longer wait for this one. */
   readonly lost: AbortSignal;

@@ -21,7 +21,7 @@ import { isOwnedBy, PathClaim } from './path-claim.ts';
  *
  * - `absent`: the znode is missing, or another session owns the path. It is created as soon as possible.
  * - `registered`: the znode exists.
- * - `doubtful`: the session is suspended, or the leader has not confirmed it recently. The znode might be gone.
+ * - `doubtful`: the znode might be gone, for the same reasons for which a hold is in doubt.
  * - `closed`: the znode is deleted or being deleted, and will not be recreated.
  */
 export type RegistrationState = 'absent' | 'registered' | 'doubtful' | 'closed';

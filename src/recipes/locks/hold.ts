@@ -14,8 +14,8 @@ import { whenDeleted } from '../watched-state.ts';
 /** Something that a session holds until `release()`, the end of the session, or the deletion of its znode. */
 export interface Held extends AsyncDisposable {
   /**
-   * Aborted as soon as the hold is in doubt: the session is suspended or closing, the leader has not confirmed it
-   * recently, or the hold has ended. Also aborted when the node shuts down. The reason is a `ZabError`. The protected
+   * Aborted as soon as the hold is in doubt: the leader has not confirmed the session for half its timeout, the
+   * session is closing, a network session has lost its connection, or the hold has ended. Also aborted when the node shuts down. The reason is a `ZabError`. The protected
    * work should then stop.
    */
   readonly signal: AbortSignal;

@@ -9,7 +9,7 @@ import { copyOfData } from '../../session/copies.ts';
 import { GuardedEmitter } from '../../session/listeners.ts';
 import { checkedDelay } from '../attempts.ts';
 import { inSession } from '../in-session.ts';
-import { confirmed } from '../lease.ts';
+import { mayHold } from '../lease.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { checkSession, warnOfIgnored } from '../options.ts';
 import { split } from '../own-znode.ts';
@@ -350,7 +350,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   /** Runs in the call that wants the elements, so that the codec has that call's asynchronous context. */
   async #deliver(claims: readonly Claim[], signal: AbortSignal, stop?: AbortSignal): Promise<ElementDelivery<T>[]> {
     try {
-      await confirmed(claims[0].context.session, signal);
+      await mayHold(claims[0].context.session, signal);
     } catch (error) {
       for (const claim of claims) claim.abandon();
       throw error;

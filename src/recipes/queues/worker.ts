@@ -1,7 +1,7 @@
 import { anySignal } from '../../async/waits.ts';
 import { badArgument, isTooLarge, show } from '../../session/arguments.ts';
 import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries } from '../attempts.ts';
-import { confirmed } from '../lease.ts';
+import { mayHold } from '../lease.ts';
 import { refuseLookalikes } from '../options.ts';
 import { isEnding, isTransient, isUnknown } from '../retry.ts';
 import { checkedWait } from '../waits.ts';
@@ -132,7 +132,7 @@ export class Worker<T> {
           // A request with the element's data is slightly larger than the put was.
           if (!isTooLarge(error)) throw error;
         });
-        await confirmed(claim.context.session, signal);
+        await mayHold(claim.context.session, signal);
       });
       claim.lost.throwIfAborted();
       await this.#attempt(claim, new ElementDelivery(claim, decoded.value, stop));

@@ -1,6 +1,7 @@
 import type { ServerSpec } from '../../api/members.ts';
 import { Op } from '../../model/codes.ts';
 import type { Txn } from '../../model/records.ts';
+import { compareZxid, ZXID_NONE } from '../../model/zxid.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { octetsToText } from '../../util/bytes.ts';
@@ -29,7 +30,7 @@ export class Electorate extends NoopProbe {
   /** The most recently parsed text. Usually all servers have the same. */
   #read: { readonly text: string; readonly servers: readonly Member[] } | null = null;
   #rules!: QuorumRules;
-  #version = 0;
+  #version = ZXID_NONE;
 
   /** `changed` is called after each change of the participants. */
   constructor(servers: readonly Member[], changed: () => void) {
@@ -98,9 +99,9 @@ export class Electorate extends NoopProbe {
   }
 
   #learn(text: string): void {
-    const version = versionOf(text)?.toNumber() ?? 0;
+    const version = versionOf(text) ?? ZXID_NONE;
     const servers = serversIn(text);
-    if (version <= this.#version || servers === null) return;
+    if (compareZxid(version, this.#version) <= 0 || servers === null) return;
     this.#version = version;
     this.#take(servers);
     this.#changed();

@@ -1,5 +1,5 @@
 /** The exemptions that hide a defect of the product. docs/internals/exemptions.md lists all with their reasons. */
-export const EXEMPTIONS = ['grace-after-pause', 'shutdown-keeps-vote', 'votes-share-machine'] as const;
+export const EXEMPTIONS = ['shutdown-keeps-vote', 'votes-share-machine'] as const;
 
 export type Exemption = (typeof EXEMPTIONS)[number];
 

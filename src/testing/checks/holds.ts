@@ -2,15 +2,18 @@ import type Long from 'long';
 import { Op } from '../../model/codes.ts';
 import type { Txn } from '../../model/records.ts';
 import { formatZxid, zxidEquals } from '../../model/zxid.ts';
+import { GRACE } from '../../recipes/lease.ts';
 import { HOLD_OBSERVER, type ObservingClock } from '../../session/internals.ts';
 import { NoopProbe, Violation } from '../probes/probe.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
 import { whoIs } from '../time/trace.ts';
-import { exempt } from './exemptions.ts';
 
 /** How much faster than a holder's clock a leader's can run before the promise of a hold ends. */
 const MAX_DRIFT = 2;
+
+/** The check of each simulation. */
+export const HOLDS = new WeakMap<Kernel, Holds>();
 
 interface ClearHold {
   readonly machine: Machine;
@@ -26,12 +29,16 @@ interface ClearHold {
  */
 export class Holds extends NoopProbe {
   readonly #kernel: Kernel;
+  readonly #threadLatency: number;
   readonly #machines: Machine[] = [];
   readonly #clear = new Set<ClearHold>();
 
-  constructor(kernel: Kernel) {
+  /** `threadLatency` is the longest that a replica thread takes to report its own pause, in ms. */
+  constructor(kernel: Kernel, threadLatency = 0) {
     super();
+    this.#threadLatency = threadLatency;
     this.#kernel = kernel;
+    HOLDS.set(kernel, this);
   }
 
   /** Checks the holds of all sessions that use the machine's clock. */
@@ -57,8 +64,18 @@ export class Holds extends NoopProbe {
   }
 
   #isExcused({ machine, timeout }: ClearHold): boolean {
-    const awakeFor = machine.pausedUntil > 0 ? this.#kernel.now - machine.pausedUntil : Number.POSITIVE_INFINITY;
-    if (awakeFor <= (exempt('grace-after-pause') ? timeout / 3 : 0)) return true;
-    return this.#machines.some(({ rates }) => rates.max >= MAX_DRIFT * machine.rates.min);
+    return this.isUnaware(machine, timeout) || this.#drift(machine) >= MAX_DRIFT;
+  }
+
+  /** Whether a process is paused, or has just woken and cannot know yet what has become of its session. */
+  isUnaware(machine: Machine, timeout: number): boolean {
+    if (machine.pausedUntil === 0) return false;
+    const allowance = this.#drift(machine) > 1 ? (GRACE * timeout) / machine.rates.min : 0;
+    return this.#kernel.now - machine.pausedUntil <= Math.max(allowance, this.#threadLatency);
+  }
+
+  /** How many times faster than this machine's clock another one has run. */
+  #drift(machine: Machine): number {
+    return Math.max(...this.#machines.map(({ rates }) => rates.max)) / machine.rates.min;
   }
 }

@@ -2,6 +2,7 @@ import type Long from 'long';
 import { Op } from '../../model/codes.ts';
 import type { Txn } from '../../model/records.ts';
 import { formatZxid, zxidEquals } from '../../model/zxid.ts';
+import { EMBARGO_SESSION } from '../../replica/embargo.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Deliveries } from './deliveries.ts';
@@ -68,7 +69,9 @@ export class SessionRules extends NoopProbe {
       );
     if (at === undefined) return;
     const { sessions, ephemerals } = this.#model;
-    let open = 0;
+    // A restore adds its embargo without a transaction.
+    const hasEmbargo = tree.sessions.has(EMBARGO_SESSION);
+    let open = Number(hasEmbargo);
     for (const { id, timeout } of sessions.filter((session) => isThere(session, at.depth))) {
       open++;
       if (tree.sessions.get(id)?.timeout !== timeout)
@@ -76,7 +79,7 @@ export class SessionRules extends NoopProbe {
     }
     if (tree.sessions.size !== open)
       this.#incomplete(server, at, `${tree.sessions.size} sessions exist instead of ${open}`);
-    let alive = 0;
+    let alive = Number(hasEmbargo);
     for (const ephemeral of ephemerals.filter((one) => isThere(one, at.depth))) {
       alive++;
       if (!isOwned(tree, ephemeral)) this.#incomplete(server, at, `${ephemeral.path} is missing`);

@@ -47,8 +47,8 @@ export interface TestEnsembleOptions
  * An ensemble that runs in this process, in real time, with its storage and the links between its nodes in memory.
  *
  * `stop`, `restart`, `isolate` and `heal` resolve when the ensemble has settled: the nodes that can form a quorum serve
- * under one leader and have applied all earlier writes, and the other nodes do not serve. In a fleet, the autopilot has
- * also made its changes. Methods fail with BAD_ARGUMENTS for an unknown node id, and with NODE_STOPPED after `close`.
+ * under one leader and have applied all earlier writes, and the other nodes do not serve and have aborted the signals of
+ * their holds. In a fleet, the autopilot has also made its changes. Methods fail with BAD_ARGUMENTS for an unknown node id, and with NODE_STOPPED after `close`.
  */
 // biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 export interface TestEnsemble<Procedures = any> extends AsyncDisposable {

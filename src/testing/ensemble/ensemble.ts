@@ -213,6 +213,8 @@ export class MemoryEnsemble implements TestEnsemble {
       if (quorum === null || !(await Promise.race([areSynced(quorum), changed]))) await changed;
       else if (!hasChanged && lifecycle === this.#lifecycle) {
         this.#isUnchanged = true;
+        // A test should not have to wait for half a session timeout.
+        for (const member of this.#members) if (!quorum.includes(member)) member.withdrawLeases();
         return quorum;
       }
     }

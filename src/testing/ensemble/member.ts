@@ -71,6 +71,10 @@ export class Member {
     return this.#replica.surveyed.reports.inquire();
   }
 
+  withdrawLeases(): void {
+    this.#nodes.at(-1)!.withdrawLeases();
+  }
+
   hasSession(id: Long): boolean {
     return this.#replica.tree.sessions.has(id);
   }

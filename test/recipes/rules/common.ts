@@ -1,5 +1,7 @@
 import type { Clock } from 'zab-ensemble';
 import type { Simulation } from 'zab-ensemble/testing';
+import { REPLICAS } from '../../../src/testing/server.ts';
+import { backupOf } from '../../sim/backup.ts';
 import { ACTIVITIES, type Activity, aborted, EXCLUSIVE, expected, type Part } from '../activities.ts';
 import { type Client, contest, KINDS, type Opening, type Rule } from '../contest.ts';
 import { ClearSignals } from '../signals.ts';
@@ -41,6 +43,48 @@ export const clearSignals: Rule = (options) =>
       duration: 15_000,
       simulation: { ensemble: { tickTime: 500 } },
       faults: { kinds: ['isolate', 'isolate', 'oneWay', 'oneWay', 'partition', 'pause', 'clockDrift'], density: 8 },
+      ...options,
+    },
+  );
+
+/** An operator restores the present state, which ends all sessions, often while a holder is cut off. */
+function restoreNowAndThen(sim: Simulation, until: number): void {
+  const { chance, leader } = sim;
+  if (sim.now >= until) return;
+  sim.clock.setTimer(chance.between(500, 4000), () => restoreNowAndThen(sim, until));
+  if (leader === undefined || sim.machine(leader).pausedUntil > sim.now) return;
+  const victim = chance.pick([...sim.servers, ...sim.clients.map(({ id }) => id)]);
+  if (victim !== leader && chance.chance(0.6)) {
+    sim.isolate(victim);
+    sim.clock.setTimer(chance.between(100, 2000), () => sim.network.heal(victim));
+  }
+  const replica = REPLICAS.get(sim.machine(leader))!;
+  replica.restore(backupOf(replica.tree), () => {});
+}
+
+/** The same for a lock with restores, in half of the runs with replica threads. Its sessions outlast an election. */
+export const restoredHolds: Rule = (options) =>
+  contest(
+    (sim) => {
+      const signals = new ClearSignals(sim);
+      sim.clock.setTimer(1000, () => restoreNowAndThen(sim, sim.now + 9000));
+      return (client) => {
+        const work: Part['work'] = async (resource, { signal }) => {
+          const end = signals.hold(client, resource, signal);
+          client.turn();
+          await Promise.race([aborted(signal), client.sleep(client.chance.between(200, 3000))]);
+          end();
+        };
+        return repeat(EXCLUSIVE.Lock, { ...client, path: '/lock', signal: new AbortController().signal, work }, client);
+      };
+    },
+    {
+      duration: 10_000,
+      simulation: (seed) => ({
+        ensemble: { tickTime: 1500, leaderTimeout: 500, finalizeWait: 20 },
+        threadLatency: seed % 2 === 0 ? [0.01, 20] : undefined,
+      }),
+      faults: { kinds: ['isolate', 'oneWay', 'crash', 'pause', 'pause', 'clockDrift'], density: 5, clients: 2 },
       ...options,
     },
   );
