@@ -21,13 +21,17 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop());
 const node = await createEnsembleNode({ ...fleet, dataDir, prometheus, maxSessionTimeout: 5000, logger: lineLogger() });
 
 const handle = await openFlags(node, console);
-stop = () => node.shutdown();
 
 const server = createServer(async (request, response) => {
   const { method, url, headers } = request;
   const [status, result] = await handle({ method, url, length: headers['content-length'], body: () => text(request) });
+  if (!server.listening) response.setHeader('connection', 'close');
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(result));
 }).listen(Number(PORT), HOST);
 
+// Requests end first, because they need the node. A client that stalls gets 10 s.
+stop = () => {
+  server.close(() => node.shutdown());
+  setTimeout(() => server.closeAllConnections(), 10_000).unref();
+};
 await node.closed;
-server.close().closeAllConnections();

@@ -30,7 +30,7 @@ export function restore(source: string, dataDir: string, options: ArchiveOptions
 }
 
 /** What the data directory of a server that has never run can contain. */
-const NO_DATA = /^(?:myid|initialize|lost\+found|version-2|zab-ensemble\.lock.*|.*\.cfg(?:\..*)?)$/;
+const NO_DATA = /^(?:myid|initialize|lost\+found|version-2|zab-ensemble\.(?:lock.*|session)|.*\.cfg(?:\..*)?)$/;
 /** The same for its `version-2`, with what an interrupted restore leaves. */
 const NO_HISTORY = /^(?:lost\+found|tmp\.[\da-f]+)$/;
 

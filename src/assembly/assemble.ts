@@ -2,6 +2,7 @@ import type { PortableNodeOptions } from '../api/node-options.ts';
 import { AutopilotService } from '../fleet/autopilot-service.ts';
 import { type Engine, LocalNode } from '../node/ensemble-node.ts';
 import type { Service } from '../node/service.ts';
+import type { SessionRecord } from '../node/sessions/abandoned.ts';
 import { FORMS, type Form } from '../options/forms.ts';
 import type { Guided } from '../replica/guidance.ts';
 import type { ReplicaHooks } from '../replica/hooks.ts';
@@ -21,6 +22,8 @@ import { ReplicaHost, type ReplicaHostParts } from '../thread/replica-host.ts';
 export interface NodeParts<E extends Engine> {
   readonly form: Form;
   readonly services?: readonly Service[];
+  /** Only for a node whose storage has a lock. */
+  readonly sessionRecord?: SessionRecord;
   /** Lets a test tool observe what the engine reports. `engine` can be called once that exists. */
   readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
 }
@@ -37,7 +40,7 @@ export interface AssembledNode<E = Engine & Guided> {
 /** A node with its replica in this thread. Throws BAD_OPTIONS. */
 export function assembleNode(options: PortableNodeOptions, parts: ReplicaParts): AssembledNode<Replica> {
   const { resolved, engine, services } = replicaSide(options, parts);
-  return { node: new LocalNode(resolved, engine.create, services), replica: engine.get() };
+  return { node: new LocalNode(resolved, engine.create, { ...parts, services }), replica: engine.get() };
 }
 
 /** The application's half of a node. Its start calls `open`, which must lead to {@link assembleReplicaThread}. */
@@ -47,7 +50,7 @@ export function assembleApplication(
 ): AssembledNode {
   const resolved = applicationOptions(resolve(options, parts.form));
   const engine = engineOf((hooks) => new RemoteReplica(resolved, hooks, parts), parts);
-  return { node: new LocalNode(resolved, engine.create, parts.services), replica: engine.get() };
+  return { node: new LocalNode(resolved, engine.create, parts), replica: engine.get() };
 }
 
 /** The replica's half of a node. It runs when the application says so over the link. */

@@ -40,6 +40,7 @@ import { NodeLifecycle } from './lifecycle.ts';
 import { PortOpening } from './port-opening.ts';
 import { leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
 import type { PortName, Service, ServiceHost } from './service.ts';
+import { AbandonedSessions, type SessionRecord } from './sessions/abandoned.ts';
 import { KeptNodeSession } from './sessions/node-session.ts';
 import { Sessions } from './sessions/sessions.ts';
 import { Shutdown } from './shutdown.ts';
@@ -76,6 +77,14 @@ export interface Engine extends ReplicaControl {
   readonly ports?: EnsembleNode['ports'];
 }
 
+/** What only some nodes have. */
+export interface NodeExtras {
+  readonly services?: readonly Service[];
+  /** Creates the holder for the sessions of an application in another thread. */
+  readonly guests?: (host: HolderHost) => SessionHolder;
+  readonly sessionRecord?: SessionRecord;
+}
+
 /** The public interface of a replica, with its sessions, watches and events. */
 export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNode {
   readonly id: number;
@@ -92,6 +101,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #nodeWatches: WatchOwner;
   readonly #changes: ChangeStreams;
   readonly #sessions: Sessions;
+  readonly #abandoned: AbandonedSessions | undefined;
   /** Serves network clients, if a client port is configured. */
   readonly #port: ClientPort;
   readonly #servesClients: boolean;
@@ -123,12 +133,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #resolveStart: () => void = () => {};
   #rejectStart: (error: unknown) => void = () => {};
 
-  /** `guests` creates the holder for the sessions of an application in another thread. */
   constructor(
     options: ResolvedOptions,
     engine: (hooks: ReplicaHooks) => Engine,
-    services: readonly Service[] = [],
-    guests?: (host: HolderHost) => SessionHolder,
+    { services = [], guests, sessionRecord }: NodeExtras = {},
   ) {
     super(logListenerErrors(options.logger));
     this.#services = services;
@@ -155,6 +163,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#sessions = new Sessions(options, host, this.#watches, this.listenerFailed, (id, state) =>
       this.emit('session', id, state),
     );
+    this.#abandoned = sessionRecord && new AbandonedSessions(sessionRecord, this.#sessions);
     this.#sessions.drain.signal.addEventListener('abort', () => this.#engine.shutdownBegun?.());
     this.#port = new ClientPort(options, host, this.#events);
     this.#servesClients = this.#port.isEnabled;
@@ -206,7 +215,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const isEnding = stopped !== null || drain.signal.aborted;
     // If the application has closed it, the next use gets a new one.
     if (this.#session === null || (this.#session.isClosed && !isEnding)) {
-      this.#session = new KeptNodeSession(this.#sessions);
+      this.#session = new KeptNodeSession(this.#sessions, this.#abandoned);
       if (stopped !== null) void this.#session.end(stoppedError('not-done', stopped.cause));
     }
     // The class has every member. Only the overloads of `ready` and of the emitter's methods need the assertion.
@@ -305,6 +314,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   stop(): Promise<void> {
+    // The process goes on without the lock, so the next one cannot conclude that it has ended.
+    if (this.#session !== null && !this.isStopping) this.#abandoned?.spare(this.#session.id);
     if (!this.#life.hasEnded && this.#leadsOthers) this.#handOver();
     else this.#end(null);
     return this.#released;
@@ -622,6 +633,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#nodeWatches.release();
     this.#tree.advanced();
     for (const holder of this.#holders) holder.resume();
+    if (isFirst) this.#abandoned?.close();
     this.#resolveStart();
     this.#ready.succeed();
     this.#notifyServices();

@@ -1,4 +1,3 @@
-import type { Session } from '../api/session.ts';
 import { abortable, until } from '../async/waits.ts';
 import type { ZabError } from '../model/errors.ts';
 import { awaitCleanup } from '../recipes/cleanup.ts';
@@ -6,6 +5,7 @@ import { checkedWait, onState } from '../recipes/waits.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { badArgument } from '../session/arguments.ts';
 import { ShutdownError } from '../session/drain.ts';
+import type { LocalSession } from './sessions/session.ts';
 import type { Sessions } from './sessions/sessions.ts';
 
 const DEFAULT_TIMEOUT = 5000;
@@ -71,6 +71,7 @@ export class Shutdown {
     if (!ended.aborted) this.begun();
     const drained = host.sessions.drain.start(reason);
     await this.#step('waiting for jobs and locks', end - reserve, () => drained, ended);
+    await this.#step('waiting for writes', end - 0.8 * reserve, () => host.sessions.drain.seal(), ended);
     host.endKeptSession(reason);
     const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => this.#close(one, signal)));
     await this.#step('closing the sessions', end - 0.6 * reserve, closeAll, ended);
@@ -83,9 +84,9 @@ export class Shutdown {
 
   /**
    * The node repeats a lost close when it has a quorum again. That is worth the whole wait only if the session has
-   * ephemeral znodes, which would block other processes until it expires.
+   * writes to resend, or ephemeral znodes, which would block other processes until it expires.
    */
-  #close(session: Session, signal: AbortSignal): Promise<void> {
+  #close(session: LocalSession, signal: AbortSignal): Promise<void> {
     const closed = abortable<void>(signal, (resolve) =>
       onState(session, () => {
         if (session.state === 'closed' || session.state === 'expired') resolve();
@@ -93,7 +94,7 @@ export class Shutdown {
     );
     session.close().catch(() => {});
     const hasEphemerals = this.#host.sessions.control.tree.getEphemerals(session.id, '/').length > 0;
-    return hasEphemerals ? closed : awaitCleanup(session, closed);
+    return hasEphemerals || session.hasPendingWrites ? closed : awaitCleanup(session, closed);
   }
 
   /** Waits for `step` until the time `deadline`, or until `skip` aborts. */

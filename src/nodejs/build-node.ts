@@ -3,6 +3,7 @@ import type { Service } from '../node/service.ts';
 import type { Form } from '../options/forms.ts';
 import type { Warn } from '../session/option-rules.ts';
 import { servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';
+import { sessionFile } from './disk/session-file.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 import { startThread, threadStart } from './thread/replica-thread.ts';
 
@@ -16,15 +17,17 @@ export function buildNode(
   form: Form = 'member',
   services: readonly Service[] = [],
 ): AssembledNode {
-  const { id, standalone, audit, thread = false } = options;
+  const { id, standalone, audit, dataDir, storage, fileMode, thread = false } = options;
   const start = thread === false ? null : { ...threadStart(options), form };
   const local = withDefaults(start?.module ? withoutModuleParts(options) : options, standalone === true);
   // With a thread, this only reports invalid options of the HTTP ports now instead of on start.
   const ports = servicesOf(options);
-  if (start === null) return assembleNode(local, { form, services: [...ports, ...services] });
+  const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
+  if (start === null) return assembleNode(local, { form, services: [...ports, ...services], sessionRecord });
   return assembleApplication(local, {
     form,
     services,
+    sessionRecord,
     open: () => startThread(`replica ${id}`, start, warn),
     audit: typeof audit === 'function' ? audit : undefined,
   });

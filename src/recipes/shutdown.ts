@@ -1,3 +1,4 @@
+import { ShutdownError } from '../session/drain.ts';
 import { internalsOf } from '../session/internals.ts';
 
 /** Aborted when the node behind a session or kept session starts to shut down. */
@@ -7,3 +8,11 @@ export const isShuttingDown = (source: object): boolean => shutdownSignal(source
 
 /** Makes a shutdown keep the session open until the returned function is called, or until it times out. */
 export const delayShutdown = (source: object): (() => void) => internalsOf(source).drain?.enter() ?? (() => {});
+
+/** Like {@link delayShutdown}, for a write. Throws NODE_STOPPED if the shutdown is past its jobs. */
+export function acceptWrite(source: object): () => void {
+  const { drain } = internalsOf(source);
+  const finished = drain === undefined ? () => {} : drain.enterWrite();
+  if (finished === undefined) throw new ShutdownError();
+  return finished;
+}

@@ -9,6 +9,7 @@ import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';
+import { acceptWrite } from './shutdown.ts';
 
 /** Describes a wait. Its timeout error names the path and the cause, if one is known. */
 export interface WaitSubject {
@@ -20,6 +21,8 @@ export interface WaitSubject {
   readonly cause?: () => unknown;
   /** Ends the wait like the caller's signal: the shutdown, for a wait that would start new work. */
   readonly interrupt?: AbortSignal;
+  /** Whether the shutdown of `source` finishes the call instead of ending it. */
+  readonly isWrite?: boolean;
 }
 
 /** Other libraries' names for the options of a wait. */
@@ -108,11 +111,14 @@ export async function withWaitOptions<T>(
   work: (wait: Wait) => Promise<T>,
 ): Promise<T> {
   const wait = new Wait(subject, options);
+  let finished: (() => void) | undefined;
   try {
+    if (subject.isWrite) finished = acceptWrite(subject.source!);
     return await work(wait);
   } catch (error) {
     throw wait.explain(error);
   } finally {
+    finished?.();
     wait.end();
   }
 }

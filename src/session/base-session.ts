@@ -164,6 +164,16 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     return inSteps(options, this.#options.clock, this, run);
   }
 
+  /** A shutdown waits for it. One that comes too late still runs, because it can be a step of an accepted write. */
+  #writeInSteps<Options extends CallOptions | undefined, T>(
+    options: Options,
+    run: (options: Options) => Promise<T>,
+  ): Promise<T> {
+    const finished = this.#options.drain?.enterWrite();
+    const result = this.#inSteps(options, run);
+    return finished === undefined ? result : result.finally(finished);
+  }
+
   toJSON(): object {
     return sessionSummary(this);
   }
@@ -181,7 +191,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }> {
-    return this.#inSteps(options, (steps) => createPath(this, path, data, steps));
+    return this.#writeInSteps(options, (steps) => createPath(this, path, data, steps));
   }
 
   delete(path: string, options?: VersionOptions): Promise<void> {
@@ -189,7 +199,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   deleteTree(path: string, options?: CallOptions): Promise<void> {
-    return this.#inSteps(options, (steps) => deleteTree(this, path, steps, this.#options.maxRequestBytes));
+    return this.#writeInSteps(options, (steps) => deleteTree(this, path, steps, this.#options.maxRequestBytes));
   }
 
   set(path: string, data: DataInput, options?: CreateOptions & CallOptions): Promise<{ created: boolean }> {

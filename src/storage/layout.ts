@@ -27,6 +27,8 @@ export const CONFIG_FILE = 'zab-ensemble.config';
 export const PROPOSED_ID_FILE = 'zab-ensemble.proposed-id';
 /** In `dataDir`: the state of a server that was started with `discover`. */
 export const INSTANCE_FILE = 'zab-ensemble.copy';
+/** In `dataDir`: the id of `node.session`, which the next process closes. */
+export const SESSION_FILE = 'zab-ensemble.session';
 /** Next to the snapshots: the ensemble's identity. */
 export const IDENTITY_FILE = 'zab-ensemble.identity';
 /** Next to the snapshots: a lower bound on what the directory holds. */

@@ -4,6 +4,7 @@ import type { PortableNodeOptions } from '../api/node-options.ts';
 import { type AssembledNode, assembleApplication, assembleNode, assembleReplicaThread } from '../assembly/assemble.ts';
 import type { Engine } from '../node/ensemble-node.ts';
 import type { Service } from '../node/service.ts';
+import type { SessionRecord } from '../node/sessions/abandoned.ts';
 import type { Form } from '../options/forms.ts';
 import type { ReplicaHooks } from '../replica/hooks.ts';
 import type { Slicing } from '../replica/link-pacer.ts';
@@ -58,6 +59,7 @@ interface Wiring {
   readonly replicaServices?: readonly Service[];
   /** The clock of an application whose replica has its own thread. @default the machine's */
   readonly applicationClock?: Clock;
+  readonly sessionRecord?: SessionRecord;
 }
 
 /** A server of a simulated ensemble: the process that hosts a node, on a machine with a disk. */
@@ -172,7 +174,13 @@ export abstract class SimServer {
   protected assemble(own: Omit<PortableNodeOptions, 'storage' | 'clock'>, wiring: Wiring): AssembledNode {
     const { id, machine, storage, tapped } = this;
     const { sockets, probes } = this.setup;
-    const { form, services = [], replicaServices = [], applicationClock: clock = machine.clock } = wiring;
+    const {
+      form,
+      services = [],
+      replicaServices = [],
+      sessionRecord,
+      applicationClock: clock = machine.clock,
+    } = wiring;
     const options: PortableNodeOptions = {
       ...own,
       storage,
@@ -188,8 +196,11 @@ export abstract class SimServer {
         REPLICAS.set(machine, assembleReplicaThread(options, { ...replica, link, maxUnread: MAX_UNREAD })),
       );
     const built = this.hasThread
-      ? assembleApplication({ ...options, clock }, { form, services, open, tap: tap(probes.sides.application) })
-      : assembleNode(options, { ...replica, services: [...replicaServices, ...services] });
+      ? assembleApplication(
+          { ...options, clock },
+          { form, services, sessionRecord, open, tap: tap(probes.sides.application) },
+        )
+      : assembleNode(options, { ...replica, sessionRecord, services: [...replicaServices, ...services] });
     if (!this.hasThread) REPLICAS.set(machine, built.replica as Replica);
     // A shutdown calls it too, and is checked like any other time until then.
     const stop = built.node.stop.bind(built.node);

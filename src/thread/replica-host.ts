@@ -76,7 +76,7 @@ export class ReplicaHost {
       this.#guests = new GuestSessions(host, this.#feed);
       return this.#guests;
     };
-    this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, services, newGuests);
+    this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, { services, guests: newGuests });
     this.#feed.isAwaited = (sessionId) => this.#isListening || this.#guests.isLocal(sessionId);
     this.#node.portsChanged = () => this.#feed.notify({ kind: 'ports', ports: this.#node.ports });
     link.listen((message) => this.#received(message));

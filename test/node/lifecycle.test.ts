@@ -254,11 +254,11 @@ test.each(MODES)(
   },
 );
 
-test('a call of several steps that a shutdown interrupts rejects with NODE_STOPPED', async () => {
+test('a call of several steps that outlasts a shutdown rejects with NODE_STOPPED', async () => {
   const { sim, node } = await ensemble(MODES[0]);
   await sim.run(node.session.ready());
-  const result = outcome(node.session.createPath('/a/b/c'));
-  await shutDown(sim, node, 1000);
+  const result = outcome(node.session.createPath('/a'.repeat(50)));
+  await shutDown(sim, node, 1);
   expect(await result).toBe('NODE_STOPPED');
 });
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import * as barriers from './rules/barriers.ts';
 import * as common from './rules/common.ts';
+import * as deployments from './rules/deployments.ts';
 import * as groups from './rules/groups.ts';
 import * as locks from './rules/locks.ts';
 import * as map from './rules/map.ts';
@@ -17,7 +18,20 @@ import * as values from './rules/values.ts';
  */
 
 const seeds = Number(process.env.SEEDS ?? 4);
-const rooms = { barriers, common, groups, locks, map, mirror, procedures, queues, sessions, shares, values };
+const rooms = {
+  barriers,
+  common,
+  deployments,
+  groups,
+  locks,
+  map,
+  mirror,
+  procedures,
+  queues,
+  sessions,
+  shares,
+  values,
+};
 
 describe.each(Object.entries(rooms))('%s', (_room, rules) => {
   it.each(Object.entries(rules))('%s', { timeout: 30_000 * seeds }, async (_name, rule) => {

@@ -31,6 +31,10 @@ export class CallQueue {
     return this.#calls.length;
   }
 
+  [Symbol.iterator](): Iterator<Call> {
+    return this.#calls[Symbol.iterator]();
+  }
+
   push(call: Call): void {
     this.#calls.push(call);
   }

@@ -136,6 +136,10 @@ export class Failover {
     return this.#waiting.size + (this.#held?.length ?? 0);
   }
 
+  get unsent(): Iterable<Call> {
+    return this.#waiting;
+  }
+
   /** Sends a new call, or queues it. */
   add<T>(spec: CallSpec): Promise<T> {
     return new Promise<T>((resolve, reject) => {

@@ -13,12 +13,26 @@ import { signalOf, withDeadline } from '../../session/deadline.ts';
 import type { GuardedEmitter } from '../../session/listeners.ts';
 import { WatchOwner, watchOf } from '../../session/watch-owner.ts';
 import { detached } from '../../util/detached.ts';
+import type { AbandonedSessions } from './abandoned.ts';
 import type { Sessions } from './sessions.ts';
 
 /** The calls of a session that return a promise. */
 type CallName = {
   [Name in keyof Session]: Session[Name] extends (...args: never) => Promise<unknown> ? Name : never;
 }[keyof Session];
+
+/** The calls for which a shutdown waits even if no session is open yet. */
+const WRITES = new Set<CallName>([
+  'create',
+  'createPath',
+  'delete',
+  'deleteTree',
+  'set',
+  'setData',
+  'setAcl',
+  'multi',
+  'call',
+]);
 
 /** See `NodeSession`. It does not compile if it lacks a member of a session. */
 export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof KeptSession> {
@@ -58,8 +72,14 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
   #isDetaching = false;
   #endReason: ZabError | null = null;
 
-  constructor(sessions: Sessions) {
-    super((signal) => sessions.open({ transparentFailover: true, signal }), { clock: sessions.clock }, sessions);
+  constructor(sessions: Sessions, abandoned?: AbandonedSessions) {
+    const open = async (signal: AbortSignal): Promise<Session> => {
+      const session = await sessions.open({ transparentFailover: true, signal });
+      abandoned?.add(session.id);
+      session.saved = () => abandoned?.spare(session.id);
+      return session;
+    };
+    super(open, { clock: sessions.clock }, sessions);
     this.#sessions = sessions;
     this.#watches = new WatchOwner(sessions.watches, this.listenerFailed);
   }
@@ -185,7 +205,9 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
       const copies = args.map((arg, i) => (name === 'call' && i === 1 ? copyOfJson(arg) : copyOfArgument(arg)));
       const options = withDeadline(copies[optionsAt] as CallOptions | undefined, this.#sessions.clock, this);
       copies[optionsAt] = options;
-      return this.#whenOpen((session) => Reflect.apply(session[name], session, copies), options?.signal);
+      const finished = WRITES.has(name) ? this.#sessions.drain.enterWrite() : undefined;
+      const call = (session: Session): Promise<unknown> => Reflect.apply(session[name], session, copies);
+      return this.#whenOpen(call, options?.signal).finally(finished);
     };
     return ((...args: unknown[]) => forwarded(...args).catch(this.#rethrow)) as Session[N];
   }

@@ -80,14 +80,25 @@ export interface SessionSettings {
 /** The initial identity of every in-process session: the loopback address. */
 const IN_PROCESS: Id = Object.freeze({ scheme: 'ip', id: '127.0.0.1' });
 
+/** An own property, so that a spread copies it. */
+const PASSWORD: PropertyDescriptor = {
+  enumerable: true,
+  get(this: LocalSession): Uint8Array {
+    this.saved?.();
+    return sessionPassword(this.id);
+  },
+};
+
 /**
  * An in-process session. It submits requests to the local replica and settles calls in order with a {@link CallQueue}.
  */
 export class LocalSession extends BaseSession {
   readonly id: Long;
   readonly timeout: number;
-  readonly password: Uint8Array;
+  declare readonly password: Uint8Array;
   readonly readOnly = false;
+  /** Called when the application reads the password or detaches, and so might resume the session elsewhere. */
+  saved: (() => void) | undefined;
   protected readonly watchOwner: WatchOwner;
   readonly #host: SessionHost;
   readonly #calls: CallQueue;
@@ -119,7 +130,7 @@ export class LocalSession extends BaseSession {
     this.#host = host;
     this.id = frozenLong(id);
     this.timeout = timeout;
-    this.password = sessionPassword(id);
+    Object.defineProperty(this, 'password', PASSWORD);
     this.#lastCxid = lastCxid;
     this.lease.isAssured = host.control.hasLeases === true;
     if (host.control.holds !== undefined) this.lease.keptSince = Number.NEGATIVE_INFINITY;
@@ -140,6 +151,12 @@ export class LocalSession extends BaseSession {
   /** The number of calls that are not settled yet. */
   get #pendingCalls(): number {
     return this.#calls.length + (this.#failover?.length ?? 0);
+  }
+
+  get hasPendingWrites(): boolean {
+    return [...this.#calls, ...(this.#failover?.unsent ?? [])].some(
+      (call) => call.isWrite && call.kind !== CallKind.close,
+    );
   }
 
   get #hasReserve(): boolean {
@@ -169,6 +186,7 @@ export class LocalSession extends BaseSession {
     const excess = isIdle ? null : this.#host.outstanding.refusal(0, false, undefined);
     if (excess !== null) return Promise.reject(excess);
     this.endReason = DETACHED;
+    this.saved?.();
     if (isIdle) {
       this.#completeDetach();
       return this.settler.now(undefined);

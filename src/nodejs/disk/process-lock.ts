@@ -310,7 +310,7 @@ function startOf(pid: number): string {
 }
 
 /** This machine's boot id. Without one, a hash of the host name, which distinguishes machines that share a volume. */
-function ownBoot(): string {
+export function ownBoot(): string {
   return (
     readOrEmpty(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')).trim() ||
     createHash('sha1').update(hostname()).digest('hex')

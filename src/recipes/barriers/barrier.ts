@@ -35,7 +35,7 @@ export class Barrier {
   /** Sets the barrier. Has no effect if it is already set. */
   async set(options: SetBarrierOptions = {}): Promise<void> {
     const mode = checkedWait(options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
-    return this.#calls.run(options, async (session, signal) => {
+    return this.#calls.write(options, async (session, signal) => {
       try {
         await retried(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
       } catch (error) {
@@ -46,7 +46,7 @@ export class Barrier {
 
   /** Releases all waiting clients. Has no effect if the barrier is not set. */
   remove(options?: WaitOptions): Promise<void> {
-    return this.#calls.run(options, async (session, signal) => {
+    return this.#calls.write(options, async (session, signal) => {
       try {
         await retried(session, signal, () => session.delete(this.#path, { signal }));
       } catch (error) {

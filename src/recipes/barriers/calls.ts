@@ -3,13 +3,15 @@ import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { clockOf, withWaitOptions } from '../waits.ts';
+import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 
 /** Options of all barriers. */
 export interface BarrierOptions {
   /** @default the session's clock */
   readonly clock?: Clock;
 }
+
+type Work<T> = (session: Session, signal: AbortSignal) => Promise<T>;
 
 /**
  * Runs the calls of a barrier. They are idempotent, so each is retried in the next session when the session of a
@@ -28,13 +30,18 @@ export class BarrierCalls {
   }
 
   /** `cause` describes what the call is waiting for, for its timeout error. */
-  run<T>(
-    options: WaitOptions | undefined,
-    work: (session: Session, signal: AbortSignal) => Promise<T>,
-    cause?: () => unknown,
-  ): Promise<T> {
+  run<T>(options: WaitOptions | undefined, work: Work<T>, cause?: () => unknown): Promise<T> {
+    return this.#run(options, work, { cause });
+  }
+
+  /** For a call that a shutdown finishes. */
+  write<T>(options: WaitOptions | undefined, work: Work<T>): Promise<T> {
+    return this.#run(options, work, { isWrite: true });
+  }
+
+  #run<T>(options: WaitOptions | undefined, work: Work<T>, subject: Partial<WaitSubject>): Promise<T> {
     const [source, path] = [this.#source, this.#path];
-    return withWaitOptions({ clock: this.clock, source, path, cause }, options, ({ signal }) =>
+    return withWaitOptions({ clock: this.clock, source, path, ...subject }, options, ({ signal }) =>
       inSession(source, signal, (session) => work(session, signal), true),
     );
   }

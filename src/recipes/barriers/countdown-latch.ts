@@ -56,7 +56,7 @@ export class CountdownLatch {
     if (name !== undefined) this.#markOf(name);
     let mark: string | undefined;
     const attempts: Attempts = { mayHaveCounted: false };
-    const counting = this.#calls.run(options, (session, signal) => {
+    const counting = this.#calls.write(options, (session, signal) => {
       mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
       const own = mark;
       return compareAndSet(session, {

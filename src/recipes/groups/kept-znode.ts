@@ -127,7 +127,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   protected async write(data: DataInput, options?: WaitOptions): Promise<void> {
     let isWanted = false;
     try {
-      await withWaitOptions(this.#subject, options, ({ signal }) => {
+      await withWaitOptions({ ...this.#subject, isWrite: true }, options, ({ signal }) => {
         if (!signal.aborted) {
           this.#claim.want(data);
           isWanted = true;

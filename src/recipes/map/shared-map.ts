@@ -11,6 +11,7 @@ import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
 import { checkedOptions, warnOfIgnored } from '../options.ts';
+import { acceptWrite } from '../shutdown.ts';
 import { type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
 import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { listenerErrorsOf } from '../warnings.ts';
@@ -318,7 +319,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   async #submit<Result>(write: Write<T, Input, Result>, options: WaitOptions | undefined, bytes = 0): Promise<Result> {
     const { signal, timeout } = checkedWait(options, this.path);
     const place = this.#backlog.join(write.key, bytes);
+    let finished: (() => void) | undefined;
     try {
+      finished = acceptWrite(this.#source());
       // A wait is expensive, so a write that its caller cannot cancel gets one only when it runs.
       const defersWait = place.admitted !== undefined && !signal && timeout === undefined;
       if (defersWait) await place.admitted;
@@ -328,6 +331,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
         return this.#writer.submit(write, wait.signal);
       });
     } finally {
+      finished?.();
       this.#backlog.leave(place);
     }
   }

@@ -40,6 +40,9 @@ import { Producer, type PutResult } from './producer.ts';
 import { removeElement } from './removal.ts';
 import { Worker, type WorkerHost, type WorkOptions } from './worker.ts';
 
+/** For a call that a shutdown finishes. */
+const WRITE = Object.freeze({ isWrite: true });
+
 /** Options of {@link Queue}. */
 export interface QueueOptions<T, Input = T> {
   /** How elements are stored: `json()`, `text`, `bytes`, or your own. */
@@ -183,8 +186,11 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
    */
   async remove(id: string, options?: WaitOptions): Promise<boolean> {
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
-    return this.#work(options, (context, signal) =>
-      inCallOrder(context, { id, isRemoval: true }, signal, () => removeElement(context, id, signal)),
+    return this.#work(
+      options,
+      (context, signal) =>
+        inCallOrder(context, { id, isRemoval: true }, signal, () => removeElement(context, id, signal)),
+      WRITE,
     );
   }
 
@@ -275,18 +281,18 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   /** Re-enqueues a dead letter and resets its attempt count. Resolves to false if it no longer exists. */
   async retry(id: string, options?: WaitOptions): Promise<boolean> {
     const entry = checkedId(id, this.#path);
-    return this.#work(options, (context, signal) => retryDeadLetter(context, entry, signal));
+    return this.#work(options, (context, signal) => retryDeadLetter(context, entry, signal), WRITE);
   }
 
   /** Deletes a dead letter. Resolves to false if it no longer exists. */
   async discard(id: string, options?: WaitOptions): Promise<boolean> {
     const entry = checkedId(id, this.#path);
-    return this.#work(options, (context, signal) => discardDeadLetter(context, entry, signal));
+    return this.#work(options, (context, signal) => discardDeadLetter(context, entry, signal), WRITE);
   }
 
   /** Re-enqueues all dead letters and resets their attempt counts. Resolves to their number. */
   restore(options?: WaitOptions): Promise<number> {
-    return this.#work(options, retryDeadLetters);
+    return this.#work(options, retryDeadLetters, WRITE);
   }
 
   /** Counts the elements, as the session's server sees them. */
@@ -332,7 +338,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       const store = (): Promise<PutResult> => Producer.put((where = context), terms, batch, signal);
       return id === undefined ? store() : inCallOrder(context, { id, isRemoval: false }, signal, store);
     };
-    return this.#work(options, put, { cause });
+    return this.#work(options, put, { ...WRITE, cause });
   }
 
   /** After `stop`, ending the deliveries waits only briefly. */
@@ -390,7 +396,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   #work<R>(
     options: WaitOptions | undefined,
     work: (context: QueueContext, signal: AbortSignal) => Promise<R>,
-    { isIdempotent, ...subject }: Pick<WaitSubject, 'cause' | 'interrupt'> & { readonly isIdempotent?: boolean } = {},
+    { isIdempotent, ...subject }: Partial<WaitSubject> & { readonly isIdempotent?: boolean } = {},
   ): Promise<R> {
     return withWaitOptions(
       { clock: this.#clock, source: this.#source, path: this.#path, ...subject },

@@ -9,6 +9,7 @@ import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
 import { unlessUnknown } from '../retry.ts';
+import { acceptWrite } from '../shutdown.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
@@ -70,7 +71,8 @@ export class IdAllocator {
         const loss = this.#loss;
         this.#loss = undefined;
         if (loss !== undefined) throw loss;
-        await until(signal, this.#reserve());
+        const finished = acceptWrite(this.#source);
+        await until(signal, this.#reserve()).finally(finished);
       }
     });
   }

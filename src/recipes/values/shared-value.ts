@@ -95,6 +95,6 @@ export class SharedValue<T, Input = T> {
     const data = this.#znode.encode(value);
     const write = (signal: AbortSignal) =>
       inSession(this.#source, signal, (session) => this.#znode.write(session, data, version, signal));
-    return withWaitOptions(this.#subject, options, ({ signal }) => write(signal));
+    return withWaitOptions({ ...this.#subject, isWrite: true }, options, ({ signal }) => write(signal));
   }
 }

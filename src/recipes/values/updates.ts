@@ -38,7 +38,7 @@ export function submitUpdate<T, Input>(
         : 'the update function has not returned';
     return running.get(source)?.get(path)?.isAwaiting ? 'waiting for the function of another update' : undefined;
   };
-  return withWaitOptions({ clock, source, path, cause }, options, async ({ signal }) => {
+  return withWaitOptions({ clock, source, path, cause, isWrite: true }, options, async ({ signal }) => {
     try {
       return (await abortable<unknown>(signal, (resolve, reject) => {
         const own = new PendingUpdate(updater as Updater<unknown, unknown>, znode, resolve, reject);

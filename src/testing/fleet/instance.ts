@@ -1,13 +1,16 @@
+import type Long from 'long';
 import type { EnsembleNode } from '../../api/node.ts';
 import { type InstanceHost, type InstanceOptions, startInstance } from '../../fleet/instance.ts';
 import { type FleetSettings, resolveFleet } from '../../fleet/options.ts';
 import { clientOf } from '../../node/joining/join.ts';
 import type { Service, ServiceHost } from '../../node/service.ts';
+import type { SessionRecord } from '../../node/sessions/abandoned.ts';
 import { withFleetDefaults } from '../../options/forms.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import { tcpTransport } from '../../transport/tcp.ts';
+import type { Remains } from '../disk/disk.ts';
 import { Violation } from '../probes/probe.ts';
 import { tapTransport } from '../probes/taps.ts';
 import { DATA_DIR, isShutdownWarning, type ServerSetup, SimServer } from '../server.ts';
@@ -50,6 +53,8 @@ export class SimInstance extends SimServer {
   readonly #owner: InstanceOwner;
   #logger: Logger | undefined;
   #hasHadNode = false;
+  /** The content of the directory's session file. */
+  #sessionIds: readonly Long[] = [];
   #abortStart: () => Promise<unknown> = async () => {};
 
   constructor(setup: ServerSetup, owner: InstanceOwner) {
@@ -65,6 +70,11 @@ export class SimInstance extends SimServer {
   /** The node that has its replica: with a thread, the one in that thread. */
   get server(): EnsembleNode | null {
     return (this.node && this.host?.node) ?? null;
+  }
+
+  override crash(how: 'process' | 'power', remains?: Remains): void {
+    super.crash(how, remains);
+    if (how === 'power') this.#sessionIds = [];
   }
 
   /** An application that has no node yet aborts the start. */
@@ -111,13 +121,14 @@ export class SimInstance extends SimServer {
       },
       close: async () => {},
     };
+    const sessionRecord: SessionRecord = { read: () => this.#sessionIds, write: (ids) => (this.#sessionIds = ids) };
     const create: InstanceHost['create'] = (own, service) => {
       const tcp = tcpTransport({ sockets: secure(sockets, this.machine.clock), listenHost: own.listenHost });
       this.#hasHadNode = true;
       this.#owner.decided(this, own);
       return this.assemble(
         { ...options, ...own, random, transport: tapTransport(tcp, this.tapped) },
-        { form: 'fleet', services: [service], replicaServices: [observer], applicationClock: clock },
+        { form: 'fleet', services: [service], replicaServices: [observer], applicationClock: clock, sessionRecord },
       );
     };
     return {

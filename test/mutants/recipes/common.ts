@@ -18,7 +18,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: 'src/recipes/lease.ts',
     find: 'Math.min(this.#graceUntil, this.#graceLimit)',
     replace: 'this.#graceUntil',
-    seeds: 60,
+    seeds: 150,
   },
   {
     name: 'embargo: a restore lets the next holder in at once',

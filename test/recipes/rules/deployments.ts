@@ -1,0 +1,116 @@
+import { Counter, Election, int, Lock, Queue, Schedule, SharedMap } from 'zab-ensemble/recipes';
+import { explore, type Program, type Simulation } from 'zab-ensemble/testing';
+import { aborted } from '../activities.ts';
+import type { Rule } from '../contest.ts';
+
+/* A fleet with the default options, whose only faults are clean restarts and kills, one at a time. */
+
+const RESTARTS = 2;
+/** A quarter of the timeout of `node.session`, in ms. */
+const TAKEOVER = 5000;
+
+/** One process of an instance. */
+interface Life {
+  isEnding: boolean;
+  hasOwnLock: boolean;
+}
+
+async function application(program: Program, life: Life, broke: (text: string) => void, turn: () => void) {
+  const { node, server, sleep, chance } = program;
+  const { session } = node;
+  const hold = (what: string, ms: number) => async (held: { signal: AbortSignal }) => {
+    turn();
+    await Promise.race([aborted(held.signal), sleep(ms)]);
+    if (held.signal.aborted && !life.isEnding) broke(`UndisturbedHold: ${what} of ${server}: ${held.signal.reason}`);
+  };
+  const repeat = async (what: string, isWrite: boolean, call: () => Promise<unknown>): Promise<void> => {
+    while (!life.isEnding) {
+      await call().catch((error: Error) => {
+        if (isWrite || !life.isEnding) broke(`CallsSucceed: ${what} of ${server}: ${error.message}`);
+      });
+      await sleep(chance.between(1, 1500));
+    }
+  };
+  const map = await SharedMap.open(node, '/map', { codec: int });
+  const queue = new Queue(session, '/queue', { codec: int });
+  const writes = {
+    update: () => map.update('key', (value = 0) => value + 1),
+    add: () => new Counter(session, '/counter').add(1),
+    put: () => queue.put(server),
+    createPath: () => session.createPath(`/paths/${server}/n-`, '', { mode: 'persistentSequential' }),
+    set: () => session.set(`/values/${server}`, 'x'),
+  };
+  const ownLock = (held: { signal: AbortSignal }) => {
+    life.hasOwnLock = true;
+    return hold('its own lock', 1e6)(held);
+  };
+  const jobs = {
+    'own lock': () => new Lock(session, `/own/${server}`).run(ownLock),
+    lock: () => new Lock(session, '/lock').run(hold('the lock', 3000)),
+    election: () => new Election(session, '/election').lead(hold('the term', 1e6)),
+    schedule: () => new Schedule(session, '/job', { every: 1000 }).run(hold('the job', 4000)),
+    work: () => queue.work(hold('a delivery', 300), { concurrency: 4 }),
+  };
+  for (const [what, call] of Object.entries(writes)) void repeat(what, true, call);
+  for (const [what, call] of Object.entries(jobs)) void repeat(what, false, call);
+  // The updates of one key take longer than the jobs need to end.
+  const burst = [...Object.entries(writes), ...Array(30).fill(['update', writes.update])];
+  return () => {
+    for (const [what, call] of burst)
+      call().catch((error: Error) => broke(`CallsSucceed: a last ${what} of ${server}: ${error.message}`));
+  };
+}
+
+async function deploy(sim: Simulation, turn: () => void): Promise<void> {
+  const { chance } = sim;
+  const lives = new Map<number, Life & { lastWrites?: () => unknown }>();
+  const broken: string[] = [];
+  sim.spawn(async (program) => {
+    const life: Life & { lastWrites?: () => unknown } = { isEnding: false, hasOwnLock: false };
+    lives.set(program.server, life);
+    life.lastWrites = await application(program, life, (text) => broken.push(text), turn);
+  });
+  const isHealthy = (): boolean =>
+    sim.servers.every((id) => lives.get(id)?.hasOwnLock) && sim.node(sim.leader!).metrics().failuresTolerated > 0;
+  for (let restart = 0; restart < RESTARTS; restart++) {
+    await sim.until(() => sim.leader !== undefined && isHealthy());
+    await sim.advance(chance.between(0, 1000));
+    const id = chance.chance(0.6) ? sim.leader! : chance.pick(sim.servers);
+    const life = lives.get(id)!;
+    lives.delete(id);
+    life.isEnding = true;
+    if (chance.chance(0.5)) sim.crash(id);
+    else {
+      sim.machine(id).after(0, 'requests', () => life.lastWrites!());
+      await sim.shutdown(id);
+    }
+    await sim.advance(chance.between(0, 2000));
+    sim.restart(id);
+    await sim.settled();
+    await sim
+      .until(() => lives.get(id)?.hasOwnLock === true, TAKEOVER)
+      .catch(() => broken.push(`NoWaitForPredecessor: ${id} does not get the lock that it had`));
+    if (broken.length > 0) throw new Error(broken[0]);
+  }
+}
+
+/**
+ * - UndisturbedHold: only the holds of the instance that ends are aborted.
+ * - CallsSucceed: only its calls fail, and no write that precedes its shutdown.
+ * - NoWaitForPredecessor: its next process does not wait for its session to expire.
+ */
+export const undisturbed: Rule = async (options) => {
+  let turns = 0;
+  await explore({
+    player: false,
+    scenario: (sim) => deploy(sim, () => turns++),
+    ...options,
+    fleet: true,
+    faults: { density: 0 },
+    simulation: (seed) => ({
+      servers: seed % 5 === 0 ? 5 : 3,
+      threadLatency: seed % 2 === 0 ? [0.01, 2] : undefined,
+    }),
+  });
+  return turns;
+};
