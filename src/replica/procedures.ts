@@ -60,8 +60,11 @@ export class Procedures implements ProcedureRunner {
   #attempt(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree, write: Write): ProcedureOutcome {
     const { id, procedures, clock, maxRequestBytes, skipAcl, auth, procedureReads } = this.#options;
     const procedure = procedures.get(call.name);
-    if (procedure === undefined)
-      return failure(Err.unimplemented, { problem: `is not registered on the leader, server ${id}` });
+    if (procedure === undefined) {
+      const advice =
+        "Procedures run in the leader's version of the application: deploy one to every instance before the first call, and remove it only after the last";
+      return failure(Err.unimplemented, { problem: `is not registered on the leader, server ${id}. ${advice}` });
+    }
     const args: unknown = call.args === null ? undefined : parseLimitedJson(octetsToText(call.args), ARGUMENT_LIMITS);
     const startedAt = clock.now();
     const access = new Access(() => pending.applied, skipAcl || procedureReads === 'all', auth);

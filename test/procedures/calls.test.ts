@@ -187,7 +187,8 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
   test('for a procedure that is missing, by its name', async () => {
     const { id } = rig.leader()!;
     expect(await refusal(session.call('take'))).toBe(
-      `UNIMPLEMENTED not-done UNIMPLEMENTED: procedure take is not registered on the leader, server ${id}`,
+      `UNIMPLEMENTED not-done UNIMPLEMENTED: procedure take is not registered on the leader, server ${id}. ` +
+        "Procedures run in the leader's version of the application: deploy one to every instance before the first call, and remove it only after the last",
     );
   });
 
