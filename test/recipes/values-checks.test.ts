@@ -7,6 +7,7 @@ import {
   IdAllocator,
   json,
   Queue,
+  SharedMap,
   SharedValue,
   type StandardSchema,
   text,
@@ -185,6 +186,71 @@ describe('a schema', () => {
     expect(() => new SharedValue(session, '/async', { codec, initial: 0 })).toThrow(
       expect.objectContaining(refusal('asynchronous')),
     );
+  });
+});
+
+describe('a generated default', () => {
+  type Loose = { id?: string; n?: number; at?: number | Date; big?: bigint; a?: Loose; list?: Loose[] };
+  let count = 0;
+  const next = (): string => `id-${++count}`;
+  const codecOf = (parse: (input: Loose) => unknown) =>
+    json(schemaOf<unknown, Loose>((input) => ({ value: parse(input) })));
+  const withId = ({ id = next(), ...rest }: Loose): Loose => ({ id, ...rest });
+  const id = expect.stringMatching(/^id-\d+$/);
+
+  it.each<[string, (input: Loose) => unknown, Loose, unknown]>([
+    ['a field', withId, { n: 1 }, { n: 1, id }],
+    ['a field that was given', withId, { id: 'own' }, { id: 'own' }],
+    ['a nested field', ({ a }) => ({ a: withId(a!) }), { a: {} }, { a: { id } }],
+    [
+      'the elements of a list',
+      ({ list }) => ({ list: list!.map(withId) }),
+      { list: [{}, { id: 'own' }, {}] },
+      { list: [{ id }, { id: 'own' }, { id }] },
+    ],
+    ['a field beside a transformed one', ({ id = next(), n }) => ({ id, n: 2 * n! }), { n: 1 }, { n: 1, id }],
+    ['a field beside computed ones', ({ id = next(), n }) => ({ id, m: n, link: `/${id}` }), { n: 1 }, { n: 1, id }],
+    ['a time that has not advanced yet', ({ at = 5 }) => ({ at: new Date(at) }), {}, { at: new Date(5).toISOString() }],
+    ['nothing that would change the output', ({ n = 1 }) => ({ n: 2 * n }), {}, {}],
+    ['nothing that would change its type', ({ at = new Date(5), big = 1n }) => ({ at, big }), {}, {}],
+  ])('is stored for %s', async (_, parse, input, expected) => {
+    const path = `/default-${next()}`;
+    const value = new SharedValue(session, path, { codec: codecOf(parse), initial: input });
+    const written = await sim.run(value.update(() => input));
+    expect(JSON.parse(stored(path)!)).toEqual(expected);
+    expect((await sim.run(value.get())).value).toEqual(written);
+  });
+
+  it('is the same for each map and each delivery', async () => {
+    const codec = codecOf(withId);
+    await using a = await sim.run(SharedMap.open(session, '/generated', { codec }));
+    await sim.run(a.set('key', {}));
+    await using b = await sim.run(SharedMap.open(session, '/generated', { codec }));
+    expect(b.get('key')).toEqual(a.get('key'));
+    const queue = new Queue(session, '/generated-queue', { codec });
+    await sim.run(queue.put({}));
+    const first = await sim.run(queue.take());
+    await sim.run(first.release());
+    expect((await sim.run(queue.take())).value).toEqual(first.value);
+  });
+
+  it('is stored by a check, and by a codec that wraps another', () => {
+    expect(JSON.parse(json((value) => withId(value as Loose)).encode({}) as string)).toEqual({ id });
+  });
+
+  it('is refused if the input cannot hold it', async () => {
+    const queue = new Queue(session, '/unstable', { codec: codecOf((input) => ({ ...input, id: next() })) });
+    await expect(sim.run(queue.put({}))).rejects.toMatchObject(refusal('another result each time'));
+  });
+
+  it('does not run the schema for each element of a list', () => {
+    let runs = 0;
+    const codec = codecOf(({ list }) => {
+      runs++;
+      return { list: list!.map(withId) };
+    });
+    codec.encode({ list: Array(1000).fill({}) });
+    expect(runs).toBeLessThan(10);
   });
 });
 

@@ -1,4 +1,5 @@
 import { bytesOf, type Codec, isCheckedJson, type Stored } from '../values/codecs.ts';
+import { fingerprint } from '../values/fingerprint.ts';
 
 /* Many schemas strip the fields that they do not know. An update must not lose those that a newer program wrote. */
 
@@ -24,7 +25,8 @@ export function withUnknownFields<T>(
     const written: unknown = JSON.parse(data);
     if (!copyUnknown(JSON.parse(utf8.decode(old() ?? undefined)), seen, written)) return data;
     const merged = JSON.stringify(written);
-    return textOf(codec.decode(bytesOf(merged))) === textOf(value) ? merged : data;
+    const expected = fingerprint(value);
+    return expected !== undefined && fingerprint(codec.decode(bytesOf(merged))) === expected ? merged : data;
   } catch {
     return data;
   }
@@ -44,9 +46,3 @@ function copyUnknown(old: unknown, seen: unknown, written: unknown): boolean {
   }
   return hasCopied;
 }
-
-/** For comparing decoded values, which can contain what JSON lacks. */
-const textOf = (value: unknown): string =>
-  JSON.stringify(value, (_, part: unknown) =>
-    part instanceof Map || part instanceof Set ? [...part] : typeof part === 'bigint' ? `${part}n` : part,
-  );

@@ -1,6 +1,7 @@
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
+import { withDefaults } from './defaults.ts';
 import { isStandardSchema, type StandardSchema, validated } from './standard-schema.ts';
 
 /**
@@ -66,7 +67,8 @@ export const text: Codec<string> = plain<string>({
 
 /**
  * JSON that is validated by a synchronous [Standard Schema](https://standardschema.dev), such as one of Zod, Valibot or
- * ArkType. The schema's input is written and stored, and its output is read. It runs on the parsed JSON in both cases.
+ * ArkType. The schema's input is written, and stored with the defaults that the schema adds. Its output is read. It runs
+ * on the parsed JSON in both cases.
  */
 export function json<T, Input = T>(schema: StandardSchema<T, Input>): SchemaCodec<T, Input>;
 /**
@@ -83,8 +85,8 @@ export function json(validator?: StandardSchema<unknown> | ((value: unknown) => 
     throw badArgument(`json() takes a Standard Schema or a function, not ${show(validator)}`);
   const encode = (value: unknown): string => {
     const written = serialize(value);
-    ignoreRejection(check(JSON.parse(written)));
-    return written;
+    const output = ignoreRejection(check(JSON.parse(written)));
+    return isThenable(output) ? written : withDefaults(check, written, output).data;
   };
   const decode = (data: Uint8Array): unknown => check(parse(data));
   return withTraits({ serialize, check }, { encode, decode, ...(isSchema && { standardSchema: validator }) });
@@ -209,6 +211,17 @@ export function definiteCodec<T, Input>(codec: Codec<T, Input>): Codec<T, Input>
 /** Whether this is `json` with a schema or a check, which can omit fields of the data. */
 export const isCheckedJson = (codec: object): boolean => traitsOf(codec).check !== undefined;
 
+/** Whether data that a codec has rejected violates a built-in format, so that no schema or check would accept it. */
+export function isMalformed(codec: object, data: Uint8Array): boolean {
+  if (!isCheckedJson(codec)) return traitsOf(codec).isPlain === true;
+  try {
+    parse(data);
+    return false;
+  } catch {
+    return true;
+  }
+}
+
 /** A private copy of the bytes that a reader receives. */
 export const bytesOf = (data: Uint8Array | string): Uint8Array =>
   typeof data === 'string' ? utf8.encode(data) : new Uint8Array(data ?? []);
@@ -225,10 +238,22 @@ export function encoded<Input>(codec: Codec<unknown, Input>, value: Input, path:
 export function roundTrip<T, Input>(codec: Codec<T, Input>, value: Input, path: string): Stored<T> {
   const data = unverified(codec, value, path);
   if (traitsOf(codec).isPlain) return { value: value as unknown as T, data };
+  return verified(codec, data, path);
+}
+
+function verified<T>(codec: Codec<T, never>, data: Uint8Array | string, path: string): Stored<T> {
+  let value: T;
   try {
-    return { value: ignoreRejection(codec.decode(bytesOf(data))), data };
+    value = ignoreRejection(codec.decode(bytesOf(data)));
   } catch (cause) {
     throw unstorable(path, `readers would reject it: ${reasonOf(cause, codec)}`, cause);
+  }
+  const { check } = traitsOf(codec);
+  if (check === undefined || typeof data !== 'string' || isThenable(value)) return { value, data };
+  try {
+    return withDefaults(check, data, value) as Stored<T>;
+  } catch (cause) {
+    throw unstorable(path, reasonOf(cause, codec), cause);
   }
 }
 
@@ -244,8 +269,7 @@ export function encodedInitial<Input>(
   if (traitsOf(codec).isPlain || 'standardSchema' in codec) return encoded(codec, value, path);
   const data = unverified(codec, value, path);
   try {
-    ignoreRejection(codec.decode(bytesOf(data)));
-    return data;
+    return verified(codec, data, path).data;
   } catch {
     return null;
   }
