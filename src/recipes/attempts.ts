@@ -1,6 +1,8 @@
+import { ZabError } from '../model/errors.ts';
+import type { Clock } from '../seams/clock.ts';
 import { badArgument, show } from '../session/arguments.ts';
 
-/* What queue workers and schedules share: how often a failed job is retried, and how its error is stored. */
+/* What queue workers and schedules share: how long a job can run, how often it is retried, and how its error is stored. */
 
 export interface Retries {
   readonly attempts: number;
@@ -23,6 +25,28 @@ export function checkedRetries(options: Partial<Retries>, defaultAttempts: numbe
   if (typeof backoff !== 'function')
     throw badArgument(`the backoff must be a function such as () => 1000, not ${show(backoff)}`, path);
   return { attempts, backoff };
+}
+
+/** Throws BAD_ARGUMENTS. */
+export function checkedTimeout(timeout: number | undefined, path: string): number {
+  if (timeout === undefined) return Number.POSITIVE_INFINITY;
+  if (typeof timeout === 'number' && timeout > 0) return timeout;
+  throw badArgument(`the timeout must be a positive number of ms, not ${show(timeout)}`, path);
+}
+
+/** The time limit of an attempt: its signal aborts with OPERATION_TIMEOUT, unless it is cleared first. */
+export function timeLimit(
+  clock: Clock,
+  timeout: number,
+  path: string,
+): { readonly signal: AbortSignal; readonly clear: () => void } | undefined {
+  if (timeout === Number.POSITIVE_INFINITY) return undefined;
+  const limit = new AbortController();
+  const timer = clock.setTimer(timeout, () => {
+    const message = `OPERATION_TIMEOUT ${path}: the job did not finish within ${timeout} ms, and may still be running`;
+    limit.abort(new ZabError('OPERATION_TIMEOUT', message, 'unknown', path));
+  });
+  return { signal: limit.signal, clear: () => clock.clearTimer(timer) };
 }
 
 /** Rounds `delay` up to an integer. Throws BAD_ARGUMENTS if it is invalid. */

@@ -3,6 +3,7 @@ import { type ListenerErrors, logListenerErrors, silent } from '../session/liste
 import { getOrAdd } from '../util/get-or-add.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
+import { messageOf } from './attempts.ts';
 import { clockOf } from './waits.ts';
 
 const throttles = new WeakMap<object, LogThrottle>();
@@ -16,6 +17,15 @@ export function warn(source: object, kind: string, text: string): void {
   const { logger } = internalsOf(source);
   if (logger === undefined) emitHostWarning(text);
   else logger('warn', text);
+}
+
+/**
+ * Stands in for the listener of an event about lost work or data. `what` says what became of it, and `cause` why. Each
+ * event of the recipe at `path` is reported at most once a minute.
+ */
+export function warnOfUnheard(source: object, path: string, event: string, what: string, cause?: unknown): void {
+  const why = cause === undefined ? '' : `: ${messageOf(cause)}`;
+  warn(source, `${event} ${path}`, `${path}: ${what}${why} (the event ${event} has no listener)`);
 }
 
 /** Takes the errors of a recipe's listeners that have no handler of their own: the session or node does. */

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, it } from 'vitest';
-import { type DeadLetter, json, keepSession, Queue, Schedule, text } from 'zab-ensemble/recipes';
+import { type DeadLetter, type Delivery, json, keepSession, Queue, Schedule, text } from 'zab-ensemble/recipes';
 import { numbered, PATH, QueueBed } from './queue-bed.ts';
 
 const bed = new QueueBed();
@@ -118,7 +118,7 @@ describe('a worker', () => {
 
   it('rejects invalid arguments', async () => {
     const queue = queueOf(await open());
-    const wrong = [5, AbortSignal.abort(), { concurrency: 0 }, { attempts: 101 }, { backoff: 1000 }, { timeout: 5 }];
+    const wrong = [5, AbortSignal.abort(), { concurrency: 0 }, { attempts: 101 }, { backoff: 1000 }, { timeout: 0 }];
     const calls = [...wrong.map((options) => queue.work(broken, options as never)), queue.work(undefined as never)];
     calls.push(queue.put('a', 5 as never), queue.discard('../entries').then(), queue.retry(undefined as never).then());
     for (const result of await Promise.allSettled(calls))
@@ -126,7 +126,70 @@ describe('a worker', () => {
   });
 });
 
+describe('a worker with a timeout', () => {
+  const forever = (): Promise<never> => new Promise(() => {});
+
+  it('aborts and fails a hung attempt, and continues without it', async () => {
+    const queue = queueOf(await open());
+    await run(queue.putAll(['hangs', 'a']));
+    const [calls, failures, signals] = [[], [], []] as [string[], unknown[], AbortSignal[]];
+    queue.on('failed', (error) => failures.push(error));
+    const handler = async ({ value, signal }: Delivery<string>, attempt: number): Promise<void> => {
+      calls.push(`${value} ${attempt}`);
+      if (value !== 'hangs') return;
+      signals.push(signal);
+      await forever();
+    };
+    await run(queue.work(handler, { attempts: 2, timeout: 5000, signal: abortedAt(queue, 'deadLetter') }));
+    expect(calls).toEqual(['hangs 1', 'a 1', 'hangs 2']);
+    expect(failures).toMatchObject(Array(2).fill({ code: 'OPERATION_TIMEOUT', outcome: 'unknown' }));
+    expect(signals.map(({ reason }) => reason)).toEqual(failures);
+    expect(await run(lettersOf(queue))).toMatchObject([{ value: 'hangs', error: expect.stringContaining('5000 ms') }]);
+  });
+
+  it('does not complete the element of a handler that returns late, or let it do so', async () => {
+    const queue = queueOf(await open());
+    await run(queue.put('a'));
+    let late: Delivery<string> | undefined;
+    const handler = (delivery: Delivery<string>): Promise<unknown> =>
+      new Promise((resolve) => (late = delivery).signal.addEventListener('abort', resolve));
+    await run(queue.work(handler, { timeout: 5000, signal: abortedAt(queue, 'failed') }));
+    await expect(run(late!.done())).rejects.toMatchObject({ code: 'NO_NODE' });
+    expect(await run(queue.counts())).toMatchObject({ taken: 0, delayed: 1 });
+  });
+
+  it.each([
+    ['succeeds', [], 0],
+    ['fails', [{ type: 'delete', path: '/missing' }], 1],
+  ] as const)('survives a done during the backoff that %s', async (_, operations, delayed) => {
+    const queue = queueOf(await open());
+    await run(queue.put('a'));
+    let late: Delivery<string> | undefined;
+    const backoff = (): number => {
+      late!.done(operations).catch(() => {});
+      return 60_000;
+    };
+    const handler = (delivery: Delivery<string>): Promise<never> => {
+      late = delivery;
+      return forever();
+    };
+    await run(queue.work(handler, { timeout: 5000, backoff, signal: abortedAt(queue, 'failed') }));
+    expect(await run(queue.counts())).toEqual({ entries: 0, taken: 0, delayed, setAside: 0 });
+  });
+});
+
 describe('dead letters', () => {
+  it('are reported after setAside, under the id that retry takes', async () => {
+    const queue = queueOf(await open());
+    const told: { id: string }[] = [];
+    queue.on('deadLetter', (letter) => told.push(letter));
+    await run(Promise.all([queue.put('a'), queue.put('b', { id: 'own' })]));
+    await run(queue.run(({ setAside }) => setAside()));
+    await run(queue.work(({ setAside }) => setAside(), { signal: abortedAt(queue, 'deadLetter') }));
+    expect(told).toMatchObject([{ attempts: 0, error: 'the consumer set it aside' }, { callerId: 'own' }]);
+    for (const { id } of told) expect(await run(queue.retry(id))).toBe(true);
+  });
+
   it('are retried from the first attempt or discarded, and leave no records', async () => {
     const session = await open();
     const queue = queueOf(session);

@@ -7,6 +7,7 @@ import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
 import { Delays } from './delays.ts';
 import { byTurn, type ElementName, entryOf } from './layout.ts';
+import type { Rejections } from './rejections.ts';
 
 /** An unused backlog drops its watches after between one and two times this long, in ms. */
 const IDLE = 5 * 60_000;
@@ -18,6 +19,8 @@ const watching = new WeakMap<Session, Map<string, Backlog>>();
 export class Backlog {
   readonly #context: QueueContext;
   readonly #free = new NamedHeap<ElementName>(byTurn);
+  /** The available elements that the last caller skipped. They are not in `#free`, so that no search passes them again. */
+  readonly #skipped = new Map<string, ElementName>();
   readonly #entries: ChildCache;
   readonly #taken: ChildCache;
   readonly #delays: Delays;
@@ -31,6 +34,7 @@ export class Backlog {
   private constructor(context: QueueContext) {
     const update = (name: string): void => {
       const entry = this.#entries.has(name) && !this.#taken.has(name) ? entryOf(name) : undefined;
+      this.#skipped.delete(name);
       if (entry === undefined) this.#free.remove(name);
       else this.#free.add(entry);
     };
@@ -56,15 +60,31 @@ export class Backlog {
     return this.#delays.pause;
   }
 
-  /** The first `count` unclaimed elements, including delayed ones that are due. */
-  first(count: number, signal: AbortSignal): Promise<ElementName[]> {
+  /** The first `count` unclaimed elements that the caller does not skip, including delayed ones that are due. */
+  first(count: number, rejections: Rejections, signal: AbortSignal): Promise<ElementName[]> {
     const finding = this.#last.then(async () => {
       await this.#refresh(signal);
       if (await this.#delays.release(signal)) await this.#refresh(signal);
-      return this.#free.first(count);
+      return this.#firstExcept(count, rejections.skipped(this.#entries));
     });
     this.#last = finding.catch(() => {});
     return finding;
+  }
+
+  #firstExcept(count: number, isSkipped: (name: string) => boolean): ElementName[] {
+    for (const entry of this.#skipped.values()) {
+      if (isSkipped(entry.name)) continue;
+      this.#skipped.delete(entry.name);
+      this.#free.add(entry);
+    }
+    const found: ElementName[] = [];
+    for (let entry = this.#free.top; entry !== undefined && found.length < count; entry = this.#free.top) {
+      this.#free.remove(entry.name);
+      if (isSkipped(entry.name)) this.#skipped.set(entry.name, entry);
+      else found.push(entry);
+    }
+    for (const entry of found) this.#free.add(entry);
+    return found;
   }
 
   async #refresh(signal: AbortSignal): Promise<void> {

@@ -25,6 +25,10 @@ import {
   isMissing,
 } from './layout.ts';
 import { arrival } from './moves.ts';
+import { numbered, reserveNumbers } from './numbers.ts';
+
+/** The operations that recreate an element elsewhere. */
+type Creates = (id: Link | undefined) => MultiOperation[] | Promise<MultiOperation[]>;
 
 /** What was read right after an element was claimed. */
 interface Claimed {
@@ -58,6 +62,8 @@ export class Claim {
   readonly context: QueueContext;
   readonly entry: ElementName;
   readonly token: Long;
+  /** Of the element. */
+  readonly czxid: Long;
   readonly data: Uint8Array | null;
   /** The attempts before this claim: those in the name, and one for each version of the znode. */
   readonly attempts: number;
@@ -66,7 +72,6 @@ export class Claim {
   /** The id that the element was put with. */
   readonly callerId: string | undefined;
   readonly #link: Link | undefined;
-  readonly #czxid: Long;
   readonly #generation: string;
   readonly #loss = new AbortController();
   #isWriting = false;
@@ -83,10 +88,10 @@ export class Claim {
     this.takenPath = childPath(context.parents.taken, entry.name);
     this.callerId = link?.id;
     this.#link = link;
-    this.#czxid = element.stat.czxid;
+    this.czxid = element.stat.czxid;
     this.#generation = generationPath(context.parents, generation);
     this.#watch(this.takenPath, token);
-    this.#watch(this.path, this.#czxid);
+    this.#watch(this.path, this.czxid);
     const stop = onEnd(context.session, () => this.#loss.abort(sessionEndedError(context.session)));
     if (this.lost.aborted) stop();
     else this.lost.addEventListener('abort', stop, { once: true });
@@ -126,12 +131,22 @@ export class Claim {
   /** Makes the element available again after `delay` ms, after the others of its priority. */
   delay(delay: number, attempts: number): Promise<void> {
     const { parents, clock } = this.context;
-    return this.#moveTo(parents.delayed, delayedPrefix(clock.wall(), delay, this.entry.priority, attempts));
+    const path = childPath(parents.delayed, delayedPrefix(clock.wall(), delay, this.entry.priority, attempts));
+    return this.#moveTo(path, (id) => arrival(this.context, { from: this.path, data: this.data, id }, path));
   }
 
-  /** Moves the element to the dead letters. */
-  setAside(signal: AbortSignal): Promise<void> {
-    return this.#moveTo(this.context.parents.deadLetters, entryPrefix(this.entry.priority), signal);
+  /** Moves the element to the dead letters. Resolves to its new name. */
+  async setAside(signal?: AbortSignal): Promise<string> {
+    const { parents } = this.context;
+    const prefix = childPath(parents.deadLetters, entryPrefix(this.entry.priority));
+    let path = prefix;
+    const creates = async (id: Link | undefined): Promise<MultiOperation[]> => {
+      // The name of a sequential create would be lost with its reply.
+      path = numbered(prefix, await reserveNumbers(this.context, parents.deadLetters, 1, signal));
+      return this.#creation(path, id);
+    };
+    await this.#moveTo(prefix, creates, signal);
+    return split(path)[1];
   }
 
   /** Moves the element to the dead letters with a record of its failure. Resolves to its new name. */
@@ -139,28 +154,26 @@ export class Claim {
     const { parents } = this.context;
     const name = deadLetterName(this.entry.priority, this.token.toString());
     const path = childPath(parents.deadLetters, name);
-    await this.#move((id) => [
-      { type: 'create', path, data: this.data },
-      failureRecord(parents, name, failure),
-      ...(id === undefined ? [] : link(parents, id, path, this.path)),
-    ]);
+    await this.#move((id) => [...this.#creation(path, id), failureRecord(parents, name, failure)]);
     sweepFailures(this.context).catch(() => {});
     return name;
   }
 
-  async #moveTo(directory: string, prefix: string, signal?: AbortSignal): Promise<void> {
-    const path = childPath(directory, prefix);
+  #creation(path: string, id: Link | undefined): MultiOperation[] {
+    const links = id === undefined ? [] : link(this.context.parents, id, path, this.path);
+    return [{ type: 'create', path, data: this.data }, ...links];
+  }
+
+  /** A move to a numbered name that starts with `prefix`. */
+  async #moveTo(prefix: string, creates: Creates, signal?: AbortSignal): Promise<void> {
     try {
-      await this.#move((id) => arrival(this.context, { from: this.path, data: this.data, id }, path, signal), signal);
+      await this.#move(creates, signal);
     } catch (error) {
-      throw explained(error, path);
+      throw explained(error, prefix);
     }
   }
 
-  async #move(
-    creates: (id: Link | undefined) => MultiOperation[] | Promise<MultiOperation[]>,
-    signal?: AbortSignal,
-  ): Promise<void> {
+  async #move(creates: Creates, signal?: AbortSignal): Promise<void> {
     const { parents } = this.context;
     // Producers with a limit count the children of two parents in separate reads. This write makes them recount.
     const recount: MultiOperation = { type: 'setData', path: parents.entries, data: null };
@@ -177,7 +190,7 @@ export class Claim {
   }
 
   #withLink(signal: AbortSignal | undefined, write: (id: Link | undefined) => Promise<void>): Promise<void> {
-    return withLink(this.context, { path: this.path, czxid: this.#czxid, link: this.#link }, signal, write);
+    return withLink(this.context, { path: this.path, czxid: this.czxid, link: this.#link }, signal, write);
   }
 
   async #remove(
@@ -233,7 +246,7 @@ export class Claim {
     try {
       await retried(session, signal, async () => {
         const stat = await session.exists(this.path, { signal });
-        if (!stat?.czxid.equals(this.#czxid)) return this.#lose(this.path, 'deleted');
+        if (!stat?.czxid.equals(this.czxid)) return this.#lose(this.path, 'deleted');
         const create: MultiOperation = { type: 'create', path: this.#generation };
         await session.multi([{ type: 'check', path: this.path }, create], { signal });
       });

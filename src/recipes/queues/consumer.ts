@@ -5,6 +5,7 @@ import { getOrAdd } from '../../util/get-or-add.ts';
 import { Backlog } from './backlog.ts';
 import type { Claim } from './claim.ts';
 import type { QueueContext } from './context.ts';
+import type { Rejections } from './rejections.ts';
 import { retryInQueue } from './retry-in-queue.ts';
 import { claimElement } from './taker.ts';
 
@@ -21,6 +22,7 @@ type Found = Claim[] | undefined;
 interface TakeRequest {
   readonly context: QueueContext;
   readonly count: number;
+  readonly rejections: Rejections;
   readonly resolve: (found: Found) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -34,6 +36,7 @@ const searching = new WeakMap<Session, Map<string, Consumer>>();
  */
 export class Consumer {
   readonly #label: DataInput;
+  readonly #rejections: Rejections;
   readonly #requests = new Set<TakeRequest>();
   #backlog: Backlog | undefined;
   /** The requests that the search in progress still serves. It stops when there are none. */
@@ -44,9 +47,10 @@ export class Consumer {
   #spread = 0;
   #randomState = 0;
 
-  /** `label` is the data of its claims. */
-  constructor(label: DataInput) {
+  /** `label` is the data of its claims. It skips the elements in `rejections`. */
+  constructor(label: DataInput, rejections: Rejections) {
     this.#label = label;
+    this.#rejections = rejections;
   }
 
   /** Whether calls are waiting for an element. */
@@ -67,7 +71,7 @@ export class Consumer {
       return found?.length === 0 ? undefined : found;
     };
     const { consumers, entries, taken, delayed } = context.parents;
-    const pause = (): number | undefined => this.#backlog?.pause;
+    const pause = (): number => Math.min(this.#backlog?.pause ?? Number.POSITIVE_INFINITY, this.#rejections.pause);
     this.#waiting++;
     try {
       return await retryInQueue(
@@ -86,16 +90,16 @@ export class Consumer {
     const key = JSON.stringify([context.parents.entries, String(this.#label)]);
     const searcher = getOrAdd(all, key, () => this);
     try {
-      return await searcher.#request(context, count, signal);
+      return await searcher.#request(context, count, this.#rejections, signal);
     } finally {
       this.#backlog = searcher.#backlog;
       if (searcher.#requests.size === 0 && all.get(key) === searcher) all.delete(key);
     }
   }
 
-  #request(context: QueueContext, count: number, signal: AbortSignal): Promise<Found> {
+  #request(context: QueueContext, count: number, rejections: Rejections, signal: AbortSignal): Promise<Found> {
     return abortable<Found>(signal, (resolve, reject) => {
-      const request: TakeRequest = { context, count, resolve, reject };
+      const request: TakeRequest = { context, count, rejections, resolve, reject };
       this.#requests.add(request);
       if (!this.#isRunning) this.#run();
       return () => {
@@ -112,13 +116,16 @@ export class Consumer {
     // Batch the calls made in the same tick.
     await Promise.resolve();
     while (this.#requests.size > 0) {
-      const [{ context }] = this.#requests;
-      const requests = new Set([...this.#requests].filter(({ context: { session } }) => session === context.session));
+      const [{ context, rejections }] = this.#requests;
+      const isAlike = (other: TakeRequest): boolean =>
+        other.context.session === context.session &&
+        (other.rejections === rejections || (other.rejections.isEmpty && rejections.isEmpty));
+      const requests = new Set([...this.#requests].filter(isAlike));
       const stop = new AbortController();
       this.#search = { requests, stop };
       try {
         const wanted = [...requests].reduce((sum, { count }) => sum + count, 0);
-        share(requests, await this.#claim(context, wanted, stop.signal));
+        share(requests, await this.#claim(context, wanted, rejections, stop.signal));
       } catch (error) {
         for (const { reject } of requests) reject(error);
       }
@@ -127,10 +134,10 @@ export class Consumer {
     this.#isRunning = false;
   }
 
-  async #claim(context: QueueContext, count: number, signal: AbortSignal): Promise<Found> {
+  async #claim(context: QueueContext, count: number, rejections: Rejections, signal: AbortSignal): Promise<Found> {
     const skipped = this.#draw(context.session);
     this.#backlog = Backlog.of(context, this.#backlog);
-    const entries = await this.#backlog.first(count + skipped, signal);
+    const entries = await this.#backlog.first(count + skipped, rejections, signal);
     if (entries.length === 0 || signal.aborted) return [];
     const from = Math.min(skipped, Math.max(0, entries.length - count));
     const chosen = entries.slice(from, from + count);

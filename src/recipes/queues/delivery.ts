@@ -70,10 +70,14 @@ export async function awaitOutcome(
   }
 }
 
+/** Moves a claimed element to the dead letters, and reports it. */
+export type SetAside = (claim: Claim, signal: AbortSignal) => Promise<void>;
+
 export class ElementDelivery<T> implements Delivery<T> {
   readonly value: T;
   readonly token: Hold['token'];
   readonly #claim: Claim;
+  readonly #setAside: SetAside;
   readonly #stop: AbortSignal | undefined;
   readonly #doubt = new AbortController();
   #isOver = false;
@@ -82,11 +86,12 @@ export class ElementDelivery<T> implements Delivery<T> {
   #ending: Promise<void> | undefined;
 
   /** The session must just have been `confirmed`. After `stop`, ending the delivery waits only briefly. */
-  constructor(claim: Claim, value: T, stop?: AbortSignal) {
+  constructor(claim: Claim, value: T, setAside: SetAside, stop?: AbortSignal) {
     const { context, takenPath, lost } = claim;
     this.value = value;
     this.token = fencingToken(claim.token);
     this.#claim = claim;
+    this.#setAside = setAside;
     this.#stop = stop;
     // Handlers destructure a delivery, as in `({ value, done }) => …`.
     for (const name of ['done', 'release', 'setAside'] as const)
@@ -129,9 +134,15 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.#claim.lost;
   }
 
-  /** Whether the consumer has ended the delivery. */
-  get isOver(): boolean {
-    return this.#isOver;
+  /** Aborts `signal`. */
+  interrupt(reason: unknown): void {
+    this.#doubt.abort(reason);
+  }
+
+  /** Calls `action` unless the delivery has ended. Work that is still running can end it, or fail to, at any time. */
+  async ifHeld(action: () => Promise<void>): Promise<void> {
+    while (this.#ending !== undefined) await this.#ending.catch(() => {});
+    if (!this.#isOver && !this.lost.aborted) await action();
   }
 
   /**
@@ -171,7 +182,7 @@ export class ElementDelivery<T> implements Delivery<T> {
   setAside(): Promise<void> {
     return this.#end(() => {
       this.#relinquish();
-      return awaitOutcome(this.#claim, this.#stop, (signal) => this.#claim.setAside(signal));
+      return awaitOutcome(this.#claim, this.#stop, (signal) => this.#setAside(this.#claim, signal));
     });
   }
 

@@ -4,7 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { until } from '../../async/waits.ts';
 import type { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, checkedPath, show } from '../../session/arguments.ts';
+import { badArgument, checkedPath, isTooLarge, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { GuardedEmitter } from '../../session/listeners.ts';
 import { checkedDelay } from '../attempts.ts';
@@ -15,9 +15,9 @@ import { checkSession, warnOfIgnored } from '../options.ts';
 import { split } from '../own-znode.ts';
 import { retried } from '../retry.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
-import { type Codec, checkedCodec, decoded, encoded, type SchemaCodec } from '../values/codecs.ts';
+import { type Codec, checkedCodec, decoded, encoded, isMalformed, type SchemaCodec } from '../values/codecs.ts';
 import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
-import { listenerErrorsOf } from '../warnings.ts';
+import { listenerErrorsOf, warn, warnOfUnheard } from '../warnings.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
 import type { QueueContext } from './context.ts';
@@ -31,14 +31,15 @@ import {
   retryDeadLetter,
   retryDeadLetters,
 } from './dead-letters.ts';
-import { type Delivery, ElementDelivery } from './delivery.ts';
-import { failure } from './failures.ts';
+import { type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
+import { type Failure, failure } from './failures.ts';
 import { inCallOrder } from './id-order.ts';
 import { namesOf } from './ids.ts';
 import { parentsOf, type QueueParents } from './layout.ts';
 import { Producer, type PutResult } from './producer.ts';
+import { Rejections } from './rejections.ts';
 import { removeElement } from './removal.ts';
-import { Worker, type WorkerHost, type WorkOptions } from './worker.ts';
+import { type Decoding, Worker, type WorkerHost, type WorkOptions } from './worker.ts';
 
 /** For a call that a shutdown finishes. */
 const WRITE = Object.freeze({ isWrite: true });
@@ -54,6 +55,13 @@ export interface QueueOptions<T, Input = T> {
    * @default no limit
    */
   readonly limit?: number;
+  /**
+   * How long this consumer leaves an element that its codec rejects to other consumers, in ms. It then dead-letters the
+   * element. With 0 it does so at once.
+   *
+   * @default 5 minutes
+   */
+  readonly unreadableTimeout?: number;
   /** Identifies this consumer: the data of its claims. @default '' */
   readonly label?: DataInput;
   /** @default the session's clock */
@@ -81,11 +89,11 @@ export interface PutWithIdOptions extends PutOptions {
 
 /** Events of a {@link Queue}. */
 export interface QueueEvents {
-  /** An element was dead-lettered because the codec cannot decode it. */
+  /** An element was dead-lettered because the codec cannot decode it. See `unreadableTimeout`. */
   unreadable: [error: ZabError];
-  /** A worker's attempt failed: its handler threw or was interrupted, or the element could not be removed. */
+  /** A worker's attempt failed: its handler threw, timed out or was interrupted, or the element was not removed. */
   failed: [error: unknown, element: { readonly id: string; readonly callerId?: string; readonly attempt: number }];
-  /** A worker dead-lettered an element after its last attempt. */
+  /** This consumer dead-lettered an element: after its last attempt, by `setAside()`, or because it is unreadable. */
   deadLetter: [
     letter: { readonly id: string; readonly callerId?: string; readonly attempts: number; readonly error: string },
   ];
@@ -111,6 +119,11 @@ export interface QueueCounts {
 /** The maximum number of elements that one call takes. */
 const MAX_TAKE = 1000;
 
+const UNREADABLE_TIMEOUT = 5 * 60_000;
+
+/** What the event `deadLetter` says after `setAside()`, which stores no failure. */
+const SET_ASIDE: Failure = { attempts: 0, error: 'the consumer set it aside' };
+
 /** The znodes of locks and of other queues are sequential. Any other child is a recipe below this one. */
 const SEQUENTIAL = /\d{10}$/;
 
@@ -127,6 +140,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   readonly #codec: Codec<T, Input>;
   readonly #limit: number;
   readonly #clock: Clock;
+  readonly #rejections: Rejections;
   readonly #consumer: Consumer;
   #isChecked = false;
   /** The check in progress. Calls share it, so that they keep their order. */
@@ -148,13 +162,17 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     if (limit !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(limit) && limit > 0)) {
       throw badArgument(`the limit must be a positive integer, not ${show(limit)}`, path);
     }
+    const { unreadableTimeout: timeout = UNREADABLE_TIMEOUT } = options ?? {};
+    if (!(typeof timeout === 'number' && timeout >= 0))
+      throw badArgument(`unreadableTimeout must be a non-negative number of ms, not ${show(timeout)}`, path);
     this.#source = source;
     this.#path = checkedPath(path);
     this.#parents = parentsOf(path);
     this.#codec = checkedCodec(codec);
     this.#limit = limit;
     this.#clock = clock;
-    this.#consumer = new Consumer(copyOfData(label));
+    this.#rejections = new Rejections({ source, path: this.#path, codec, clock, timeout });
+    this.#consumer = new Consumer(copyOfData(label), this.#rejections);
   }
 
   /** Appends an element unless its id is in use, and resolves to whether it did. Waits while the queue is full. */
@@ -238,9 +256,9 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /**
    * Runs `handler` for each element until `signal` aborts or the node shuts down, and resolves when the running
-   * handlers have finished. An element is removed when its handler returns. If the handler throws, the element is
-   * retried after a backoff, and dead-lettered after its last attempt. The same applies if the handler has accessed the
-   * delivery's `signal` and returns after that was aborted.
+   * handlers have finished. An element is removed when its handler returns. If the handler throws or times out, the
+   * element is retried after a backoff, and dead-lettered after its last attempt. The same applies if the handler has
+   * accessed the delivery's `signal` and returns after that was aborted.
    */
   async work(handler: (delivery: Delivery<T>, attempt: number) => unknown, options?: WorkOptions): Promise<void> {
     const host: WorkerHost<T> = {
@@ -253,9 +271,13 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
           { isIdempotent: true },
         ),
       decode: (claim) => this.#decode(claim),
-      failed: (error, { entry, callerId }, attempt) =>
-        this.emit('failed', error, { ...namesOf(entry.name, callerId), attempt }),
-      deadLettered: ({ callerId }, id, why) => this.emit('deadLetter', { ...namesOf(id, callerId), ...why }),
+      failed: (error, { entry, callerId }, attempt) => {
+        // Any other failure ends in a further attempt or a dead letter.
+        if (!this.emit('failed', error, { ...namesOf(entry.name, callerId), attempt }) && isTooLarge(error))
+          warnOfUnheard(this.#source, this.#path, 'failed', `${entry.name} was not completed`, error);
+      },
+      deadLetter: async (claim, why) => this.#reportDeadLetter(claim, await claim.deadLetter(why), why),
+      setAside: this.#setAside,
     };
     const finished = delayShutdown(this.#source);
     try {
@@ -361,27 +383,58 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       for (const claim of claims) claim.abandon();
       throw error;
     }
-    return claims.flatMap((claim) => {
-      const element = claim.lost.aborted ? undefined : this.#decode(claim);
-      return element === undefined ? [] : new ElementDelivery(claim, element.value, stop);
-    });
+    const deliveries: ElementDelivery<T>[] = [];
+    const leaving: Promise<void>[] = [];
+    for (const claim of claims) {
+      if (claim.lost.aborted) continue;
+      const element = this.#decode(claim);
+      if ('leaving' in element) leaving.push(element.leaving);
+      else deliveries.push(new ElementDelivery(claim, element.value, this.#setAside, stop));
+    }
+    // Other consumers must find these elements when this call has found nothing.
+    if (deliveries.length === 0) await until(signal, Promise.all(leaving));
+    return deliveries;
   }
 
-  /** Dead-letters an element that the codec cannot decode. */
-  #decode(claim: Claim): { readonly value: T } | undefined {
+  #decode(claim: Claim): Decoding<T> {
+    const data = claim.data ?? new Uint8Array();
     try {
       // The value might alias these bytes, and the claim might have to store them again.
-      return { value: decoded(this.#codec, copyOfData(claim.data ?? new Uint8Array()), claim.path) };
+      return { value: decoded(this.#codec, copyOfData(data), claim.path) };
     } catch (error) {
-      const report = (reason: unknown): void => void this.emit('unreadable', reason as ZabError);
-      const failed = (reason: unknown): void => {
-        // If the move was rejected, keep the claim: the element would be redelivered immediately.
-        if ((reason as ZabError).outcome === 'unknown') claim.abandon();
-        report(reason);
-      };
-      claim.deadLetter(failure(claim.attempts, error)).then(() => report(error), failed);
-      return undefined;
+      const hasTime = !isMalformed(this.#codec, data) && this.#rejections.add(claim);
+      return { leaving: hasTime ? this.#passOn(claim, error as ZabError) : this.#giveUp(claim, error as ZabError) };
     }
+  }
+
+  /** Leaves an unreadable element to a consumer with another codec, such as another version of the application. */
+  #passOn(claim: Claim, { message }: ZabError): Promise<void> {
+    const what = 'an element is left to other consumers, and becomes a dead letter after unreadableTimeout';
+    warn(this.#source, `skipped ${this.#path}`, `${this.#path}: ${what}: ${message}`);
+    claim.abandon();
+    return claim.giveBack().catch(() => {});
+  }
+
+  /** Dead-letters an unreadable element. */
+  async #giveUp(claim: Claim, error: ZabError): Promise<void> {
+    const why = failure(claim.attempts, error);
+    try {
+      const id = await claim.deadLetter(why);
+      this.#reportDeadLetter(claim, id, why, this.emit('unreadable', error));
+    } catch (reason) {
+      // If the move was rejected, keep the claim: the element would be redelivered immediately.
+      if ((reason as ZabError).outcome === 'unknown') claim.abandon();
+      if (!this.emit('unreadable', reason as ZabError))
+        warnOfUnheard(this.#source, this.#path, 'unreadable', `dead-lettering ${claim.entry.name} failed`, reason);
+    }
+  }
+
+  readonly #setAside: SetAside = async (claim, signal) =>
+    this.#reportDeadLetter(claim, await claim.setAside(signal), SET_ASIDE);
+
+  #reportDeadLetter({ callerId }: Claim, id: string, why: Failure, isHeard = false): void {
+    if (!this.emit('deadLetter', { ...namesOf(id, callerId), ...why }) && !isHeard)
+      warnOfUnheard(this.#source, this.#path, 'deadLetter', `an element became the dead letter ${id}`, why.error);
   }
 
   #valueOrNothing(data: Uint8Array): T | undefined {

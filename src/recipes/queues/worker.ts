@@ -1,12 +1,12 @@
-import { anySignal } from '../../async/waits.ts';
+import { anySignal, until } from '../../async/waits.ts';
 import { badArgument, isTooLarge, show } from '../../session/arguments.ts';
-import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries } from '../attempts.ts';
+import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries, checkedTimeout, timeLimit } from '../attempts.ts';
 import { mayHold } from '../lease.ts';
 import { refuseLookalikes } from '../options.ts';
 import { isEnding, isTransient, isUnknown } from '../retry.ts';
 import { checkedWait } from '../waits.ts';
 import type { Claim } from './claim.ts';
-import { awaitClaimCleanup, awaitOutcome, type Delivery, ElementDelivery } from './delivery.ts';
+import { awaitClaimCleanup, awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
 
 /** Options of {@link Queue.work}. */
@@ -23,9 +23,19 @@ export interface WorkOptions {
    * @default 1 s, doubled for each attempt up to 5 minutes
    */
   readonly backoff?: (attempt: number, error: unknown) => number | Promise<number>;
+  /**
+   * The time limit of an attempt, in ms. It then fails with OPERATION_TIMEOUT, its signal is aborted, and the worker no
+   * longer waits for it.
+   *
+   * @default no limit
+   */
+  readonly timeout?: number;
 }
 
 export type Handler<T> = (delivery: Delivery<T>, attempt: number) => unknown;
+
+/** An element that the codec cannot decode is given back or dead-lettered. That promise never rejects. */
+export type Decoding<T> = { readonly value: T } | { readonly leaving: Promise<void> };
 
 /** What a worker needs from its queue. */
 export interface WorkerHost<T> {
@@ -34,10 +44,11 @@ export interface WorkerHost<T> {
   readonly shutdown: AbortSignal | undefined;
   /** Waits for an element, and claims at most `count`. */
   claim(count: number, signal: AbortSignal): Promise<Claim[]>;
-  /** Undefined for an element that the codec cannot decode, which is then dead-lettered. */
-  decode(claim: Claim): { readonly value: T } | undefined;
+  decode(claim: Claim): Decoding<T>;
   failed(error: unknown, claim: Claim, attempt: number): void;
-  deadLettered(claim: Claim, id: string, failure: Failure): void;
+  /** Moves the element to the dead letters, and reports it. */
+  deadLetter(claim: Claim, failure: Failure): Promise<void>;
+  readonly setAside: SetAside;
 }
 
 const NO_RESULT =
@@ -51,6 +62,7 @@ export class Worker<T> {
   readonly #concurrency: number;
   readonly #attempts: number;
   readonly #backoff: NonNullable<WorkOptions['backoff']>;
+  readonly #timeout: number;
   /** Failed elements that are too large to move. They stay claimed, so that they do not starve the others. */
   readonly #parked = new Set<Claim>();
   /** The tail of the chain of final attempts that run one at a time. */
@@ -58,11 +70,10 @@ export class Worker<T> {
 
   constructor(host: WorkerHost<T>, handler: Handler<T>, options: WorkOptions | undefined) {
     const { path } = host;
-    const { signal, concurrency = 1 } = checkedWait(options, path);
+    const { signal, concurrency = 1, timeout } = checkedWait(options, path);
     if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
     refuseLookalikes(options ?? {}, Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'attempts'])), path);
     const { attempts, backoff } = checkedRetries(options ?? {}, 5, path);
-    if (options && 'timeout' in options) throw badArgument('a worker has no timeout: stop it with a signal', path);
     if (!Number.isSafeInteger(concurrency) || concurrency < 1) {
       throw badArgument(`the concurrency must be a positive integer, not ${show(concurrency)}`, path);
     }
@@ -72,9 +83,10 @@ export class Worker<T> {
     this.#concurrency = concurrency;
     this.#attempts = attempts;
     this.#backoff = backoff;
+    this.#timeout = checkedTimeout(timeout, path);
   }
 
-  /** Ends when the signal has aborted, or an error has stopped the worker, and no handler runs. */
+  /** Ends when the signal has aborted, or an error has stopped the worker, and every attempt has ended. */
   async run(): Promise<void> {
     const fatal = new AbortController();
     const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, this.#host.shutdown, fatal.signal]);
@@ -120,13 +132,14 @@ export class Worker<T> {
   async #process(claim: Claim, stop: AbortSignal): Promise<void> {
     try {
       if (stop.aborted) return await awaitClaimCleanup(claim, stop, claim.giveBack());
+      // Decode first: a worker that can decode the element might allow it more attempts.
+      const decoded = this.#host.decode(claim);
+      if ('leaving' in decoded) return await awaitClaimCleanup(claim, stop, decoded.leaving);
       if (claim.attempts >= this.#attempts) {
-        const moving = this.#deadLetter(claim, failure(claim.attempts, NO_RESULT));
+        const moving = this.#host.deadLetter(claim, failure(claim.attempts, NO_RESULT));
         await awaitClaimCleanup(claim, stop, moving);
         return void moving.catch(() => claim.abandon());
       }
-      const decoded = this.#host.decode(claim);
-      if (decoded === undefined) return;
       await awaitOutcome(claim, stop, async (signal) => {
         await claim.countAttempt(signal).catch((error: unknown) => {
           // A request with the element's data is slightly larger than the put was.
@@ -135,7 +148,7 @@ export class Worker<T> {
         await mayHold(claim.context.session, signal);
       });
       claim.lost.throwIfAborted();
-      await this.#attempt(claim, new ElementDelivery(claim, decoded.value, stop));
+      await this.#attempt(claim, new ElementDelivery(claim, decoded.value, this.#host.setAside, stop));
     } catch (error) {
       if (isTooLarge(error)) return this.#park(claim, error);
       const isFatal = !isInterruption(error, claim);
@@ -146,18 +159,36 @@ export class Worker<T> {
 
   async #attempt(claim: Claim, delivery: ElementDelivery<T>): Promise<void> {
     const attempt = claim.attempts + 1;
-    const [handler, backoff] = [this.#handler, this.#backoff];
     try {
-      await handler(delivery, attempt);
+      await this.#call(claim, delivery, attempt);
       await delivery.finish();
     } catch (error) {
       this.#host.failed(error, claim, attempt);
-      if (delivery.isOver || delivery.lost.aborted) return;
-      if (attempt >= this.#attempts) return delivery.handOn(() => this.#deadLetter(claim, failure(attempt, error)));
-      const delay = checkedDelay(await backoff(attempt, error));
-      // Even without a delay it moves to the end, so that it cannot starve the others.
-      await delivery.handOn(() => claim.delay(delay, attempt));
+      await delivery.ifHeld(() => this.#retry(claim, delivery, attempt, error));
     }
+  }
+
+  /** Waits until the handler ends or times out. */
+  async #call(claim: Claim, delivery: ElementDelivery<T>, attempt: number): Promise<void> {
+    const handler = this.#handler;
+    const limit = timeLimit(claim.context.clock, this.#timeout, claim.path);
+    if (limit === undefined) return void (await handler(delivery, attempt));
+    limit.signal.addEventListener('abort', () => delivery.interrupt(limit.signal.reason));
+    try {
+      await until(limit.signal, Promise.resolve(handler(delivery, attempt)));
+    } catch (error) {
+      throw limit.signal.aborted ? limit.signal.reason : error;
+    } finally {
+      limit.clear();
+    }
+  }
+
+  async #retry(claim: Claim, delivery: ElementDelivery<T>, attempt: number, error: unknown): Promise<void> {
+    if (attempt >= this.#attempts) return delivery.handOn(() => this.#host.deadLetter(claim, failure(attempt, error)));
+    const backoff = this.#backoff;
+    const delay = checkedDelay(await backoff(attempt, error));
+    // Even without a delay it moves to the end, so that it cannot starve the others.
+    await delivery.ifHeld(() => delivery.handOn(() => claim.delay(delay, attempt)));
   }
 
   #park(claim: Claim, error: unknown): void {
@@ -165,10 +196,6 @@ export class Worker<T> {
     this.#parked.add(claim);
     claim.lost.addEventListener('abort', () => this.#parked.delete(claim), { once: true });
     this.#host.failed(error, claim, claim.attempts + 1);
-  }
-
-  async #deadLetter(claim: Claim, why: Failure): Promise<void> {
-    this.#host.deadLettered(claim, await claim.deadLetter(why), why);
   }
 }
 

@@ -1,7 +1,7 @@
 import { anySignal, until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { observerOf } from '../activity.ts';
+import { timeLimit } from '../attempts.ts';
 import type { Term } from '../locks/election.ts';
 
 /** One run of a scheduled job. */
@@ -28,13 +28,8 @@ export type Ending =
 /** Calls the job, and waits until it ends or times out. Never rejects. */
 export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, attempt: number): Promise<Ending> {
   const { job, path, clock, timeout } = terms;
-  const limit = new AbortController();
-  const expire = (): void => {
-    const message = `OPERATION_TIMEOUT ${path}: the job did not finish within ${timeout} ms, and may still be running`;
-    limit.abort(new ZabError('OPERATION_TIMEOUT', message, 'unknown', path));
-  };
-  const timer = timeout === Number.POSITIVE_INFINITY ? null : clock.setTimer(timeout, expire);
-  const either = timer === null ? undefined : anySignal([term.signal, limit.signal]);
+  const limit = timeLimit(clock, timeout, path);
+  const either = limit && anySignal([term.signal, limit.signal]);
   const signal = either?.signal ?? term.signal;
   // A job that returns after an abort has either finished or given up. It cannot have given up without a signal.
   let hasSignal = false;
@@ -52,14 +47,14 @@ export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, att
   };
   const ended = observerOf(clock)?.({ kind: 'run', path, due });
   try {
-    await until(limit.signal, Promise.resolve(job(occurrence, attempt)));
+    await until(limit?.signal, Promise.resolve(job(occurrence, attempt)));
     if (!signal.aborted || !hasSignal) return { status: 'done' };
   } catch (error) {
     if (!signal.aborted) return { status: 'failed', error };
   } finally {
     ended?.();
-    if (timer !== null) clock.clearTimer(timer);
+    limit?.clear();
     either?.unsubscribe();
   }
-  return { status: signal.reason === limit.signal.reason ? 'failed' : 'interrupted', error: signal.reason };
+  return { status: signal.reason === limit?.signal.reason ? 'failed' : 'interrupted', error: signal.reason };
 }

@@ -1,5 +1,5 @@
 import { type TreeReader, ZabError } from 'zab-ensemble';
-import { type Delivery, Queue, text } from 'zab-ensemble/recipes';
+import { type Delivery, json, Queue, text } from 'zab-ensemble/recipes';
 import { expected as expectedOfActivity } from '../activities.ts';
 import { type Client, contest, type Rule } from '../contest.ts';
 import { IdHistory } from '../id-history.ts';
@@ -79,7 +79,13 @@ const contestFor =
           if (chance.chance(0.02)) throw new Error('unreadable');
           return text.decode(data);
         };
-        const queue = new Queue(source, PATH, { codec: { ...text, decode }, clock, label, limit });
+        const queue = new Queue(source, PATH, {
+          codec: { ...text, decode },
+          clock,
+          label,
+          limit,
+          unreadableTimeout: 0,
+        });
         const producer = new Queue(source, PATH, { codec: text, clock, limit });
         const timeout = (): { timeout?: number } => (chance.chance(0.1) ? { timeout: chance.between(1, 50) } : {});
         const produce = async (): Promise<void> => {
@@ -253,6 +259,66 @@ export const interrupted: Rule = (options) =>
       const consume = (): Promise<void> =>
         label === 'first' ? queue.run(handle) : queue.work(handle, { attempts: 2, backoff: () => 50 });
       await Promise.all([repeat(produce, () => sleep(chance.between(200, 500))), repeat(consume, () => sleep(10))]);
+    };
+  }, options);
+
+/** The time limit of an attempt, ms. */
+const TIMEOUT = 300;
+
+/**
+ * Workers of two versions with a timeout. The old ones cannot decode elements of the new kind, and some first attempts
+ * hang or give up at the timeout. An element leaves the queue only if some work has finished it, an old worker
+ * dead-letters no new one, and none is left behind.
+ */
+export const versions: Rule = (options) =>
+  contest((sim, eventually) => {
+    const finished = new Set<string>();
+    const acknowledged: string[] = [];
+    const stored = new Map<string, string>();
+    let last: TreeReader['lastZxid'] | undefined;
+    let breach: string | undefined;
+    let count = 0;
+    sim.addProbe({
+      applied: (_server, _txn, tree) => {
+        if (last?.gte(tree.lastZxid)) return;
+        last = tree.lastZxid;
+        const before = [...stored.keys()];
+        stored.clear();
+        for (const folder of ['entries', 'delayed', 'set-aside']) {
+          for (const name of tree.getChildren(`${PATH}/${folder}`) ?? [])
+            stored.set(JSON.parse(tree.getData(`${PATH}/${folder}/${name}`)!.text()), folder);
+        }
+        for (const value of before)
+          if (!stored.has(value) && !finished.has(value)) breach ??= `${value} was removed, and no work finished it`;
+        for (const [value, folder] of stored) if (folder === 'set-aside') breach ??= `${value} is a dead letter`;
+      },
+    });
+    sim.always('FinishedWork', () => {
+      if (breach !== undefined) throw new Error(`${breach} (${sim.now} ms)`);
+      return true;
+    });
+    eventually('NoneLeftBehind', () => acknowledged.slice(0, 20).every((value) => finished.has(value)));
+    return async ({ source, clock, sleep, chance, label, turn }) => {
+      const isOld = label === 'first' || label === 'server 1';
+      const check = (value: unknown): string => {
+        if (isOld && String(value).startsWith('new')) throw new Error('unknown kind');
+        return String(value);
+      };
+      const queue = new Queue(source, PATH, { codec: json(check), clock, label });
+      const handle = async ({ value, signal }: Delivery<string>, attempt: number): Promise<void> => {
+        if (attempt === 1 && value.includes('hangs')) await new Promise(() => {});
+        await sleep(attempt === 1 && value.includes('slow') ? 2 * TIMEOUT : chance.between(0, 100));
+        if (signal.aborted) return;
+        finished.add(value);
+        turn();
+      };
+      const produce = async (): Promise<void> => {
+        const value = `${isOld ? 'old' : chance.pick(['old', 'new'])} ${chance.pick(['quick', 'quick', 'slow', 'hangs'])} ${count++}`;
+        await queue.put(value);
+        acknowledged.push(value);
+      };
+      const consume = (): Promise<void> => queue.work(handle, { attempts: 100, backoff: () => 50, timeout: TIMEOUT });
+      await Promise.all([repeat(produce, () => sleep(chance.between(300, 900))), repeat(consume, () => sleep(10))]);
     };
   }, options);
 

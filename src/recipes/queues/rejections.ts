@@ -1,0 +1,82 @@
+import type Long from 'long';
+import type { Clock } from '../../seams/clock.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
+import type { Claim } from './claim.ts';
+
+/** The shortest wait for an element's time to run out, in ms. Another consumer can hold it beyond that time. */
+const TICK = 1000;
+
+/** An element that a codec has rejected. */
+interface Rejection {
+  /** Names repeat. */
+  readonly czxid: Long;
+  readonly attempts: number;
+  /** When it was first rejected, on the monotonic clock. */
+  readonly at: number;
+  readonly codecs: WeakSet<object>;
+}
+
+/** By session or kept session, path and name, so that the time also runs out if each call uses a new Queue. */
+const rejected = new WeakMap<object, Map<string, Map<string, Rejection>>>();
+
+export interface RejectionTerms {
+  readonly source: object;
+  readonly path: string;
+  readonly codec: object;
+  readonly clock: Clock;
+  /** How long a rejected element is skipped, in ms. */
+  readonly timeout: number;
+}
+
+/** The elements that one codec cannot decode. Its consumer leaves them to others for a limited time. */
+export class Rejections {
+  readonly #terms: RejectionTerms;
+
+  constructor(terms: RejectionTerms) {
+    this.#terms = terms;
+  }
+
+  /** Whether no Queue of the session skips an element. */
+  get isEmpty(): boolean {
+    return this.#all === undefined;
+  }
+
+  /** How long a consumer can wait before the time of an element runs out, in ms. */
+  get pause(): number {
+    const { codec, clock, timeout } = this.#terms;
+    let first = Number.POSITIVE_INFINITY;
+    for (const { at, codecs } of this.#all?.values() ?? []) if (codecs.has(codec)) first = Math.min(first, at);
+    return Math.max(first + timeout - clock.now(), TICK);
+  }
+
+  /** Records that the codec has rejected an element. Returns false if its time has run out. */
+  add({ entry: { name }, czxid, attempts }: Claim): boolean {
+    const { source, path, codec, clock, timeout } = this.#terms;
+    const paths = getOrAdd(rejected, source, () => new Map<string, Map<string, Rejection>>());
+    const all = getOrAdd(paths, path, () => new Map<string, Rejection>());
+    let rejection = all.get(name);
+    // A further attempt shows that a worker could decode it, so its time starts again.
+    if (!rejection?.czxid.equals(czxid) || rejection.attempts !== attempts)
+      all.set(name, (rejection = { czxid, attempts, at: clock.now(), codecs: new WeakSet() }));
+    rejection.codecs.add(codec);
+    return clock.now() < rejection.at + timeout;
+  }
+
+  /** Forgets the elements that are gone, and returns a test for the names to skip now. */
+  skipped(entries: { has(name: string): boolean }): (name: string) => boolean {
+    const { source, path, codec, clock, timeout } = this.#terms;
+    const all = this.#all;
+    if (all === undefined) return () => false;
+    for (const name of all.keys()) if (!entries.has(name)) all.delete(name);
+    if (all.size === 0) rejected.get(source)?.delete(path);
+    const now = clock.now();
+    return (name) => {
+      const rejection = all.get(name);
+      return rejection !== undefined && now < rejection.at + timeout && rejection.codecs.has(codec);
+    };
+  }
+
+  get #all(): Map<string, Rejection> | undefined {
+    return rejected.get(this.#terms.source)?.get(this.#terms.path);
+  }
+}
