@@ -11,7 +11,7 @@ import { confirmed, onDoubt } from '../lease.ts';
 import { checkSession } from '../options.ts';
 import { retried } from '../retry.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
-import { listenerErrorsOf } from '../warnings.ts';
+import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { inEachSession } from './each-session.ts';
 import { isOwnedBy, PathClaim } from './path-claim.ts';
@@ -158,7 +158,9 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
       lost: (error) => this.#setState('absent', error),
       failed: (error) => {
         this.#waiters.fail(error);
-        this.emit('failed', error);
+        const path = this.#claim.path ?? this.#fallbackPath ?? '';
+        if (!this.emit('failed', error))
+          warnOfUnheard(source, path, 'failed', 'the registration was rejected, and is retried', error);
       },
     });
     const isClosed = this.#closing.signal.aborted;

@@ -10,7 +10,7 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { checkSession } from '../options.ts';
 import { childPath } from '../own-znode.ts';
 import { clockOf, onState, withWaitOptions } from '../waits.ts';
-import { listenerErrorsOf } from '../warnings.ts';
+import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
 import { ChildrenView } from './children-view.ts';
 import { inEachSession, isTooLong } from './each-session.ts';
 import { SortedEntries } from './sorted-entries.ts';
@@ -134,7 +134,8 @@ export abstract class LiveList<Item extends { readonly id: string }>
         this.#isComplete = false;
         this.#failure = error;
         this.#waiters.fail(error);
-        this.emit('failed', error);
+        if (!this.emit('failed', error))
+          warnOfUnheard(source, this.folder, 'failed', 'the list is outdated until it can be read', error);
       },
     });
     this.#isComplete = false;
@@ -174,7 +175,8 @@ export abstract class LiveList<Item extends { readonly id: string }>
 
   #leaveOut(name: string, error: unknown): void {
     this.#changed(this.#entries.drop(name));
-    this.emit('unreadable', childPath(this.folder, name), error);
+    if (!this.emit('unreadable', childPath(this.folder, name), error))
+      warnOfUnheard(this.#source, this.folder, 'unreadable', `the list omits ${name}`, error);
   }
 
   /** Changes within one turn of the event loop are published together. */

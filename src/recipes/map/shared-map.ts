@@ -14,7 +14,7 @@ import { checkedOptions, warnOfIgnored } from '../options.ts';
 import { acceptWrite } from '../shutdown.ts';
 import { type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
 import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
-import { listenerErrorsOf } from '../warnings.ts';
+import { listenerErrorsOf, warn, warnOfUnheard } from '../warnings.ts';
 import { Backlog } from './backlog.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { readable } from './immutable.ts';
@@ -117,7 +117,10 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       interrupt: closing,
     };
     const isCurrent = (): boolean => mirror.isCurrent;
-    const failed = (error: unknown): void => void this.emit('failed', error);
+    const failed = (error: unknown): void => {
+      if (!this.emit('failed', error))
+        warnOfUnheard(source(), this.path, 'failed', 'expired keys could not be deleted yet', error);
+    };
     const hasChildren = (key: string): boolean => (mirror.getChildren(layout.entryOf(key))?.length ?? 0) > 0;
     this.#sweeper = new Sweeper({ source, parts, writer, clock, closing, isCurrent, hasChildren, failed });
   }
@@ -148,9 +151,21 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const [contents, sweeper] = [this.#contents, this.#sweeper];
     await contents.load(this.#subject.clock, signal);
     await this.sync({ signal });
+    const [first] = contents.unreadable.values();
+    if (first !== undefined) {
+      const what = `the map omits ${contents.unreadable.size} of its entries, which its property unreadable lists`;
+      warn(this.#source(), `opened ${this.path}`, `${this.path}: ${what}: ${first.message}`);
+    }
+    this.#mirror.on('unreadable', ({ path = '', message }) => {
+      if (this.#parts.layout.entryAt(path) === undefined)
+        warn(this.#source(), `outdated ${this.path}`, `${this.path}: the map is incomplete or outdated: ${message}`);
+    });
     contents.listener = {
       changed: (change) => this.emit('change', change),
-      unreadable: (error, key) => this.emit('unreadable', error, key),
+      unreadable: (error, key) => {
+        if (!this.emit('unreadable', error, key))
+          warnOfUnheard(this.#source(), this.path, 'unreadable', `the map omits the key ${show(key)}`, error);
+      },
       expiryChanged: (key, expiry) => sweeper.track(key, expiry),
     };
     this.#mirror.on('current', (isCurrent) => {

@@ -8,6 +8,7 @@ import { LocalTree } from '../../session/local-tree.ts';
 import { ReadyCalls } from '../../session/ready.ts';
 import { inSession } from '../in-session.ts';
 import { connected, onState, withWaitOptions } from '../waits.ts';
+import { warnOfUnheard } from '../warnings.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 import { SubtreeTracker, type TrackerHost, type TrackerOptions } from './subtree-tracker.ts';
 import { TreeCopy } from './tree-copy.ts';
@@ -97,7 +98,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
 
   unreadable(error: ZabError): void {
     if (error.path === this.path) this.#ready.fail(() => error);
-    this.emit('unreadable', error);
+    if (!this.emit('unreadable', error))
+      warnOfUnheard(this.#source, this.path, 'unreadable', 'the mirror is incomplete', error);
   }
 
   failed(error: unknown): void {

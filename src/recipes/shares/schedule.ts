@@ -4,7 +4,7 @@ import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { GuardedEmitter } from '../../session/listeners.ts';
-import { ATTEMPTS_LOOKALIKES, checkedRetries } from '../attempts.ts';
+import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout } from '../attempts.ts';
 import { inSession } from '../in-session.ts';
 import { sessionOf } from '../kept-session.ts';
 import { Election, type Term } from '../locks/election.ts';
@@ -12,7 +12,7 @@ import { checkedOptions, refuseLookalikes, warnOfIgnored } from '../options.ts';
 import { childPath } from '../own-znode.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
 import { checkedWait, clockOf, withWaitOptions } from '../waits.ts';
-import { listenerErrorsOf } from '../warnings.ts';
+import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
 import type { Occurrence } from './attempt.ts';
 import { ClockPoll } from './clock-poll.ts';
 import { nextDue, Pacer } from './pacer.ts';
@@ -81,6 +81,12 @@ export interface ScheduleEvents {
   listenerError: [error: unknown, listener: string];
 }
 
+function lossOf(event: 'interrupted' | 'missed', { due, lastDue, status }: ScheduledRun): string {
+  const times = lastDue > due ? `${due.toISOString()} to ${lastDue.toISOString()}` : due.toISOString();
+  if (event === 'missed') return `the job was not started for ${times}`;
+  return `the job for ${times} was interrupted, and is ${status === 'retrying' ? '' : 'not '}repeated`;
+}
+
 /**
  * A distributed scheduler: runs a job periodically, each time in one process of a group, and records the outcome of
  * every due time. By default an occurrence starts at most once. An occurrence that is late, because no process was
@@ -95,12 +101,11 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
     super(listenerErrorsOf(source));
     const checked = checkedOptions(options, path);
-    const { label, keep = 20, timeout = Number.POSITIVE_INFINITY, clock = clockOf(source) } = checked;
+    const { label, keep = 20, clock = clockOf(source) } = checked;
     if ('cron' in checked) refuseLookalikes(checked, { timezone: 'timeZone', tz: 'timeZone' }, path);
     warnOfIgnored('Schedule', checked, ['timeoutMs'], 'it is called timeout');
     warnOfIgnored('Schedule', checked, ATTEMPTS_LOOKALIKES, 'it is called attempts');
-    if (!(typeof timeout === 'number' && timeout > 0))
-      throw badArgument(`the timeout must be a positive number of ms, not ${show(timeout)}`, path);
+    const timeout = checkedTimeout(checked.timeout, path);
     if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEPT)
       throw badArgument(`keep must be an integer from 1 to ${MAX_KEPT}, not ${show(keep)}`, path);
     const times = timetableOf(checked);
@@ -116,8 +121,17 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
       times,
       label: String(label ?? '').slice(0, MAX_LABEL),
       pacer: new Pacer(source, path, this.#poll, clock),
-      failed: (error, due, attempt) => this.emit('failed', error, due, attempt),
-      report: (event, record) => void this.emit(event, runOf(record)),
+      failed: (error, due, attempt) => {
+        if (this.emit('failed', error, due, attempt)) return true;
+        // The error of the last attempt goes to the caller of `run`.
+        if (attempt < this.#terms.attempts)
+          warnOfUnheard(source, path, 'failed', `attempt ${attempt} for ${due.toISOString()} failed`, error);
+        return false;
+      },
+      report: (event, record) => {
+        const run = runOf(record);
+        if (!this.emit(event, run)) warnOfUnheard(source, path, event, lossOf(event, run), run.error);
+      },
     };
   }
 

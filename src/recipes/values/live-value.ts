@@ -7,7 +7,7 @@ import { GuardedEmitter } from '../../session/listeners.ts';
 import { ChangeDetector } from '../change-detector.ts';
 import { inSession } from '../in-session.ts';
 import { hasCode } from '../retry.ts';
-import { listenerErrorsOf } from '../warnings.ts';
+import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
 
 /** Events of a {@link LiveValue}. */
@@ -57,7 +57,13 @@ export async function follow<T>(
   }
 }
 
+/** Whether the application has caused the error, by closing the session or stopping its node. */
+const wasClosed = (source: Session | KeptSession, error: unknown): boolean =>
+  hasCode(error, 'NODE_STOPPED') ||
+  (hasCode(error, 'SESSION_EXPIRED', 'ABORTED') && (source as Partial<Session>).state !== 'expired');
+
 class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValue<T> {
+  readonly #source: Session | KeptSession;
   readonly #znode: Readable<T>;
   readonly #begun: () => void;
   readonly #failed: (error: unknown) => void;
@@ -69,6 +75,7 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
 
   constructor(source: Session | KeptSession, znode: Readable<T>, begun: () => void, failed: (error: unknown) => void) {
     super(listenerErrorsOf(source));
+    this.#source = source;
     this.#znode = znode;
     this.#begun = begun;
     this.#failed = failed;
@@ -104,7 +111,8 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
       this.#session = undefined;
       if (signal.aborted) return;
       if (this.#current === undefined) this.#failed(error);
-      else this.emit('end', error);
+      else if (!this.emit('end', error) && !wasClosed(source, error))
+        warnOfUnheard(source, this.#znode.path, 'end', 'the live value is no longer updated', error);
     }
   }
 
@@ -128,7 +136,8 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
     } catch (error) {
       if (this.#current === undefined || !hasCode(error, 'MARSHALLING_ERROR')) throw error;
       this.#session = session;
-      this.emit('unreadable', error as ZabError);
+      if (!this.emit('unreadable', error as ZabError))
+        warnOfUnheard(this.#source, this.#znode.path, 'unreadable', 'the live value keeps its last value', error);
     }
   }
 }
