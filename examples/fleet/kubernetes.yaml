@@ -44,10 +44,16 @@ spec:
       labels: { app: flags }
     spec:
       terminationGracePeriodSeconds: 30 # covers preStop and the 5 s of shutdown()
+      enableServiceLinks: false # their variables, such as METRICS_PORT for a service `metrics`, would override ours
       securityContext: { runAsNonRoot: true, fsGroup: 1000 }
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: flags }
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: flags }
@@ -56,6 +62,9 @@ spec:
           image: flags:1 # built from the Dockerfile
           env:
             - { name: DISCOVER, value: flags-instances }
+            - name: ZONE # empty unless the cluster copies this label from the node to the pod
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
             - name: SECRET
               valueFrom:
                 secretKeyRef: { name: flags, key: secret }

@@ -7,6 +7,7 @@ import { openFlags } from './flags.ts';
 const {
   DISCOVER: discover,
   SECRET: secret,
+  ZONE: zone,
   DATA_DIR: dataDir = './data',
   PORT = '8080',
   METRICS_PORT,
@@ -14,7 +15,8 @@ const {
 } = process.env;
 // The port for /metrics and /readyz. It offers no administration, so the kubelet can be allowed to reach it.
 const prometheus = METRICS_PORT === undefined ? undefined : { host: HOST ?? '::', port: Number(METRICS_PORT) };
-const fleet = discover === undefined ? {} : { name: 'flags', discover, voters: 3, secret };
+// With a SECRET, an unset DISCOVER is an error. Without one it causes a warning.
+const fleet = { discover, secret, ...(discover !== undefined && { name: 'flags', zone }) };
 // As process 1 of a container, Node.js ignores a signal without a handler, and the start can wait for long.
 let stop = (): unknown => process.exit();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop());

@@ -20,6 +20,8 @@ export interface FleetOverview {
   readonly leaderId: number | null;
   readonly targetVoters: number | null;
   readonly failuresTolerated: number | null;
+  /** The machine or zone that has a majority of the votes. Null if there is none, and absent if that is unknown. */
+  readonly majorityIn?: string | null;
   readonly instances: readonly (InstanceDiagnosis | Undiagnosed)[];
   readonly decisions: readonly Decision[] | null;
 }

@@ -1,8 +1,7 @@
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { AutopilotService } from '../fleet/autopilot-service.ts';
-import { type Engine, LocalNode } from '../node/ensemble-node.ts';
+import { type Engine, LocalNode, type NodeExtras } from '../node/ensemble-node.ts';
 import type { Service } from '../node/service.ts';
-import type { SessionRecord } from '../node/sessions/abandoned.ts';
 import { FORMS, type Form } from '../options/forms.ts';
 import type { Guided } from '../replica/guidance.ts';
 import type { ReplicaHooks } from '../replica/hooks.ts';
@@ -19,11 +18,8 @@ import { ReplicaHost, type ReplicaHostParts } from '../thread/replica-host.ts';
  */
 
 /** What a node has in addition to its options. */
-export interface NodeParts<E extends Engine> {
+export interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests'> {
   readonly form: Form;
-  readonly services?: readonly Service[];
-  /** Only for a node whose storage has a lock. */
-  readonly sessionRecord?: SessionRecord;
   /** Lets a test tool observe what the engine reports. `engine` can be called once that exists. */
   readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
 }

@@ -6,7 +6,7 @@ import {
   type Logger,
   ZabError,
 } from '../index.ts';
-import { readZooCfg } from '../nodejs/zoo-cfg/zoo-cfg-file.ts';
+import { readZooCfgOrDirectory } from '../nodejs/zoo-cfg/zoo-cfg-file.ts';
 import type { ServerCommand } from './server-command.ts';
 import { auditFileLog } from './server-log.ts';
 
@@ -24,7 +24,7 @@ export interface ConfiguredServer {
 /** Reads the configuration file and logs its warnings. Rejects with a {@link ConfigurationError}. */
 export async function configureServer(command: ServerCommand, log: Logger): Promise<ConfiguredServer> {
   const { file } = command;
-  const read = command.members === undefined ? configFromZooCfg : readZooCfg;
+  const read = command.members === undefined ? configFromZooCfg : readZooCfgOrDirectory;
   const { options, warnings } = await read(file).catch((error: unknown) => {
     // These errors already name the file.
     throw error instanceof ZabError ? new ConfigurationError(error.message) : error;

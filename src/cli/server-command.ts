@@ -4,7 +4,7 @@ import { parseOptions } from './parse-options.ts';
 /* The command line of the commands that take a ZooKeeper configuration file. */
 
 export const USAGE = `Usage: zab-ensemble [options] <zoo.cfg>
-       zab-ensemble members <zoo.cfg> [<id>,<id>... [--force]]
+       zab-ensemble members <zoo.cfg | dataDir> [<id>,<id>... [--force]]
        zab-ensemble shell [<host:port>,...] [<command>]
        zab-ensemble export <host:port | dataDir> <path>
        zab-ensemble import <file> <host:port> [<path>]
@@ -17,7 +17,7 @@ export const USAGE = `Usage: zab-ensemble [options] <zoo.cfg>
 
 Runs a ZooKeeper server from a ZooKeeper configuration file until SIGTERM or SIGINT.
 
-"members" prints the membership stored by the stopped server of this file. If a majority is lost
+"members" prints the membership stored by a stopped server. If a majority is lost
 permanently, pass the ids of the surviving members to restart the ensemble with only those.
 Without --force it is a dry run that reports what would change and what data can be lost.
 

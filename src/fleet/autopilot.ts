@@ -1,13 +1,17 @@
 import type { EnsembleNode } from '../api/node.ts';
 import { Wakeup } from '../async/wakeup.ts';
+import { byAutopilot } from '../node/reconfiguration.ts';
+import type { Verdict } from '../replica/guidance.ts';
 import type { Surveyed } from '../replica/survey.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import { asError } from '../util/assert.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { diagnose } from './diagnosis.ts';
+import { Domains } from './domains.ts';
 import { HealthHistory } from './health.ts';
-import { type Change, type FleetView, failuresTolerated, isHandoverPending, nextChange, voterIds } from './policy.ts';
+import { type Change, type FleetView, failuresTolerated, MIN_VOTERS, nextChange, voterIds } from './policy.ts';
+import { Releases } from './releases.ts';
 import { addressOf, formatAddress } from './status.ts';
 
 /** How often the leader looks at its learners, and how often while a change waits for them, in ms. */
@@ -15,6 +19,8 @@ const PERIOD = 100;
 const CONFIRM_PERIOD = 10;
 /** The delay after a reconfiguration has failed, in ms. */
 const RETRY_DELAY = 200;
+/** How long one domain can have a majority without a warning, in ms. A deployment causes that for some seconds. */
+const SPREAD_TIME = 30_000;
 /** The largest fleet that is supported (docs/operations/fleet.md#size). */
 const LARGEST_FLEET = 200;
 
@@ -33,13 +39,15 @@ export class Autopilot {
   readonly #stop = new AbortController();
   readonly #throttle = new LogThrottle();
   readonly #history = new HealthHistory();
+  readonly #releases = new Releases();
   /** When the next change can start; Infinity while one is in flight. */
   #changeAt = 0;
   /** The voters of the change in flight; empty if it does not alter them. */
   #nextVoters: readonly number[] = [];
-  /** The verdict, and the connections that were last pinged with it. */
+  /** The verdict, the shutdowns and the connections that were last pinged with it. */
   #announced = '';
   #isOversized = false;
+  #riskySince: number | undefined;
   #completedChanges = 0;
 
   constructor(host: AutopilotHost) {
@@ -64,11 +72,17 @@ export class Autopilot {
       this.#checkSize(survey.progress.length);
       const change = clock.now() < this.#changeAt ? null : nextChange(view);
       if (change !== null) void this.#apply(change);
-      const verdict = { failuresTolerated: failuresTolerated(view), released: this.#released(view) };
+      const released = this.#releases.update(view, survey, guidance, this.#nextVoters);
+      const verdict = {
+        failuresTolerated: failuresTolerated(view),
+        released,
+        ...this.#concentration(view, survey.now),
+      };
       replica.publish(verdict);
       replica.reports.publish(() => diagnose(view, survey, guidance));
       const before = this.#announced;
-      this.#announced = JSON.stringify([verdict, survey.progress.map(({ id, connection }) => [id, connection < 0])]);
+      const links = survey.progress.map(({ id, connection }) => [id, connection < 0]);
+      this.#announced = JSON.stringify([verdict, this.#releases.leaving, links]);
       if (this.#announced !== before) replica.ping();
     }
   }
@@ -83,12 +97,18 @@ export class Autopilot {
     logger('warn', `autopilot: ${text}`, { server: node.id });
   }
 
-  /** An instance that is shutting down must not stop while it might be about to lose its vote or to get one. */
-  #released(view: FleetView): number[] {
-    const isPending = this.#nextVoters.length > 0 || isHandoverPending(view);
-    const needed = isPending ? [...voterIds(view.members), ...this.#nextVoters] : [];
-    const leaving = [...view.instances, ...this.#host.replica.guidance.instances].filter(({ isLeaving }) => isLeaving);
-    return [...new Set(leaving.map(({ id }) => id))].filter((id) => !needed.includes(id));
+  /** A fleet that is all in one place is meant to be, so it gets no warning. */
+  #concentration({ instances, members }: FleetView, now: number): Pick<Verdict, 'isConcentrated' | 'warning'> {
+    const voters = voterIds(members);
+    const found = new Domains(instances).concentration(voters);
+    const isRisky = found?.hasOutsiders === true && voters.length >= MIN_VOTERS;
+    this.#riskySince = isRisky ? (this.#riskySince ?? now) : undefined;
+    if (!isRisky || now - this.#riskySince! < SPREAD_TIME) return { isConcentrated: found !== undefined };
+    const advice = `Run healthy instances in at least three ${found.kind}s, enough in each for its share of the votes`;
+    return {
+      isConcentrated: true,
+      warning: `${found.name} has a majority of the votes, so its loss would stop the whole fleet. ${advice}`,
+    };
   }
 
   /** The change is conditional on the membership from which it was computed, and is abandoned when the term ends. */
@@ -107,7 +127,7 @@ export class Autopilot {
       logger('info', `autopilot: ${decision}`, { server: node.id });
       // The reconfiguration begins with a sync, whose pings carry the decision even if it ends this term.
       this.#record(decision);
-      await node.reconfigure({ servers }, { version, signal });
+      await node.reconfigure({ servers }, byAutopilot({ version, signal }));
       this.#completedChanges++;
       this.#changeAt = 0;
       this.#wakeup.notify();

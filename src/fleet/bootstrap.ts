@@ -1,8 +1,10 @@
 import { makeZxid } from '../model/zxid.ts';
+import type { Place } from '../replica/guidance.ts';
 import type { Random } from '../seams/random.ts';
 import { configText } from '../zab/ensemble-config.ts';
 import { newEnsembleId } from '../zab/identity.ts';
 import { acknowledge, chosenPlan, type EnsembleInfo, propose } from './ballots.ts';
+import { Domains } from './domains.ts';
 import type { InstanceRecord } from './instance-file.ts';
 import { type Peer, type Round, withGaps } from './peers.ts';
 import { type Address, formatAddress, isInstanceState, PORTS_PER_INSTANCE, specOf } from './status.ts';
@@ -20,6 +22,7 @@ export interface BootstrapView {
   /** Known once a round has had a response. */
   readonly address: Address | undefined;
   readonly client: Address | undefined;
+  readonly place?: Place;
   /** All instances that it has heard from. */
   readonly peers: readonly Peer[];
   /** Its last round. */
@@ -100,11 +103,23 @@ const sharedAddress = (addresses: readonly Address[]): Address | undefined =>
     addresses.some((b, j) => j > i && a.host === b.host && Math.abs(a.port - b.port) < PORTS_PER_INSTANCE),
   );
 
-/** The first voters are the instances with the lowest ids, starting with the proposer. The others are observers. */
-function newPlan({ record, address, client, round, voters }: BootstrapView, random: Random): EnsembleInfo {
+/** The first voters are the proposer, and then the lowest ids in the least crowded domains. The others are observers. */
+function newPlan({ record, address, client, place, round, voters }: BootstrapView, random: Random): EnsembleInfo {
   const others = round.peers.map(({ status, address }) => specOf(status.id, address, status.client));
   const servers = [specOf(record.id, address as Address, client), ...others.sort((a, b) => a.id - b.id)];
-  const members = servers.map((server, i) => (i < voters ? server : { ...server, role: 'observer' as const }));
+  const places = new Map([[record.id, place], ...round.peers.map(({ status }) => [status.id, status.place] as const)]);
+  const domains = new Domains(servers.map((spec) => ({ id: spec.id, isUp: true, spec, place: places.get(spec.id) })));
+  const ids = [record.id];
+  while (ids.length < voters)
+    ids.push(
+      domains.ranked(
+        others.filter(({ id }) => !ids.includes(id)),
+        ids,
+      )[0].id,
+    );
+  const members = servers.map((server) =>
+    ids.includes(server.id) ? server : { ...server, role: 'observer' as const },
+  );
   // The version has a counter, which marks the configuration as agreed, and it precedes every transaction.
   return { id: newEnsembleId(random), config: configText(members, makeZxid(0, 1)) };
 }

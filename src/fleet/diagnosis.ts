@@ -1,7 +1,8 @@
 import type { Guidance } from '../replica/guidance.ts';
 import type { Survey } from '../replica/survey.ts';
 import type { FleetHealth, InstanceDiagnosis, Problem } from '../zab/extension.ts';
-import { type FleetView, failuresTolerated, type InstanceHealth, isSpare, isStable } from './policy.ts';
+import { Domains } from './domains.ts';
+import { type FleetView, failuresTolerated, type InstanceHealth, isSpare, isStable, voterIds } from './policy.ts';
 import { addressOf, formatAddress } from './status.ts';
 
 /** Describes the members and every other instance that is connected to the leader, as the autopilot judges them. */
@@ -21,7 +22,8 @@ export function diagnose(view: FleetView, survey: Survey, guidance: Guidance): F
       cutOffFrom: health?.strangers ?? [],
     };
   });
-  return { targetVoters: view.voters, failuresTolerated: failuresTolerated(view), instances };
+  const majorityIn = new Domains(view.instances).concentration(voterIds(view.members))?.name ?? null;
+  return { targetVoters: view.voters, failuresTolerated: failuresTolerated(view), majorityIn, instances };
 }
 
 function* problemsOf(id: number, health: InstanceHealth | undefined, survey: Survey): Generator<Problem> {

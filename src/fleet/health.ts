@@ -54,12 +54,14 @@ export class HealthHistory {
         isFollower: up?.isFollower === true,
         isLeaving: (report ?? discovered)?.isLeaving === true,
         isFlapping: failures > 1 && (up === undefined || duration < probation),
+        hasRelapsed: failures > 1,
         hasDeparted: departed.has(id),
         isSynchronising: survey.synchronising.includes(id),
         hasHungDisk: course.hasHungDisk === true,
         strangers,
         estrangedFor: now - (course.estrangedAt ?? now),
         spec: report?.spec ?? discovered?.spec ?? member,
+        place: (report ?? discovered)?.place,
       });
     }
     // If most voters fail together, as on shared storage, that says nothing about any one of them.

@@ -6,7 +6,7 @@ import { DataError, ZabError } from '../model/errors.ts';
 import type { LocalNode } from '../node/ensemble-node.ts';
 import { randomServerId } from '../node/joining/join.ts';
 import type { Service } from '../node/service.ts';
-import type { Guided } from '../replica/guidance.ts';
+import type { Guided, Place } from '../replica/guidance.ts';
 import { isInUse, ReleaseWait } from '../replica/release-wait.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
@@ -15,9 +15,11 @@ import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { abortError } from '../session/calls.ts';
 import { silent } from '../session/listeners.ts';
+import type { Warn } from '../session/option-rules.ts';
 import type { Plaintext } from '../transport/fleet-sockets.ts';
 import { asError } from '../util/assert.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
+import { isLoopback } from '../util/ip-address.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import type { EnsembleInfo } from './ballots.ts';
@@ -28,8 +30,9 @@ import { Encryption } from './encryption.ts';
 import { InstanceFile, type InstanceRecord } from './instance-file.ts';
 import { Membership } from './membership.ts';
 import type { ResolvedFleet, Slot } from './options.ts';
+import { leaderlessReason } from './outage.ts';
 import { type FirstQueries, type Pace, type PollRole, paceOf } from './pace.ts';
-import { Peers, withGaps } from './peers.ts';
+import { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
 import { Resolver } from './resolver.ts';
 import { type Address, addressOf, formatAddress, type InstanceState, specOf } from './status.ts';
@@ -43,6 +46,9 @@ const TWIN_WAIT = 1500;
 /** A start that waits this long logs the reason, in ms. Without a logger it emits a warning after `WARN_AFTER`. */
 const LOG_AFTER = 3000;
 const WARN_AFTER = 10_000;
+
+const MANUAL_CHANGE =
+  'the autopilot of a fleet undoes reconfigure() and leave(): use the option voters, and shutdown()';
 
 /** The options of the replica that the fleet layer determines. */
 export interface InstanceOptions
@@ -59,6 +65,10 @@ export interface InstanceHost {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger?: Logger;
+  /** Reports a mistake in the options or in their use. */
+  readonly warn: Warn;
+  /** See {@link Place.machine}. */
+  readonly machine: string;
   readonly signal?: AbortSignal;
   readonly listenHost?: string;
   /** The address of the client port, as it is published. */
@@ -91,6 +101,7 @@ class Instance {
   readonly #schedule: Wakeup;
   readonly #throttle = new LogThrottle();
   readonly #startedAt: number;
+  readonly #place: Place;
   #slot!: Slot;
   /** The record that is durable, and the one that is once all writes have ended. */
   #record!: InstanceRecord;
@@ -104,6 +115,7 @@ class Instance {
   /** When the node last stopped serving as a member, monotonic ms. */
   #lostAt = Number.NEGATIVE_INFINITY;
   #wasActive = false;
+  #isHostChecked = false;
   #closed: Promise<void> | null = null;
   #abortLock: () => void = () => {};
 
@@ -112,6 +124,7 @@ class Instance {
     this.#fleet = fleet;
     this.#host = host;
     this.#logger = logger;
+    this.#place = { zone: fleet.zone, machine: host.machine };
     this.#file = new InstanceFile(fs, clock, dataDir);
     this.#resolver = new Resolver(host.sockets, clock);
     this.#encryption = new Encryption(fleet, host.sockets, clock, logger);
@@ -177,6 +190,7 @@ class Instance {
       logger: (...line) => this.#closed ?? this.#logger(...line),
       returned: (addresses) => {
         for (const address of addresses) this.#peers.add(address);
+        void this.#checkHost(addresses);
         this.#update();
       },
     });
@@ -209,6 +223,18 @@ class Instance {
     throw new ZabError('PORT_UNAVAILABLE', text, 'not-done', undefined, { cause });
   }
 
+  /** Debian maps the host name to 127.0.1.1, where no other machine would find this instance. */
+  async #checkHost(discovered: readonly Address[]): Promise<void> {
+    const { host } = this.#slot;
+    const remote = discovered.find((address) => !isLoopback(address.host));
+    if (host === undefined || remote === undefined || this.#isHostChecked) return;
+    this.#isHostChecked = true;
+    const own = await this.#resolver.resolve(host);
+    if (typeof own === 'string' || !own.every(isLoopback)) return;
+    const problem = `option host: ${host} is the loopback address ${own[0]} here, which ${remote.host} cannot reach`;
+    this.#host.warn(`${problem}. Omit the option, or set it to an address of this machine's network`);
+  }
+
   #listenHost({ host }: Slot): string {
     return this.#host.listenHost ?? host ?? '::';
   }
@@ -221,7 +247,15 @@ class Instance {
 
   get #state(): InstanceState {
     const { id, promised, accepted, ensemble } = this.#record;
-    const own = { id, promised, accepted, ensemble, client: this.#host.client, encryption: this.#encryption.state };
+    const own = {
+      id,
+      promised,
+      accepted,
+      ensemble,
+      client: this.#host.client,
+      place: this.#place,
+      encryption: this.#encryption.state,
+    };
     return { ...own, ...(this.#isTentative && { isTentative: true }), ...this.#membership?.state };
   }
 
@@ -325,7 +359,7 @@ class Instance {
     const { ownAddress: address, all: peers, round } = this.#peers;
     const { voters } = this.#fleet;
     const waitedFor = this.#host.clock.now() - this.#startedAt;
-    return { record: this.#record, round, waitedFor, address, peers, client, voters, ensembleId };
+    return { record: this.#record, round, waitedFor, address, peers, client, place: this.#place, voters, ensembleId };
   }
 
   /** Throws if another running instance has the stored id. Otherwise lets the others associate it with this address. */
@@ -377,9 +411,22 @@ class Instance {
     const parts = { fleet: this.#fleet, peers: this.#peers, logger: this.#logger, clock, client, address };
     const isNew = !hasServed && voterIds(node.members.servers).includes(id);
     const plaintext = (): Plaintext => this.#encryption.plaintext;
-    const membership = new Membership({ ...parts, plaintext, node, replica, ensemble, isNew });
+    const alarms = node.alarms!;
+    const reports = { alarm: alarms.raise, dataError: node.reportDataError };
+    const membership = new Membership({
+      ...parts,
+      ...reports,
+      place: this.#place,
+      plaintext,
+      node,
+      replica,
+      ensemble,
+      isNew,
+    });
     this.#node = node;
     this.#membership = membership;
+    alarms.explainOutage = () => `Cause: ${this.#waitReason(node)}`;
+    node.reconfiguring = () => this.#host.warn(MANUAL_CHANGE);
     node.shutdownSequence.begun = () => membership.leave();
     node.shutdownSequence.beforeStop = (signal) => membership.handOver(signal);
     this.#logger('info', `starting as an instance of ensemble ${ensemble.id}`, { server: id });
@@ -405,14 +452,14 @@ class Instance {
     }
   }
 
-  #waitReason({ serving, role, members }: EnsembleNode): string {
+  #waitReason({ id, serving, role }: EnsembleNode): string {
     if (serving) return 'the leader has not added this instance yet';
     if (role === 'stopped')
       return 'it is loading its data, or another process has one of its ports, such as the client or admin port';
     const { round } = this.#peers;
     const leader = round.peers.find(({ status }) => status.leader !== undefined);
     if (leader !== undefined) return `not yet synchronised with the leader at ${formatAddress(leader.address)}`;
-    return withGaps(`no leader among the voters ${voterIds(members.servers).join(', ')}`, round);
+    return leaderlessReason(id, this.#membership!.latestMembers, round);
   }
 
   /** A server must be in its own options. A non-member is listed as an observer in version 0, which nobody adopts. */

@@ -1,32 +1,20 @@
-import type { EnsembleNode } from '../api/node.ts';
-import { Wakeup } from '../async/wakeup.ts';
+import type { ServerSpec } from '../api/members.ts';
 import { DataError } from '../model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
-import { type Guided, NO_VERDICT } from '../replica/guidance.ts';
-import type { Clock } from '../seams/clock.ts';
-import type { Logger } from '../seams/logger.ts';
+import { NO_VERDICT, type Place } from '../replica/guidance.ts';
 import type { Plaintext } from '../transport/fleet-sockets.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
-import { configText, versionOf } from '../zab/ensemble-config.ts';
+import { configText, serversIn, versionOf } from '../zab/ensemble-config.ts';
 import type { EnsembleInfo } from './ballots.ts';
+import { Departure, type DepartureHost } from './departure.ts';
 import type { ResolvedFleet } from './options.ts';
 import type { Peers } from './peers.ts';
-import { voterIds } from './policy.ts';
 import { type Address, formatAddress, type InstanceState, specOf } from './status.ts';
 
-/**
- * How often an instance that shuts down checks whether it can stop, and how long it waits for there to be one, in ms.
- */
-const HANDOVER_PERIOD = 100;
-const ELECTION_WAIT = 3000;
-
-export interface MembershipHost {
+export interface MembershipHost extends DepartureHost {
   readonly fleet: ResolvedFleet;
-  readonly node: EnsembleNode;
-  readonly replica: Guided;
-  readonly peers: Pick<Peers, 'all' | 'get' | 'ownAddress' | 'announce' | 'query' | 'reachesMajority'>;
-  readonly clock: Clock;
-  readonly logger: Logger;
+  readonly peers: Pick<Peers, 'all' | 'get' | 'ownAddress' | 'announce' | 'query' | 'probe'>;
+  readonly place?: Place;
   /** The ensemble that the instance has stored. */
   readonly ensemble: EnsembleInfo;
   /** Whether it is one of the first voters and has never served. */
@@ -35,25 +23,25 @@ export interface MembershipHost {
   /** The address of this instance, or a guess while that is unknown. */
   address(): Address;
   plaintext(): Plaintext;
+  dataError(error: DataError): void;
 }
 
 /** The part of an instance that runs alongside the application's node: it connects discovery with the replica. */
 export class Membership {
   readonly #host: MembershipHost;
   readonly #throttle = new LogThrottle();
-  readonly #handover: Wakeup;
   #wasLeader = false;
   #isStopped = false;
   #failuresTolerated = 0;
   #guidance = '';
-  #isLeaving = false;
+  #departure: Departure | undefined;
+  #warning: string | undefined;
   #isHeldBack = false;
   #isNew: boolean;
 
   constructor(host: MembershipHost) {
     this.#host = host;
     this.#isNew = host.isNew;
-    this.#handover = new Wakeup(host.clock);
     host.replica.verdictChanged = () => host.clock.defer(() => this.update());
     this.update();
   }
@@ -73,6 +61,10 @@ export class Membership {
       ...(this.#isLeader && { leader: this.#leaderState }),
       isLeaving: this.#isLeaving,
     };
+  }
+
+  get #isLeaving(): boolean {
+    return this.#departure !== undefined;
   }
 
   get #isLeader(): boolean {
@@ -105,7 +97,10 @@ export class Membership {
     this.#guide();
     this.#reportConflicts();
     if (isLeader && (hasChanged || !wasLeader)) peers.announce();
-    if (replica.verdict?.released.includes(node.id)) this.#handover.notify();
+    this.#departure?.update();
+    const warning = replica.verdict?.warning;
+    if (warning !== undefined && warning !== this.#warning) this.#host.alarm(warning);
+    this.#warning = warning;
     if (hasChanged) node.emit('failuresTolerated', this.#failuresTolerated);
   }
 
@@ -119,38 +114,31 @@ export class Membership {
   /** Reports the shutdown to the leader, which then passes this instance's vote on, if it can. */
   leave(): void {
     const { node, peers, replica } = this.#host;
-    this.#isLeaving = true;
+    this.#departure = new Departure(this.#host);
     this.update();
     // The report travels with the answer to a ping, which a sync causes at once.
     if (node.serving) node.sync().catch(() => {});
     if (replica.verdict === null) void peers.query(node.leaderId);
   }
 
-  /** After {@link leave}, waits until the leader no longer needs this instance, or no leader can be expected. */
-  async handOver(signal: AbortSignal): Promise<void> {
-    const { node, peers, clock } = this.#host;
-    signal.addEventListener('abort', this.#handover.notify);
-    let hasMajority = true;
-    for (let ledAt = clock.now(); !signal.aborted; await this.#handover.wait(HANDOVER_PERIOD)) {
-      const isNeeded = await this.#isNeeded();
-      if (isNeeded === false) return;
-      if (isNeeded) [ledAt, hasMajority] = [clock.now(), true];
-      else if (!hasMajority || clock.now() - ledAt >= ELECTION_WAIT) return;
-      else {
-        // Not awaited, because the replicas can elect a leader while their applications do not respond.
-        void peers.reachesMajority(voterIds(node.members.servers)).then((result) => {
-          hasMajority = result;
-        });
-      }
-    }
+  /** After {@link leave}, waits until the fleet no longer needs this instance. */
+  handOver(signal: AbortSignal): Promise<void> {
+    return this.#departure!.wait(signal);
   }
 
-  /** Undefined if there is no leader to ask. */
-  async #isNeeded(): Promise<boolean | undefined> {
-    const { node, peers, replica } = this.#host;
-    if (!node.serving) return undefined;
-    if (replica.verdict !== null) return !replica.verdict.released.includes(node.id);
-    return (await peers.query(node.leaderId))?.leader?.needed.includes(node.id);
+  /** The members in the latest configuration that any instance has reported. */
+  get latestMembers(): readonly ServerSpec[] {
+    const { version, servers } = this.#host.node.members;
+    const config = this.#reportedConfig;
+    return compareZxid(versionOf(config) ?? ZXID_NONE, version) > 0 ? (serversIn(config) ?? servers) : servers;
+  }
+
+  get #reportedConfig(): string {
+    const { peers, ensemble } = this.#host;
+    const reported = peers.all.flatMap(({ status: { ensemble } }) =>
+      ensemble?.id === this.ensembleId ? ensemble.config : [],
+    );
+    return [...new Set(reported)].reduce((a, b) => (isNewer(b, a) ? b : a), ensemble.config);
   }
 
   stop(): void {
@@ -158,19 +146,22 @@ export class Membership {
   }
 
   #guide(): void {
-    const { fleet, node, replica, peers, ensemble, client } = this.#host;
+    const { fleet, node, replica, peers, client, place } = this.#host;
     const others = peers.all.map(({ status, address }) => specOf(status.id, address));
     const addresses = [specOf(node.id, this.#host.address()), ...others];
-    const reported = peers.all.flatMap(({ status: { ensemble } }) =>
-      ensemble?.id === this.ensembleId ? ensemble.config : [],
-    );
-    const config = [...new Set(reported)].reduce((a, b) => (isNewer(b, a) ? b : a), ensemble.config);
+    const config = this.#reportedConfig;
     const instances = [
-      { id: node.id, spec: peers.ownAddress && specOf(node.id, peers.ownAddress, client), isLeaving: this.#isLeaving },
-      ...peers.all.map(({ status: { id, client, isLeaving = false }, address }) => ({
+      {
+        id: node.id,
+        spec: peers.ownAddress && specOf(node.id, peers.ownAddress, client),
+        isLeaving: this.#isLeaving,
+        place,
+      },
+      ...peers.all.map(({ status: { id, client, place, isLeaving = false }, address }) => ({
         id,
         spec: specOf(id, address, client),
         isLeaving,
+        place,
       })),
     ];
     const { name, secrets, voters, replaceAfter, stableAfter } = fleet;
@@ -191,7 +182,7 @@ export class Membership {
     const advice = 'Stop the instances of one of them and empty their directories';
     const text = `two ensembles have the name ${fleet.name}: ${other}, and this one to ${this.ensembleId}. ${advice}`;
     logger('error', text, { server: node.id });
-    node.emit('dataError', new DataError('FOREIGN', text));
+    this.#host.dataError(new DataError('FOREIGN', text));
   }
 }
 

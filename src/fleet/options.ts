@@ -7,6 +7,7 @@ import type { Warn } from '../session/option-rules.ts';
 import { badOption, integerOption } from '../session/options.ts';
 import { asError } from '../util/assert.ts';
 import { isLoopback } from '../util/ip-address.ts';
+import { isLabel } from '../wire/extension.ts';
 import { type DiscoverySource, parseList } from './discovery.ts';
 import { type Address, formatAddress, isHost, MAX_PORT, PORTS_PER_INSTANCE } from './status.ts';
 
@@ -24,6 +25,7 @@ export interface FleetSettings {
   readonly listenHost?: string;
   readonly port?: number;
   readonly replaceAfter?: number;
+  readonly zone?: string;
 }
 
 /** Where an instance can listen. Without `host` it listens on all addresses, and finds out which one the others use. */
@@ -46,6 +48,7 @@ export interface ResolvedFleet {
   readonly defaultPort: number;
   readonly replaceAfter: number;
   readonly stableAfter: number;
+  readonly zone: string | undefined;
 }
 
 /** Validates the options of a fleet. Throws BAD_OPTIONS. */
@@ -55,6 +58,10 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
   const secrets = secretsOf('secret', secret ?? name);
   if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || !canBeHost(host)))
     throw badOption('host', 'must be a name or an address, without a port, at which others reach this instance', host);
+  // Kubernetes passes a label that is missing as an empty variable.
+  const zone = settings.zone || undefined;
+  if (zone !== undefined && !isLabel(zone))
+    throw badOption('zone', 'must have up to 100 ASCII characters, without spaces', zone);
   const defaultPort = integerOption('port', settings.port ?? DEFAULT_PORT, 1, MAX_PORT);
   const { voters, replaceAfter, allowPlaintext } = valuesOf(FLEET_SETTINGS, settings);
   const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
@@ -74,6 +81,7 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
     voters,
     slots,
     defaultPort,
+    zone,
     replaceAfter,
     stableAfter: Math.min(replaceAfter, MAX_STABLE_AFTER),
   };

@@ -189,18 +189,14 @@ export class Peers {
     return typeof result === 'object' && result.id === id ? result : undefined;
   }
 
-  /**
-   * Resolves as soon as it is known whether a majority of these instances responds. This instance counts as responding.
-   */
-  reachesMajority(ids: readonly number[]): Promise<boolean> {
-    const own = this.#host.id;
-    return new Promise((resolve) => {
-      let missing = Math.floor(ids.length / 2) + 1;
-      const queries = ids.map(async (id) => {
-        if ((id === own || (await this.query(id)) !== undefined) && --missing === 0) resolve(true);
-      });
-      void Promise.all(queries).then(() => resolve(false));
-    });
+  /** Exchanges the status with an address. A process that is `silent` might only be paused, or cut off. */
+  async probe(address: Address): Promise<InstanceStatus | 'silent' | 'absent'> {
+    const { clock } = this.#host;
+    const startedAt = clock.now();
+    const result = await this.#exchange(address);
+    this.#host.changed();
+    if (typeof result !== 'string') return this.#isForeign(result) ? 'absent' : result;
+    return clock.now() - startedAt >= SILENCE ? 'silent' : 'absent';
   }
 
   /** Starts the queries that are due. Returns the ms until the next one, unless something changes before. */

@@ -1,5 +1,6 @@
 import type { ServerSpec } from '../api/members.ts';
-import type { AutopilotOptions } from '../replica/guidance.ts';
+import type { AutopilotOptions, Place } from '../replica/guidance.ts';
+import { Domains } from './domains.ts';
 
 /* The autopilot's decisions, as pure functions of what the leader knows. */
 
@@ -21,6 +22,8 @@ export interface InstanceHealth {
   readonly isLeaving: boolean;
   /** Whether it has failed repeatedly, and has not stayed up for long since. */
   readonly isFlapping: boolean;
+  /** Whether it has failed twice without a minute of health since. That lasts longer than `isFlapping`. */
+  readonly hasRelapsed?: boolean;
   /** Whether it has closed its connection, as a process does when it exits, and has not reconnected. */
   readonly hasDeparted: boolean;
   /** Whether it is receiving the leader's history. It is not up before it has that. */
@@ -32,6 +35,7 @@ export interface InstanceHealth {
   readonly estrangedFor: number;
   /** Its current addresses, if known. */
   readonly spec?: ServerSpec;
+  readonly place?: Place;
 }
 
 export interface FleetView extends AutopilotOptions {
@@ -81,6 +85,13 @@ export function isHandoverPending(view: FleetView): boolean {
   return voters.some((voter) => voter.isLeaving && isPresent(voter)) && (hasSpare || canShrink);
 }
 
+/** Whether the voters that are up would still be a quorum, with one that can lead it, without those that are `absent`. */
+export function survivesWithout(view: FleetView, absent: readonly number[]): boolean {
+  const instances = view.instances.filter(({ id }) => !absent.includes(id));
+  const rest = { ...view, instances, leaderId: absent.includes(view.leaderId) ? Number.NaN : view.leaderId };
+  return marginOf(view.members, rest) >= 0 && hasLeader(view.members, rest);
+}
+
 /** Whether an instance without a vote can be given a role. */
 export const isSpare = ({ isUp, isLeaving, spec }: InstanceHealth): boolean => isUp && !isLeaving && spec !== undefined;
 
@@ -97,9 +108,9 @@ function* candidateChanges(view: FleetView): Generator<Change> {
   const voters = votersOf(view);
   const others = instances.filter((instance) => !voters.includes(instance));
   const spares = others.filter(isSpare);
-  const flaws = ({ isFlapping, strangers }: InstanceHealth): number => (isFlapping ? voters.length : strangers.length);
-  spares.sort((a, b) => flaws(a) - flaws(b) || b.duration - a.duration || a.id - b.id);
-  yield* voterChanges(view, voters, spares);
+  const domains = new Domains(instances);
+  spares.sort((a, b) => b.duration - a.duration || a.id - b.id);
+  yield* voterChanges(view, voters, spares, domains);
   yield { servers: members, reason: 'updating the addresses of members that have moved' };
   for (const instance of others) {
     // Its removal would change its role, which restarts the synchronisation.
@@ -116,14 +127,56 @@ function* candidateChanges(view: FleetView): Generator<Change> {
     if (!has(members, instance.id))
       yield { servers: withRole(members, instance, 'observer'), reason: `adding server ${instance.id} as an observer` };
   }
+  yield* spreadings(view, voters, spares, domains);
 }
 
-function* voterChanges(view: FleetView, voters: InstanceHealth[], spares: InstanceHealth[]): Generator<Change> {
+/**
+ * Moves a vote to a less crowded failure domain. Each such move lowers the crowding, so they end. None of them needs the
+ * leader, because a voter that shares its domain can move instead.
+ */
+function* spreadings(
+  view: FleetView,
+  voters: InstanceHealth[],
+  spares: InstanceHealth[],
+  domains: Domains,
+): Generator<Change> {
+  const ids = voterIds(view.members);
+  const before = domains.crowding(ids);
+  if (before === 0 || voters.length > view.voters || voters.some(({ strangers }) => strangers.length > 0)) return;
+  const proven = spares.filter(
+    ({ duration, hasRelapsed, strangers }) => duration >= CONTACT_TIME && !hasRelapsed && strangers.length === 0,
+  );
+  const moves = voters
+    .filter(({ id }) => id !== view.leaderId)
+    .flatMap((voter) =>
+      proven.map((spare) => ({ voter, spare, after: domains.crowding([...othersThan(voter, ids), spare.id]) })),
+    )
+    .filter(({ after }) => after < before);
+  for (const { voter, spare } of moves.sort((a, b) => a.after - b.after)) {
+    const reason = `moving the vote of server ${voter.id} to server ${spare.id}, to spread the votes over machines and zones`;
+    yield { servers: withRole(withRole(view.members, voter, 'observer'), spare, 'participant'), reason };
+  }
+}
+
+const othersThan = ({ id }: InstanceHealth, ids: readonly number[]): number[] => ids.filter((other) => other !== id);
+
+function* voterChanges(
+  view: FleetView,
+  voters: InstanceHealth[],
+  spares: InstanceHealth[],
+  domains: Domains,
+): Generator<Change> {
   const { members, leaderId } = view;
+  const ids = voterIds(members);
+  const flaws = ({ isFlapping, strangers }: InstanceHealth): number => (isFlapping ? voters.length : strangers.length);
+  const staying = voters.filter((voter) => !isGone(voter, view)).map(({ id }) => id);
+  const ranked = (some: InstanceHealth[], beside: readonly number[]): InstanceHealth[] =>
+    domains.ranked(some, beside).sort((a, b) => flaws(a) - flaws(b));
   // The leader is last, because replacing it interrupts the service and the other changes.
   const rank = ({ id, isUp, isFlapping }: InstanceHealth): number =>
     id === leaderId ? 3 : !isUp ? 0 : isFlapping ? 1 : 2;
-  voters.sort((a, b) => rank(a) - rank(b));
+  const crowdingWithout = (voter: InstanceHealth): number => domains.crowding(othersThan(voter, ids));
+  voters.sort((a, b) => rank(a) - rank(b) || crowdingWithout(a) - crowdingWithout(b));
   const gone = voters.filter((voter) => isGone(voter, view));
   const stable = spares.filter((spare) => isStable(spare, view));
   if (voters.length > view.voters) {
@@ -136,15 +189,15 @@ function* voterChanges(view: FleetView, voters: InstanceHealth[], spares: Instan
   const areAllUp = voters.every(({ isUp }) => isUp);
   for (const voter of voters.filter((one) => gone.includes(one) || (isUnfit(one, view) && (areAllUp || !one.isUp)))) {
     // A voter that is shutting down cannot wait for a spare to prove stable.
-    for (const spare of voter.isLeaving ? spares : stable) {
+    for (const spare of ranked(voter.isLeaving ? spares : stable, othersThan(voter, staying))) {
       const reason = `replacing voter ${voter.id}, which ${stateOf(voter)}, with server ${spare.id}`;
       yield { servers: withRole(without(members, voter), spare, 'participant'), reason };
     }
   }
   const isShort = voters.length < view.voters;
-  for (const spare of isShort ? stable : [])
+  for (const spare of isShort ? ranked(stable, staying) : [])
     yield { servers: withRole(members, spare, 'participant'), reason: `promoting server ${spare.id} to a voter` };
-  if (areAllUp) yield* reunions(view, voters, stable);
+  if (areAllUp) yield* reunions(view, voters, (voter) => ranked(stable, othersThan(voter, staying)));
   // With one voter, the next quorum depends on the spare, and an observer cannot acknowledge its own promotion. Once it
   // is not a member, it reconnects as a follower.
   const isReconnecting = view.instances.some(({ id, isLeaving }) => !has(members, id) && !isLeaving);
@@ -158,10 +211,14 @@ function* voterChanges(view: FleetView, voters: InstanceHealth[], spares: Instan
 }
 
 /** Replaces a voter that is cut off from another with a spare that reaches all that remain. */
-function* reunions(view: FleetView, voters: InstanceHealth[], spares: InstanceHealth[]): Generator<Change> {
+function* reunions(
+  view: FleetView,
+  voters: InstanceHealth[],
+  sparesFor: (voter: InstanceHealth) => InstanceHealth[],
+): Generator<Change> {
   const patience = Math.max(view.replaceAfter, CONTACT_TIME);
   for (const voter of voters.filter(({ estrangedFor }) => estrangedFor >= patience).sort(byStrangers)) {
-    for (const spare of spares) {
+    for (const spare of sparesFor(voter)) {
       if (spare.duration < CONTACT_TIME || spare.strangers.some((id) => id !== voter.id)) continue;
       const cause = `is cut off from server ${voter.strangers.join(' and ')}`;
       const reason = `replacing voter ${voter.id}, which ${cause}, with server ${spare.id}`;

@@ -1,10 +1,12 @@
 import type { ServerSpec } from '../api/members.ts';
 import { MAX_SECRETS } from '../auth/secrets.ts';
 import { resolveServers } from '../membership/resolve-servers.ts';
+import type { Place } from '../replica/guidance.ts';
 import { MAX_SERVER_ID } from '../session/session-id.ts';
 import type { Plaintext } from '../transport/fleet-sockets.ts';
 import { type JsonLimits, parseLimitedJson } from '../util/json.ts';
 import { type Check, integer, listOf, optional, shape } from '../util/shape.ts';
+import { isPlace } from '../wire/extension.ts';
 import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import { isEnsembleId } from '../zab/identity.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';
@@ -47,6 +49,7 @@ export interface InstanceState extends BallotState {
    */
   readonly isTentative?: boolean;
   readonly client?: Address;
+  readonly place?: Place;
   /** Absent on a connection in plaintext, and from an instance of release 0.3.0. */
   readonly encryption?: EncryptionState;
 }
@@ -118,6 +121,7 @@ export const isInstanceStatus = shape({
   leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId, MAX_INSTANCES) })),
   isLeaving: optional(isFlag),
   isTentative: optional(isFlag),
+  place: optional(isPlace),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
   encryption: optional(shape({ secrets: listOf(isWord, MAX_SECRETS), plaintext: isWord })),
   run: integer(0),

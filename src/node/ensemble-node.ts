@@ -9,7 +9,7 @@ import type { TreeReader } from '../api/tree.ts';
 import type { WatchEvent, WatchOptions } from '../api/watches.ts';
 import { ClientPort } from '../client-port/client-port.ts';
 import { Op } from '../model/codes.ts';
-import type { ZabError } from '../model/errors.ts';
+import type { DataError, ZabError } from '../model/errors.ts';
 import type { Id, Request, Txn } from '../model/records.ts';
 import { frozenLong, ZXID_NONE } from '../model/zxid.ts';
 import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '../replica/hooks.ts';
@@ -35,10 +35,11 @@ import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
 import { detached } from '../util/detached.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
+import { Alarms } from './alarms.ts';
 import { ChangeStreams } from './changes/change-streams.ts';
 import { NodeLifecycle } from './lifecycle.ts';
 import { PortOpening } from './port-opening.ts';
-import { leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
+import { isByAutopilot, leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
 import type { PortName, Service, ServiceHost } from './service.ts';
 import { AbandonedSessions, type SessionRecord } from './sessions/abandoned.ts';
 import { KeptNodeSession } from './sessions/node-session.ts';
@@ -82,7 +83,10 @@ export interface NodeExtras {
   readonly services?: readonly Service[];
   /** Creates the holder for the sessions of an application in another thread. */
   readonly guests?: (host: HolderHost) => SessionHolder;
+  /** Only for a node whose storage has a lock. */
   readonly sessionRecord?: SessionRecord;
+  /** Set for the node of an application, except in the test tools whose users cause outages on purpose. */
+  readonly hasAlarms?: boolean;
 }
 
 /** The public interface of a replica, with its sessions, watches and events. */
@@ -92,6 +96,9 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly closed: Promise<void>;
   /** The sequence of `shutdown()`, to which a layer above the node can add steps. */
   readonly shutdownSequence: Shutdown;
+  readonly alarms: Alarms | undefined;
+  /** Called when the application changes the members. */
+  reconfiguring: () => void = () => {};
   /** Called when a port has opened or moved. */
   portsChanged: () => void = () => {};
   readonly #options: ResolvedOptions;
@@ -136,10 +143,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   constructor(
     options: ResolvedOptions,
     engine: (hooks: ReplicaHooks) => Engine,
-    { services = [], guests, sessionRecord }: NodeExtras = {},
+    { services = [], guests, sessionRecord, hasAlarms }: NodeExtras = {},
   ) {
     super(logListenerErrors(options.logger));
     this.#services = services;
+    this.alarms = hasAlarms ? new Alarms(options) : undefined;
     this.#opening = new PortOpening(options);
     this.id = options.id;
     this.#options = options;
@@ -356,9 +364,15 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   #fail(error: Error): void {
     if (this.#life.hasEnded) return;
+    // Until then the error rejects the start.
+    const hasStarted = this.#life.isRunning;
     this.#end(error);
-    this.emit('fatal', error);
+    if (!this.emit('fatal', error) && hasStarted) this.alarms?.failed(error);
   }
+
+  readonly reportDataError = (error: DataError): void => {
+    if (!this.emit('dataError', error)) this.alarms?.dataError(error);
+  };
 
   /** Settles all pending calls, rejects further ones, and then stops the replica. */
   #end(cause: Error | null): void {
@@ -366,6 +380,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const { state: before, isRunning } = this.#life;
     this.#life.end(cause);
     this.#opening.cancel();
+    this.alarms?.setOutage(false);
     if (isRunning) this.#options.audit?.server('serverStop', 'invoked');
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');
     this.#rejectStart(cause ?? stoppedError('not-done', null));
@@ -483,6 +498,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
     const openSuperSession = (call: CallOptions | undefined): Promise<Session> => this.#openSessionAs([SUPER], call);
+    if (!isByAutopilot(options)) this.reconfiguring();
     try {
       return reconfigureWithRetry(
         { ready: (call) => this.ready(call), openSuperSession: openSuperSession },
@@ -599,7 +615,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       dataError: (error) => {
         // A digest mismatch, which is reported while serving, does not concern the log.
         if (error.code === 'DIVERGED' && !this.serving) this.#changes.diverged();
-        this.emit('dataError', error);
+        this.reportDataError(error);
       },
       fatal: (error) => this.#fail(error),
     };
@@ -620,6 +636,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (serving === this.serving) return;
     const isFirst = this.#life.state === 'starting';
     this.#life.enter(serving ? 'serving' : 'suspended');
+    this.alarms?.setOutage(!serving);
     if (serving) this.#resumed(isFirst);
     else this.#suspended();
   }

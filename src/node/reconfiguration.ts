@@ -13,6 +13,14 @@ export interface MembersHost extends Pick<EnsembleNode, 'ready'> {
   openSuperSession(options: CallOptions | undefined): Promise<Session>;
 }
 
+const AUTOPILOT = Symbol('autopilot');
+
+/** Marks the options of a change that is not the application's. */
+export const byAutopilot = (options: ReconfigureOptions): ReconfigureOptions =>
+  Object.assign(options, { [AUTOPILOT]: true });
+
+export const isByAutopilot = (options: unknown): boolean => AUTOPILOT in Object(options);
+
 /** A request whose response was lost, and the configuration version that it was conditional on. */
 interface LostRequest {
   readonly version: Long;

@@ -23,11 +23,13 @@ export function buildNode(
   // With a thread, this only reports invalid options of the HTTP ports now instead of on start.
   const ports = servicesOf(options);
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
-  if (start === null) return assembleNode(local, { form, services: [...ports, ...services], sessionRecord });
+  if (start === null)
+    return assembleNode(local, { form, services: [...ports, ...services], sessionRecord, hasAlarms: true });
   return assembleApplication(local, {
     form,
     services,
     sessionRecord,
+    hasAlarms: true,
     open: () => startThread(`replica ${id}`, start, warn),
     audit: typeof audit === 'function' ? audit : undefined,
   });

@@ -61,6 +61,7 @@ function createFrom(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   if (isSingleServer(options)) {
     const unset = NAMING_AN_ENSEMBLE.find((name) => name in options);
     if (unset !== undefined) throw badOption(unset, 'must have a value, or be omitted for a single server', undefined);
+    if (fleetOnly.length === 0 && 'discover' in options) warn(UNSET_DISCOVER);
     if (fleetOnly.length === 0) return createSingleServer(options as SingleServerOptions, warn);
     // Most likely an unset variable. Every instance would serve a tree of its own.
     return Promise.reject(new ZabError('BAD_OPTIONS', `option discover: required with ${fleetOnly.join(', ')}`));
@@ -69,6 +70,9 @@ function createFrom(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   if (own?.join !== undefined) return join(own as JoinOptions, warn);
   return buildNode(checkedNodeOptions(own as EnsembleNodeOptions, warn), warn).node;
 }
+
+const UNSET_DISCOVER =
+  'option discover is undefined, so this process starts a single server that shares no data or locks with any other. Set its variable, or omit the option if that is intended';
 
 /** If one of these is present but undefined, a variable is probably unset, and a single server would split the data. */
 const NAMING_AN_ENSEMBLE = ['join', 'servers', 'id', 'self', 'transport'] as const;

@@ -15,12 +15,22 @@ import { buildNode } from './build-node.ts';
 import { startInDirectory } from './claimed-directories.ts';
 import { type AnyOptions, checkedNodeOptions } from './defaults.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
+import { ownBoot } from './disk/process-lock.ts';
 import type { FleetOptions, SingleServerOptions } from './fleet-options.ts';
 import { quorumSockets } from './net/quorum-sockets.ts';
 import { openClientPorts } from './open-ports.ts';
 
 /** The options that only a fleet has. */
-export const FLEET_ONLY = ['name', 'voters', 'secret', 'allowPlaintext', 'host', 'port', 'replaceAfter'] as const;
+export const FLEET_ONLY = [
+  'name',
+  'voters',
+  'secret',
+  'allowPlaintext',
+  'host',
+  'port',
+  'replaceAfter',
+  'zone',
+] as const;
 
 /** The options that a fleet determines, with what to use instead. */
 const NOT_WITH_DISCOVER: Readonly<Partial<Record<keyof AnyOptions, string>>> = {
@@ -45,7 +55,7 @@ export async function createInstance(given: FleetOptions, warn: Warn): Promise<E
       throw new ZabError('BAD_OPTIONS', `option ${option}: not available with discover: ${advice}`);
   }
   const checked = checkedNodeOptions(given, warn);
-  const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, signal, ...rest } = checked;
+  const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, zone, signal, ...rest } = checked;
   const { dataDir, thread = false } = rest;
   if (!dataDir)
     throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this instance');
@@ -64,6 +74,8 @@ export async function createInstance(given: FleetOptions, warn: Warn): Promise<E
     random: options.random ?? systemRandom(),
     logger: loggerOf(options.logger),
     client: clientOf(options),
+    machine: ownBoot(),
+    warn,
     signal,
     create,
   };

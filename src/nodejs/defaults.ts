@@ -15,7 +15,7 @@ import { fileStorage } from './file-storage.ts';
 import type { FleetOptions } from './fleet-options.ts';
 import { adminService, prometheusService, type ServiceContext } from './http/services.ts';
 import { nodeSockets as uncheckedSockets } from './net/sockets.ts';
-import { needsCertificate } from './open-ports.ts';
+import { needsCertificate, openClientPorts } from './open-ports.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 import { hostProcessMeter } from './process-meter.ts';
 import { QUORUM_TLS, uncheckedTransport } from './tcp-transport.ts';
@@ -47,6 +47,12 @@ export function checkedNodeOptions<T extends AnyOptions>(given: T, warn: Warn): 
   // The module of a thread can export the port.
   const hasModule = typeof options.thread === 'object' && options.thread.module !== undefined;
   if (options.admin === undefined && !hasModule) warnIfSecretHasNoPort(options, warn);
+  // A fleet warns of open ports in any case.
+  const open = 'clientSecret' in given && options.discover === undefined ? openClientPorts(options) : [];
+  if (open.length > 0)
+    warn(
+      `option clientSecret is undefined, so anyone who reaches ${open.join(' or ')} can use the tree. Set its variable`,
+    );
   return withAbsolutePaths(options, 'dataDir', 'dataLogDir') as T;
 }
 

@@ -53,6 +53,12 @@ export interface FleetOptions
    * @default the port in `discover`, or 2880
    */
   readonly port?: number;
+  /**
+   * The availability zone or rack of this instance. Votes are spread over zones first, and then over machines.
+   *
+   * @default none
+   */
+  readonly zone?: string;
   /** How long a member can be down before it is replaced or removed, in ms. @default 5000 */
   readonly replaceAfter?: number;
   /** Cancels the start and stops the server. */

@@ -232,6 +232,7 @@ export const ENSEMBLE_NODE_RULES = {
   host: string,
   port: number,
   replaceAfter: number,
+  zone: string,
   signal: orNull(withMethods('addEventListener')),
 } satisfies Record<string, OptionRule>;
 

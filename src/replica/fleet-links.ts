@@ -1,5 +1,6 @@
 import type Long from 'long';
 import { ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { FORMS } from '../options/forms.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { Extension } from '../zab/extension.ts';
 import type { LearnerHandle } from '../zab/learner-handle.ts';
@@ -8,7 +9,7 @@ import type { LinkToken } from '../zab/outbox.ts';
 import type { Peer } from '../zab/peer.ts';
 import { isProgressPing } from '../zab/progress.ts';
 import { FleetReports } from './fleet-reports.ts';
-import { type Guidance, NO_VERDICT, type Verdict } from './guidance.ts';
+import { type Guidance, type InstanceReport, NO_VERDICT, type Verdict } from './guidance.ts';
 import {
   FAILURE_MEMORY,
   type LinkReport,
@@ -81,8 +82,10 @@ export class FleetLinks implements Surveyed {
     this.contacts = new VoterContacts(peer);
   }
 
+  /** A user who raises `leaderTimeout` expects longer pauses of every instance. */
   get patience(): number {
-    return PATIENCE * this.#peer.config.tickTime;
+    const { tickTime, leaderTimeout } = this.#peer.config;
+    return PATIENCE * tickTime + Math.max(0, leaderTimeout - FORMS.fleet.defaults.leaderTimeout);
   }
 
   get isCutOff(): boolean {
@@ -96,6 +99,14 @@ export class FleetLinks implements Surveyed {
 
   get #isLeader(): boolean {
     return this.#peer.kind === 'leading';
+  }
+
+  /** Whether an instance is known to be shutting down. */
+  readonly isLeaving = (id: number): boolean => this.#reportOf(id)?.isLeaving === true;
+
+  #reportOf(id: number): InstanceReport | undefined {
+    const learner = [...this.#peer.learners.values()].find(({ serverId }) => serverId === id);
+    return (learner && this.#links.get(learner.link)?.report) ?? this.guidance.instances.find((one) => one.id === id);
   }
 
   // ---- events of the replica ----
@@ -216,12 +227,13 @@ export class FleetLinks implements Surveyed {
   // ---- a learner ----
 
   #ownReport(): Extension {
-    const { spec, isLeaving = false } = this.guidance.instances.find(({ id }) => id === this.#peer.config.id) ?? {};
+    const { spec, place, isLeaving = false } = this.#reportOf(this.#peer.config.id) ?? {};
     const entry = spec && configText([spec]).split('\n')[0];
     const leaderRestarts = Math.max(0, this.#leaders.filter(({ id }) => id === this.#peer.leaderId).length - 1);
     return {
       leaving: isLeaving,
       entry,
+      place,
       unreached: this.contacts.unreached,
       pauses: this.#pauses,
       leaderRestarts,
@@ -229,7 +241,7 @@ export class FleetLinks implements Surveyed {
     };
   }
 
-  #pinged(link: LinkToken, state: LinkState, { failuresTolerated, released, run }: Extension = {}): void {
+  #pinged(link: LinkToken, state: LinkState, { failuresTolerated, released, concentrated, run }: Extension = {}): void {
     const { kind, config, history, out, leaderId, now } = this.#peer;
     if (run !== undefined) {
       const others = this.#leaders.filter((leader) => leader.run !== run && now - leader.at < FAILURE_MEMORY);
@@ -237,7 +249,8 @@ export class FleetLinks implements Surveyed {
     }
     if (this.#leader !== state) this.#heard = null;
     this.#leader = state;
-    if (failuresTolerated !== undefined) this.#heard = { failuresTolerated, released: released ? [config.id] : [] };
+    if (failuresTolerated !== undefined)
+      this.#heard = { failuresTolerated, released: released ? [config.id] : [], isConcentrated: concentrated };
     this.#adoptVerdict();
     // An observer whose disk hangs must not get a vote, so it shows what it has stored.
     if (kind !== 'observing' || this.#heard === null || zxidEquals(state.zxid, history.lastLogged)) return;
@@ -248,9 +261,14 @@ export class FleetLinks implements Surveyed {
   // ---- the leader ----
 
   #verdictFor(link: LinkToken): Extension {
-    const { failuresTolerated, released } = this.verdict ?? NO_VERDICT;
+    const { failuresTolerated, released, isConcentrated: concentrated } = this.verdict ?? NO_VERDICT;
     const { learners, nonce: run } = this.#peer;
-    return { run, failuresTolerated, released: released.includes(learners.get(link)?.serverId as number) };
+    return {
+      run,
+      failuresTolerated,
+      concentrated,
+      released: released.includes(learners.get(link)?.serverId as number),
+    };
   }
 
   #answered(link: LinkToken, state: LinkState, { zxid, extension }: PingMessage): void {
@@ -266,7 +284,7 @@ export class FleetLinks implements Surveyed {
       leaderRestarts = 0,
       stalled: isStalled = false,
     } = extension;
-    state.report = { spec, isLeaving, unreached, pauses, leaderRestarts, isStalled };
+    state.report = { spec, isLeaving, place: extension.place, unreached, pauses, leaderRestarts, isStalled };
   }
 
   publish(verdict: Verdict): void {
@@ -289,6 +307,7 @@ export class FleetLinks implements Surveyed {
       isFollower: true,
       isTimely: behindSince >= horizon,
       lateBecause: 'hung disk',
+      heardAt: Number.POSITIVE_INFINITY,
       behindSince,
     };
     const others = [...learners.values()].flatMap((learner) => this.#progressOf(learner, mark, horizon) ?? []);
@@ -306,7 +325,15 @@ export class FleetLinks implements Surveyed {
     const state = this.#links.get(link);
     const id = serverId as number;
     if (state === undefined)
-      return { id, connection: -1, isFollower, isTimely: false, lateBecause: 'synchronising', behindSince: 0 };
+      return {
+        id,
+        connection: -1,
+        isFollower,
+        isTimely: false,
+        lateBecause: 'synchronising',
+        heardAt: 0,
+        behindSince: 0,
+      };
     const { connection, report } = state;
     state.joined ??= mark;
     // An observer of release 0.3.0 acknowledges only pings.
@@ -318,6 +345,7 @@ export class FleetLinks implements Surveyed {
       isFollower,
       isTimely: this.#isAlive(state) && behindSince >= horizon && report?.isStalled !== true,
       lateBecause: !this.#isAlive(state) ? 'down' : report?.isStalled ? 'hung disk' : 'lagging',
+      heardAt: state.pingedAt,
       behindSince,
       report,
     };

@@ -2,12 +2,22 @@ import type { ServerSpec } from '../api/members.ts';
 import type { ServerAddress } from '../seams/transport.ts';
 import type { FleetLogin, Plaintext } from '../transport/fleet-sockets.ts';
 
+/** The failure domains of an instance, besides its address. */
+export interface Place {
+  /** The option `zone`. */
+  readonly zone?: string;
+  /** Equal for all processes and containers of one kernel. */
+  readonly machine: string;
+}
+
 /** What an instance of a fleet says about itself. */
 export interface InstanceReport {
   /** Its current addresses; undefined until it knows them. */
   readonly spec?: ServerSpec;
   /** Whether it is shutting down. */
   readonly isLeaving: boolean;
+  /** Undefined for a release before 0.5.0. */
+  readonly place?: Place;
 }
 
 /** The options of the autopilot. Times are in ms. */
@@ -43,6 +53,10 @@ export interface Verdict {
   readonly failuresTolerated: number;
   /** The instances that are shutting down and need not wait any longer. A learner is told only about itself. */
   readonly released: readonly number[];
+  /** Whether one machine or zone has a majority of the votes. Undefined without a leader that reports it. */
+  readonly isConcentrated?: boolean;
+  /** Only at the leader: the warning about that, if one is due. */
+  readonly warning?: string;
 }
 
 export const NO_VERDICT: Verdict = { failuresTolerated: 0, released: [] };
@@ -58,8 +72,14 @@ export interface Guided {
 }
 
 /** The metrics that only an instance of a fleet has. */
-export const fleetMetrics = (
-  guidance: Guidance | undefined,
-  verdict: Verdict | null,
-): { readonly failuresTolerated?: number } =>
-  guidance === undefined ? {} : { failuresTolerated: (verdict ?? guidance).failuresTolerated };
+export interface FleetMetrics {
+  readonly failuresTolerated?: number;
+  readonly majorityInOneDomain?: number;
+}
+
+export function fleetMetrics(guidance: Guidance | undefined, verdict: Verdict | null): FleetMetrics {
+  if (guidance === undefined) return {};
+  const { failuresTolerated } = verdict ?? guidance;
+  const isConcentrated = verdict?.isConcentrated;
+  return { failuresTolerated, ...(isConcentrated !== undefined && { majorityInOneDomain: Number(isConcentrated) }) };
+}

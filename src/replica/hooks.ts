@@ -88,6 +88,8 @@ export interface ReplicaReport {
   readonly lastSnapshot: WrittenSnapshot | null;
   /** Set if the server was started with `discover`. */
   readonly failuresTolerated?: number;
+  /** 1 or 0, if the leader of a fleet reports it. */
+  readonly majorityInOneDomain?: number;
 }
 
 export interface LearnerReport {

@@ -22,7 +22,7 @@ import { DiskMonitor } from './disk-monitor.ts';
 import { DurableSends } from './durable-sends.ts';
 import type { SessionMessage } from './fair-queue.ts';
 import { FleetLinks } from './fleet-links.ts';
-import { fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from './guidance.ts';
+import { type FleetMetrics, fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from './guidance.ts';
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
 import { Integrity } from './integrity.ts';
 import { LearnerMetrics } from './learner-metrics.ts';
@@ -280,6 +280,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     });
     this.#fleet.guidance = guidance;
     this.#peer.isGuided = true;
+    this.#peer.isLeaving = this.#fleet.isLeaving;
     this.#transport.guide(guidance);
     this.#learnConfig();
   }
@@ -293,7 +294,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     return this.#fleet as FleetLinks;
   }
 
-  get #fleetMetrics(): { readonly failuresTolerated?: number } {
+  get #fleetMetrics(): FleetMetrics {
     return fleetMetrics(this.#fleet?.guidance, this.serving ? this.verdict : NO_VERDICT);
   }
 

@@ -31,6 +31,8 @@ export interface Progress {
   readonly isTimely: boolean;
   /** The cause, if it is not timely. */
   readonly lateBecause: Problem;
+  /** When it last answered a ping. Infinity for the leader. */
+  readonly heardAt: number;
   /** It has every write on disk that was made before this time. Infinity if it has them all. */
   readonly behindSince: number;
   /** What it has said on its connection. Undefined for the leader, and for an instance of release 0.3.0. */

@@ -195,12 +195,13 @@ export abstract class SimServer {
       openThread(this.#threadDelay(clock), (link) =>
         REPLICAS.set(machine, assembleReplicaThread(options, { ...replica, link, maxUnread: MAX_UNREAD })),
       );
+    const hasAlarms = form === 'fleet';
     const built = this.hasThread
       ? assembleApplication(
           { ...options, clock },
-          { form, services, sessionRecord, open, tap: tap(probes.sides.application) },
+          { form, services, sessionRecord, hasAlarms, open, tap: tap(probes.sides.application) },
         )
-      : assembleNode(options, { ...replica, sessionRecord, services: [...replicaServices, ...services] });
+      : assembleNode(options, { ...replica, sessionRecord, hasAlarms, services: [...replicaServices, ...services] });
     if (!this.hasThread) REPLICAS.set(machine, built.replica as Replica);
     // A shutdown calls it too, and is checked like any other time until then.
     const stop = built.node.stop.bind(built.node);

@@ -1,4 +1,4 @@
-import { listOf, optional, shape } from '../util/shape.ts';
+import { type Check, listOf, optional, shape } from '../util/shape.ts';
 import type { Extension } from '../zab/extension.ts';
 import { isEnsembleId } from '../zab/identity.ts';
 
@@ -9,10 +9,14 @@ const MAX_LENGTH = 4096;
 export const MAX_REPORT_LENGTH = 200_000;
 
 const isText = (value: unknown): boolean => typeof value === 'string' && /^[ -~]*$/.test(value);
+/** The name of a failure domain. */
+export const isLabel: Check = (value) => typeof value === 'string' && /^[!-~]{1,100}$/.test(value);
 const isFlag = (value: unknown): boolean => typeof value === 'boolean';
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 const isUint32 = (value: unknown): boolean => typeof value === 'number' && value >>> 0 === value;
 const isString = (value: unknown): boolean => typeof value === 'string';
+
+export const isPlace: Check = shape({ zone: optional(isLabel), machine: isLabel });
 
 /** A later release can add roles and problems. */
 const isDiagnosis = shape({
@@ -68,9 +72,16 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   unreached: listOf(isUint32),
   failuresTolerated: isUint32,
   released: isFlag,
+  concentrated: isFlag,
+  place: isPlace,
   decisions: listOf(isDecision),
   inquiry: isCount,
-  health: shape({ targetVoters: isCount, failuresTolerated: isCount, instances: listOf(isDiagnosis) }),
+  health: shape({
+    targetVoters: isCount,
+    failuresTolerated: isCount,
+    majorityIn: optional((value) => value === null || isString(value)),
+    instances: listOf(isDiagnosis),
+  }),
 };
 
 /** Undefined if the text is malformed. Unknown fields are dropped: a later release may have added them. */

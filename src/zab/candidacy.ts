@@ -38,6 +38,18 @@ export class Candidacy {
     return !reachability.isSilent(server) || (reachability.probes(server) === false && this.#votes.has(server));
   }
 
+  /** A voter that is shutting down leaves the first timeout of an election to those that are not. */
+  get standsDown(): boolean {
+    const ctx = this.#ctx;
+    const { id, quorum } = ctx.config;
+    const isSuccessor = (voter: number): boolean =>
+      !ctx.isLeaving?.(voter) && ctx.electionLinkUp(voter) && this.reaches(voter);
+    return (
+      (this.probes < PROBES_PER_TIMEOUT && ctx.isLeaving?.(id) === true && quorum.ids.some(isSuccessor)) ||
+      this.isCutOff
+    );
+  }
+
   /**
    * Whether this server reaches other voters, but too few that would elect it. One that reaches none keeps standing, so
    * that it sends its vote as soon as it hears one.

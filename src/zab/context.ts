@@ -84,6 +84,8 @@ export interface ZabContext {
   now: number;
   /** Whether it learns of new members outside elections too, as an instance of a fleet does. */
   readonly isGuided?: boolean;
+  /** Whether a server is known to be shutting down, so that another had better lead. */
+  isLeaving?(id: number): boolean;
   /** Whether every requested write is durable. Only then does `history` show the final epochs. */
   readonly isDurable: boolean;
   /**

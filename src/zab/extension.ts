@@ -82,10 +82,14 @@ export interface Extension {
   readonly leaderRestarts?: number;
   /** Whether one of its disk writes is late. */
   readonly stalled?: boolean;
+  /** Its failure domains. */
+  readonly place?: { readonly zone?: string; readonly machine: string };
   // From the leader:
   /** A random number that identifies its process. */
   readonly run?: number;
   readonly failuresTolerated?: number;
+  /** Whether one machine or zone has a majority of the votes. */
+  readonly concentrated?: boolean;
   /** Whether this learner is shutting down and need not wait any longer. */
   readonly released?: boolean;
   /** The decisions that it has not yet sent on this link. */
@@ -116,6 +120,8 @@ export interface InstanceDiagnosis {
 export interface FleetHealth {
   readonly targetVoters: number;
   readonly failuresTolerated: number;
+  /** The machine or zone that has a majority of the votes, if any. Undefined from a release before 0.5.0. */
+  readonly majorityIn?: string | null;
   readonly instances: readonly InstanceDiagnosis[];
 }
 

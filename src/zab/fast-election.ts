@@ -228,7 +228,7 @@ export class FastElection implements Election {
   }
 
   #maySupport(vote: Vote): boolean {
-    if (vote.leader === this.#ctx.config.id && this.#candidacy.isCutOff) return false;
+    if (vote.leader === this.#ctx.config.id && this.#candidacy.standsDown) return false;
     return this.#ctx.screen.maySupport(vote, this.#supporters(this.#votes, vote, sameLeader));
   }
 
@@ -269,10 +269,10 @@ export class FastElection implements Election {
   /** The best candidate that this server could follow. Without one it is this server, even if that does not stand. */
   get #best(): Vote {
     const own = this.#own;
-    const { isCutOff } = this.#candidacy;
-    let best = isCutOff ? undefined : own;
+    const { standsDown } = this.#candidacy;
+    let best = standsDown ? undefined : own;
     for (const [from, vote] of this.#votes) {
-      if (!this.#mayAdopt(from, vote) || (isCutOff && vote.leader === own.leader)) continue;
+      if (!this.#mayAdopt(from, vote) || (standsDown && vote.leader === own.leader)) continue;
       const isBetter =
         best === undefined ? compareHistories(vote, own) === 0 || this.#prefers(vote, own) : this.#prefers(vote, best);
       if (isBetter) best = vote;

@@ -760,7 +760,8 @@ export class Leader {
   /**
    * Chooses the leader after a reconfiguration: this server, if it still votes at the same address. Otherwise the most
    * recently added voter among those that have logged the change, because in a rolling replacement it is the last to
-   * leave. If no such voter is connected, this server if its vote alone is a quorum, and otherwise null.
+   * leave, and if possible one that is not shutting down.
+   * If no such voter is connected, this server if its vote alone is a quorum, and otherwise null.
    */
   #nextLeader(text: string, change: Long): number | null {
     const { id, ensemble } = this.#ctx.config;
@@ -771,9 +772,10 @@ export class Leader {
     for (const h of this.#handles.values()) {
       if (h.phase === 'active' && h.isParticipant && compareZxid(h.acked, change) >= 0) ready.add(h.serverId);
     }
-    const last = next.findLast(
+    const able = next.filter(
       (server) => ready.has(server.id) && quorum.isVoter(server.id) && quorum.weight(server.id) > 0,
     );
+    const last = able.findLast((server) => !this.#ctx.isLeaving?.(server.id)) ?? able.at(-1);
     return last?.id ?? (quorum.isQuorum(quorum.bit(id)) ? id : null);
   }
 

@@ -59,6 +59,7 @@ type PeerRole = { kind: 'looking'; election: Election } | { kind: 'stopped' } | 
 export class Peer implements ZabContext {
   now = 0;
   isGuided = false;
+  isLeaving?: (id: number) => boolean;
   readonly screen: VoteScreen = new VoteScreen(this);
   readonly reachability: Reachability = new Reachability(this);
   readonly #source: HistorySource = new HistorySource(this);

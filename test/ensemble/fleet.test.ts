@@ -10,7 +10,7 @@ import { Exchange } from '../../src/fleet/exchange.ts';
 import type { InstanceStatus } from '../../src/fleet/status.ts';
 import type { EnsembleNode, FleetOptions } from '../../src/index.ts';
 import { connect, createEnsembleNode, fileStorage, nodeSockets, systemClock, systemRandom } from '../../src/index.ts';
-import { readZooCfg } from '../../src/nodejs/zoo-cfg/zoo-cfg-file.ts';
+import { readZooCfgOrDirectory } from '../../src/nodejs/zoo-cfg/zoo-cfg-file.ts';
 import { FleetSockets } from '../../src/transport/fleet-sockets.ts';
 import { forceMembers } from '../../src/zoo-cfg/forced-members.ts';
 import { Authority } from '../tls/certificates.ts';
@@ -215,8 +215,7 @@ test('the survivor of a lost majority is forced, and the fleet grows back around
   const survivor = before.findIndex(({ role }) => role === 'leading');
   await before[survivor].session.create('/kept');
   await Promise.all(before.map((node) => node.stop()));
-  await writeFile(join(root, 'instance.cfg'), `dataDir=${join(root, `${survivor}`)}`);
-  const { options: stopped } = await readZooCfg(join(root, 'instance.cfg'));
+  const { options: stopped } = await readZooCfgOrDirectory(join(root, `${survivor}`));
   const parts = { storage: fileStorage({ dataDir: stopped.dataDir! }), clock: systemClock(), logger: () => {} };
   await forceMembers({ ...stopped, ...parts }, [stopped.id], true);
 

@@ -7,6 +7,7 @@ export interface RigOptions {
   readonly voters: number;
   readonly thread?: boolean;
   readonly ensembleId?: string;
+  readonly leaderTimeout?: number;
   /** Whether each instance writes a znode about once a second. */
   readonly writes?: boolean;
 }
@@ -18,8 +19,14 @@ export class FleetRig extends Environment implements Disposable {
   readonly proposals = this.fleet.memberships.proposals;
   readonly acknowledged: string[] = [];
 
-  constructor({ seed, voters, thread, ensembleId, writes }: RigOptions) {
-    const ensemble = { ensembleId, snapCount: 200, commitLogCount: 50, clientPort: undefined };
+  constructor({ seed, voters, thread, ensembleId, leaderTimeout, writes }: RigOptions) {
+    const ensemble = {
+      ensembleId,
+      ...(leaderTimeout && { leaderTimeout }),
+      snapCount: 200,
+      commitLogCount: 50,
+      clientPort: undefined,
+    };
     super(
       createSimulation({
         seed,

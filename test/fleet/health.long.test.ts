@@ -212,3 +212,13 @@ test('an observer stays a member while its synchronisation outlasts replaceAfter
   await rig.settle();
   expect(rig.proposals).toHaveLength(changes);
 });
+
+test('a raised leaderTimeout lets a follower pause for longer', async () => {
+  using rig = await started(4, { leaderTimeout: 8000 });
+  const [changes, witness] = [rig.proposals.length, rig.leader!];
+  rig.sim.pause(withRole(rig, 'following').id, 7000);
+  await rig.kernel.sleep(6000);
+  expect(tolerated(witness)).toBe(1);
+  await rig.kernel.sleep(6000);
+  expect(rig.proposals).toHaveLength(changes);
+});

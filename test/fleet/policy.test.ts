@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { Domains } from '../../src/fleet/domains.ts';
 import { type FleetView, failuresTolerated, type InstanceHealth, nextChange } from '../../src/fleet/policy.ts';
 import { specOf } from '../../src/fleet/status.ts';
 import { resolveServers } from '../../src/membership/resolve-servers.ts';
@@ -184,4 +185,54 @@ test('every change is a valid configuration, alters one voter at most, and keeps
     expect(after.filter((id) => view.instances[id - 1].isUp).length).toBeGreaterThan(after.length / 2);
   }
   expect(changes).toBeGreaterThan(300);
+});
+
+const placed = (row: Row, machine: string, zone?: string): Row => ({ ...row, place: { machine, zone } });
+const crowded = [placed(voter, 'a'), placed(voter, 'a'), placed(voter, 'b')];
+
+test.each<[string, Row[], string | undefined, number?]>([
+  ['moves a vote to a machine without one', [...crowded, placed(observer, 'b'), placed(observer, 'c')], '1 2o 3 4o 5'],
+  ['moves no vote if that would not help', [...crowded, placed(observer, 'b')], undefined],
+  ['waits until the spare has proved itself', [...crowded, placed({ ...observer, duration: 4999 }, 'c')], undefined],
+  ['passes over a spare that keeps failing', [...crowded, placed({ ...observer, hasRelapsed: true }, 'c')], undefined],
+  ['passes over a spare that is cut off', [...crowded, placed(cutOff(observer, 3), 'c')], undefined],
+  ['does not take an earlier release for another machine', [...crowded, observer], undefined],
+  [
+    'ranks a zone above a machine',
+    [
+      placed(voter, 'a', 'x'),
+      placed(voter, 'b', 'x'),
+      placed(voter, 'c', 'y'),
+      placed(observer, 'd', 'y'),
+      placed(observer, 'c', 'z'),
+    ],
+    '1 2o 3 4o 5',
+  ],
+  [
+    'replaces a dead voter from a machine without a vote',
+    [placed(voter, 'a'), placed(voter, 'b'), down(voter), placed(observer, 'a'), placed(observer, 'c')],
+    '1 2 4o 5',
+  ],
+  [
+    'demotes a surplus voter that shares its machine',
+    [placed(voter, 'a'), placed(voter, 'b'), placed(voter, 'c'), placed(voter, 'c')],
+    '1 2 3o 4',
+  ],
+])('the autopilot %s', (_name, rows, expected, voters) => {
+  expect(next(rows, voters)).toBe(expected);
+});
+
+test('instances share a machine if they share a kernel or an address', () => {
+  const at = (id: number, host: string, machine: string) => ({ id, isUp: true, spec: { host }, place: { machine } });
+  const domains = new Domains([
+    at(1, 'h1', 'a'),
+    at(2, 'h2', 'b'),
+    at(3, 'h2', 'a'),
+    at(4, 'h4', 'c'),
+    at(5, 'h5', 'd'),
+  ]);
+  expect(domains.concentration([1, 2, 4])).toEqual({ name: 'machine h1', kind: 'machine', hasOutsiders: true });
+  expect(domains.concentration([1, 4, 5])).toBeUndefined();
+  // Addresses still count within a machine.
+  expect(domains.crowding([1, 2, 4])).toBeLessThan(domains.crowding([2, 3, 4]));
 });

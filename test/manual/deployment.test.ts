@@ -72,6 +72,5 @@ test.runIf(HAS_TOOLS && findNginx()).for([false, true])(
     expect(replies.filter((reply) => !reply.startsWith('200 '))).toEqual([]);
     expect(await post('/restock/tea')).toBe(`200 ${1e6 - replies.length}\n`);
     for (const what of ['the lock', 'the job']) expect(lines(`started ${what}`).length).toBeGreaterThan(1);
-    console.log(`${replies.length} requests, ${put.length} jobs`);
   },
 );

@@ -290,6 +290,7 @@ const TEXTS = [
   'join',
   'discover',
   'name',
+  'zone',
   'secret',
   'clientSecret',
   'host',

@@ -20,6 +20,12 @@ interface Acknowledgement {
 const setOf = (hosts: readonly Host[]): string => `{ ${hosts.map(({ address }) => address)} }`;
 const between = (from: readonly Host[], to: readonly Host[]): string => `ip saddr ${setOf(from)} ip daddr ${setOf(to)}`;
 
+export function longestGap(acknowledged: readonly { readonly at: number }[], from: number, to: number): number {
+  const times = [from, ...acknowledged.map(({ at }) => at).filter((at) => at > from && at < to), to];
+  const gaps = times.slice(1).map((at, i) => at - times[i]);
+  return gaps.at(-1)! > (to - from) / 2 ? Infinity : Math.max(...gaps);
+}
+
 /** The members of one system, under a steady load of writes, with their faults. */
 export class Cluster {
   readonly #processes = new Map<Host, ChildProcess>();
@@ -114,9 +120,7 @@ export class Cluster {
 
   /** The longest time without an acknowledged write at any member, ms. Infinity if writes had not resumed by `to`. */
   longestGap(from: number, to: number): number {
-    const times = [from, ...this.#acknowledged.map(({ at }) => at).filter((at) => at > from && at < to), to];
-    const gaps = times.slice(1).map((at, i) => at - times[i]);
-    return gaps.at(-1)! > (to - from) / 2 ? Infinity : Math.max(...gaps);
+    return longestGap(this.#acknowledged, from, to);
   }
 
   /** How long after `from` the last member had a write acknowledged, ms. Infinity if one has had none. */

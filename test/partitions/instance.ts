@@ -3,7 +3,7 @@ import { createEnsembleNode, lineLogger } from 'zab-ensemble';
 
 /* One instance of a fleet with the default timing, and its HTTP interface. */
 
-const [discover, voters, dataDir] = process.argv.slice(2);
+const [discover, voters, dataDir, port = 8080] = process.argv.slice(2);
 const node = await createEnsembleNode({
   discover,
   voters: Number(voters),
@@ -26,4 +26,5 @@ createServer((request, response) => {
     (result) => response.end(JSON.stringify(result)),
     () => response.writeHead(503).end(),
   );
-}).listen(8080);
+}).listen(Number(port));
+process.once('SIGTERM', () => node.shutdown().then(() => process.exit()));

@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util';
 import { Cluster } from './cluster.ts';
 import { FAULTS, type Fault } from './faults.ts';
 import { Network } from './hosts.ts';
+import { OPERATIONS, operate } from './operations.ts';
 import { etcd, fleet } from './systems.ts';
 
 const USAGE = `Runs a fleet and etcd through the same faults on a real network, and prints the gaps between writes.
@@ -58,7 +59,8 @@ async function compare(): Promise<number> {
   // This is process 1 of its namespace, which ignores a signal without a handler.
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
   const faults = FAULTS.filter(({ name }) => name.includes(values.only));
-  if (faults.length === 0) throw new RangeError(`no fault has "${values.only}" in its name`);
+  const operations = Object.keys(OPERATIONS).filter((name) => name.includes(values.only));
+  if (faults.length + operations.length === 0) throw new RangeError(`no fault has "${values.only}" in its name`);
   const directory = mkdtempSync(join(tmpdir(), 'zab-partitions-'));
   const network = new Network(directory);
   const systems = [await fleet(), etcd()];
@@ -86,6 +88,12 @@ async function compare(): Promise<number> {
       (lost > 0 ? problems : totals).push(total);
       await cluster.stop();
     }
+  }
+  for (const name of operations) {
+    const { gap, lost } = await operate(name, 1000 * Number(values.lasting), systems[0], network, directory);
+    console.log(`| ${name} | 3 | ${seconds(gap)} | has no autopilot |`);
+    if (gap > DESPITE_FAULT) problems.push(`${name}: no write for more than ${seconds(DESPITE_FAULT)}`);
+    if (lost > 0) problems.push(`${name}: ${lost} acknowledged writes lost`);
   }
   console.log(['', ...totals, ...problems.map((problem) => `FAILED: ${problem}`)].join('\n'));
   if (problems.length > 0) return 1;

@@ -35,7 +35,7 @@ export interface System {
   keys(host: Host): Promise<string[]>;
 }
 
-function call<T>({ address }: Host, port: number, path: string, body: object = {}): Promise<T> {
+export function call<T>({ address }: Host, port: number, path: string, body: object = {}): Promise<T> {
   return new Promise((resolve, reject) => {
     request({ host: address, port, path, method: 'POST', signal: AbortSignal.timeout(CALL_TIMEOUT) }, (response) => {
       if (response.statusCode === 200) return resolve(json(response) as Promise<T>);

@@ -1,4 +1,3 @@
-import { exempt } from '../../src/testing/checks/exemptions.ts';
 import { FLEETS } from '../../src/testing/fleet/fleet.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 
@@ -19,7 +18,7 @@ function restart(sim: Simulation, id: number): void {
 export function isNeeded(sim: Simulation, id: number): boolean {
   const { instances, memberships } = FLEETS.get(sim)!;
   const kept = instances.filter((instance) => instance.id !== id);
-  return !memberships.surviveOn(kept, instances) && exempt('majority-of-disks');
+  return !memberships.surviveOn(kept, instances);
 }
 
 export const FAULTS = {

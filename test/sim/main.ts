@@ -2,7 +2,6 @@ import { fork } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
-import { EXEMPTIONS, type Exemption, WITHDRAWN } from '../../src/testing/checks/exemptions.ts';
 import { report, shrink, traceOf } from '../../src/testing/explore/explore.ts';
 import { type RunResult, runSeed } from '../../src/testing/explore/run.ts';
 import { playerOf } from '../../src/testing/player/record.ts';
@@ -23,7 +22,6 @@ npm run sim -- --seeds 500 [--from 1]              so many seeds
 npm run sim -- --fixed --seeds 60                  the seeds that once found something, then the first 60
 npm run sim -- --liveness [--seeds 1000]           a connected quorum must write while all other faults last
 npm run sim -- --fleet [--liveness]                a fleet, with an application and its operators
-npm run sim -- --strict NAME                       without an exemption of docs/internals/exemptions.md
 
 Each seed draws its plan, unless --plan NAME gives one: ${Object.keys(PLANS).join(', ')}`;
 
@@ -41,7 +39,6 @@ const { values } = parseArgs({
     shrink: { type: 'string' },
     liveness: { type: 'boolean' },
     fleet: { type: 'boolean' },
-    strict: { type: 'string', multiple: true },
     fixed: { type: 'boolean' },
     worker: { type: 'string' },
     help: { type: 'boolean' },
@@ -49,11 +46,6 @@ const { values } = parseArgs({
 });
 
 const number = (text: string | undefined, fallback: number): number => (text === undefined ? fallback : Number(text));
-
-for (const name of values.strict ?? []) {
-  if (!EXEMPTIONS.includes(name as Exemption)) throw new RangeError(`--strict takes one of ${EXEMPTIONS.join(', ')}`);
-  WITHDRAWN.add(name as Exemption);
-}
 
 const planName = (['fleet', 'liveness'] as const).filter((mode) => values[mode]).join('-') || values.plan;
 const plan = planName === undefined ? undefined : planNamed(planName);

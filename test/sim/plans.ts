@@ -18,7 +18,7 @@ import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './f
 import { foundings } from './fleet/foundings.ts';
 import { largeFleet } from './fleet/large.ts';
 import { fleetLiveness } from './fleet/liveness.ts';
-import { fleet, operations } from './fleet/plan.ts';
+import { departures, fleet, operations } from './fleet/plan.ts';
 import { grayFailures, hungLeaders, partialPartitions, silentLeaders, slowEnsembles } from './gray-plans.ts';
 import { liveness } from './liveness/plan.ts';
 import { absentVoters, demotions, overtakenFollowers, skippedChanges, truncatedChanges } from './member-plans.ts';
@@ -41,7 +41,13 @@ import { resetThresholds, tinySizes } from './tiny-sizes.ts';
 import { historyFetches, slowTransfers } from './transfer-plans.ts';
 
 /** The plans that get none of the general seeds, because they have their own. */
-export const SEPARATE = { liveness, fleet, 'fleet-liveness': fleetLiveness, 'largest-fleet': largeFleet(200) };
+export const SEPARATE = {
+  liveness,
+  fleet,
+  departures,
+  'fleet-liveness': fleetLiveness,
+  'largest-fleet': largeFleet(200),
+};
 
 /** Every plan by its name, for `npm run sim -- --plan NAME` and for the `plan` of a mutant. */
 export const PLANS = {

@@ -31,6 +31,7 @@ export interface FleetView {
   readonly leaderId: number | null;
   readonly targetVoters: number | null;
   readonly failuresTolerated: number | null;
+  readonly majorityIn?: string | null;
   readonly instances: readonly InstanceView[];
   readonly decisions: readonly DecisionView[] | null;
 }

@@ -37,17 +37,27 @@ export class FleetCards {
 
 const isUnhealthy = ({ problems }: InstanceView): boolean => problems !== null && problems.length > 0;
 
-function summaryFacts({ state, instances, failuresTolerated, targetVoters }: FleetView): Fact[] {
+function summaryFacts({ state, instances, failuresTolerated, majorityIn, targetVoters }: FleetView): Fact[] {
   const withRole = (role: string): number => instances.filter((instance) => instance.role === role).length;
   const judged = (value: number, isGood: boolean): HTMLElement => h('span', { class: isGood ? 'good' : 'warn' }, value);
   const [voters, unhealthy] = [withRole('voter'), instances.filter(isUnhealthy).length];
   return [
     ['failures tolerated', failuresTolerated === null ? unknown() : judged(failuresTolerated, failuresTolerated > 0)],
+    ['majority of votes', spreadOf(majorityIn)],
     ['unhealthy', state === 'current' ? judged(unhealthy, unhealthy === 0) : unknown()],
     ['voters', (targetVoters ?? voters) === voters ? `${voters}` : `${voters}, target ${targetVoters}`],
     ['observers', `${withRole('observer')}`],
     ['spares', state === 'current' ? `${instances.filter(({ isSpare }) => isSpare).length}` : unknown()],
   ];
+}
+
+function spreadOf(majorityIn: FleetView['majorityIn']): HTMLElement {
+  if (majorityIn === undefined) return unknown();
+  return h(
+    'span',
+    { class: majorityIn === null ? 'good' : 'warn' },
+    majorityIn === null ? 'spread' : `in ${majorityIn}`,
+  );
 }
 
 /** Voters come first and then whatever needs attention, so that a large fleet needs no scrolling. */

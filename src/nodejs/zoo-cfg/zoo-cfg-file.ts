@@ -1,4 +1,5 @@
 import { readFile, stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import { warnIfWeak } from '../../auth/secrets.ts';
 import { ZabError } from '../../model/errors.ts';
 import { readTextFile, type TextFile } from '../../util/text-file.ts';
@@ -39,9 +40,20 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
   return file;
 }
 
+/** The same for a data directory, which has no file if it belongs to a fleet. */
+export async function readZooCfgOrDirectory(path: string): Promise<ZooCfgFile> {
+  if (!(await stat(path).catch(() => undefined))?.isDirectory()) return readZooCfg(path);
+  // In a properties file, a backslash begins an escape.
+  const escaped = resolve(path).replace(
+    /[^\w/.-]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+  return { ...(await readZooCfg(path, readTextFile(Buffer.from(`dataDir=${escaped}\n`)))), warnings: [] };
+}
+
 /** Reads the same files for a server that will not be started, so they need not list its members. */
-export async function readZooCfg(path: string): Promise<ZooCfgFile> {
-  const file = await contentOf(path);
+export async function readZooCfg(path: string, given?: TextFile): Promise<ZooCfgFile> {
+  const file = given ?? (await contentOf(path));
   if (file === undefined) throw new ZabError('BAD_OPTIONS', `${path}: no such file`);
   const { text, notes } = configTextOf(file);
   const dataDir = settingIn(text, 'dataDir');

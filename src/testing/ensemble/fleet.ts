@@ -69,6 +69,8 @@ export class MemoryFleet {
       ensemble: this.#ensemble,
       peers: this.#peersOf(instance),
       logger: silent,
+      alarm: () => {},
+      dataError: node.reportDataError,
       isNew: former === undefined && spec.role !== 'observer',
       client: spec.client as MembershipHost['client'],
       address: () => addressOf(spec),
@@ -112,7 +114,7 @@ export class MemoryFleet {
       get,
       announce: () => this.changed(),
       query: async (id) => get(id)?.status,
-      reachesMajority: async (ids) => ids.filter((id) => id === self.id || get(id)).length > ids.length / 2,
+      probe: async ({ port }) => reached().find(({ address }) => address.port === port)?.status ?? 'absent',
     };
   }
 }

@@ -103,6 +103,14 @@ export class SimFleet implements InstanceOwner {
     return leaders.sort((a, b) => b.server!.epoch - a.server!.epoch)[0];
   }
 
+  /** Whether the votes can be placed so that the loss of any machine leaves a majority. */
+  get canSpread(): boolean {
+    const { voters } = this.settings;
+    const room = (machine: number): number =>
+      Math.min(this.instances.filter(({ placement }) => placement === machine).length, Math.floor((voters - 1) / 2));
+    return PLACEMENTS.reduce((sum, machine) => sum + room(machine), 0) >= voters;
+  }
+
   /** What distinguishes the fleet from a healthy one; null if nothing does. */
   get defect(): string | null {
     const { instances, leader } = this;
@@ -114,6 +122,10 @@ export class SimFleet implements InstanceOwner {
     const voters = voterIds(servers).length;
     if (voters !== Math.min(this.settings.voters, instances.length)) return `there are ${voters} voters`;
     if (servers.length !== instances.length) return `there are ${servers.length} members`;
+    const votesOn = (machine: number): number =>
+      voterIds(servers).filter((id) => this.all.get(id)!.placement === machine).length;
+    const crowded = this.canSpread ? PLACEMENTS.find((machine) => votesOn(machine) >= voters / 2) : undefined;
+    if (crowded !== undefined) return `machine ${crowded} has ${votesOn(crowded)} of the ${voters} votes`;
     for (const { id, address, node } of instances) {
       if (servers.find((server) => server.id === id)?.host !== address)
         return `server ${id} is not listed at ${address}`;

@@ -139,6 +139,8 @@ export class SimInstance extends SimServer {
       listenHost: settings.listenHost,
       client: clientOf(options),
       logger: (...line) => this.log(...line),
+      warn: (text) => this.log('warn', text),
+      machine: `machine-${this.placement}`,
       newId: () => this.#newId(),
       clock,
       random,

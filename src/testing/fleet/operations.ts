@@ -1,8 +1,7 @@
-import { exempt } from '../checks/exemptions.ts';
 import type { FleetFaultKind, WholeFault } from '../explore/faults.ts';
 import type { Simulation } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
-import { PLACEMENTS, type SimFleet } from './fleet.ts';
+import type { SimFleet } from './fleet.ts';
 import type { SimInstance } from './instance.ts';
 
 /** How often a deployment looks whether an instance is ready, in ms. */
@@ -116,7 +115,7 @@ export class Operations {
 
   #canGo(instance: SimInstance, isClean: boolean): boolean {
     if (!this.#exists(instance)) return false;
-    const canGo = isClean ? this.#canDelete([instance], !exempt('shutdown-keeps-vote')) : this.#canLose([instance]);
+    const canGo = isClean ? this.#canDelete([instance], true) : this.#canLose([instance]);
     this.#supervisor.count(`shutdown, after which the disk is ${canGo ? 'dispensable' : 'still needed'}`);
     return canGo;
   }
@@ -140,11 +139,10 @@ export class Operations {
   // ---- accidents ----
 
   #loseMachine(placement: number, isPermanent: boolean, ms: number): boolean {
-    const { instances, defect } = this.#fleet;
+    const { instances, defect, canSpread } = this.#fleet;
     const lost = instances.filter((instance) => instance.placement === placement);
-    const isSpread = defect === null && new Set(instances.map((one) => one.placement)).size === PLACEMENTS.length;
-    if (isPermanent && this.#canLose(lost, isSpread && !exempt('votes-share-machine')) && this.#lose(lost, true, ms))
-      return true;
+    const isSpread = defect === null && canSpread;
+    if (isPermanent && this.#canLose(lost, isSpread) && this.#lose(lost, true, ms)) return true;
     for (const { id } of lost) {
       this.#sim.crash(id, { power: true });
       this.#supervisor.restartAfter(id, ms);
@@ -189,7 +187,9 @@ export class Operations {
   #canDelete(lost: readonly SimInstance[], isPromised: boolean): boolean {
     const { instances, memberships, surroundings } = this.#fleet;
     const kept = instances.filter((instance) => !lost.includes(instance));
-    const survives = isPromised || memberships.surviveOn(kept, instances);
+    // An instance that is shutting down might already have been told that its disk is dispensable.
+    const staying = kept.filter(({ state, isLeaving }) => state === 'down' || !isLeaving);
+    const survives = isPromised || memberships.surviveOn(staying, instances);
     return survives && (surroundings.mayKeepOnly?.(kept) ?? true);
   }
 

@@ -88,6 +88,36 @@ export const operations = (seed: number): OwnRunOptions => ({
   scenario: (sim, { duration }) => sim.advance(duration),
 });
 
+/** An idle fleet in which two instances shut down together and lose their disks, beside a pause or the loss of a machine. */
+export function departures(seed: number): OwnRunOptions {
+  const chance = new Chance(seed, 'departures');
+  const servers = serversOf(seed, chance.between(3, 6));
+  const [first, second, ...others] = chance.shuffle(servers.map(({ id }) => id));
+  const at = (): number => chance.between(1500, 3000);
+  const faults: Fault[] = [
+    ...[first, second].map(
+      (id): Fault => ({ at: at(), kind: 'lostDisk', how: 'shutdown', servers: [id], ms: chance.below(6000) }),
+    ),
+    ...others
+      .filter(() => chance.chance(0.5))
+      .map(
+        (id): Fault => ({
+          at: at(),
+          kind: chance.pick(['pause', 'crash'] as const),
+          servers: [id],
+          ms: chance.below(7000),
+        }),
+      ),
+    { at: chance.pick([500, 2500, 8000]), kind: 'machineLoss', how: 'permanent', servers: [others[0]], ms: 500 },
+  ];
+  return {
+    ...operations(seed),
+    simulation: { fleet: true, servers },
+    duration: 9000,
+    faults: faults.sort((a, b) => a.at - b.at),
+  };
+}
+
 const drawDelay = (chance: Chance): number => chance.below(chance.pick([10, 1000, 10_000]));
 
 /** Each run has its own mix, so that frequent outages do not crowd out the faults that need a serving fleet. */
