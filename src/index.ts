@@ -7,6 +7,7 @@
 export { default as Long } from 'long';
 export type { AuditEntry, AuditLog } from './api/audit.ts';
 export type { AuthProvider, ConnectedClient } from './api/auth-provider.ts';
+export type { BackupStore } from './api/backups.ts';
 export type { ChangeSet, ChangesOptions, ZnodeChange } from './api/changes.ts';
 export type { NodeSession } from './api/kept-session.ts';
 export type { Members, MembersChange, ReconfigureOptions, ServerSpec } from './api/members.ts';

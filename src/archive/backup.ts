@@ -34,10 +34,12 @@ export interface Backup {
    * committed. They are included, because they might have been acknowledged. A backup file does not record this.
    */
   readonly unconfirmedAfter?: Long;
+  /** When the last transaction was made. Set if the state was read from a data directory whose log has it. */
+  readonly time?: Date;
 }
 
 /** A state to write, from a data directory or a backup file. */
-export type ReadState = Pick<PastState, 'tree'> & Partial<Pick<PastState, 'unconfirmedAfter'>>;
+export type ReadState = Pick<PastState, 'tree'> & Partial<Pick<PastState, 'unconfirmedAfter' | 'time'>>;
 
 export interface BackupOptions extends ArchiveOptions {
   /**
@@ -79,7 +81,7 @@ function* save(dataDir: string, target: string, options: BackupOptions): Steps<B
 
 /** Writes a state to a directory and reads it back. The file gets its final name once it is verified. */
 export function* store(disk: Disk, directory: string, reading: Steps<ReadState>): Steps<Backup> {
-  const { temporary, zxid, digest, unconfirmedAfter } = yield* write(disk, directory, reading);
+  const { temporary, zxid, digest, unconfirmedAfter, time } = yield* write(disk, directory, reading);
   try {
     const written = yield* check(disk, { path: temporary, zxid, compression: 'none' });
     if (!written.digest.equals(digest))
@@ -88,7 +90,7 @@ export function* store(disk: Disk, directory: string, reading: Steps<ReadState>)
     yield* rejectForeignBackup(disk, { path: file, zxid, compression: 'none' }, digest);
     yield* disk.rename(temporary, file);
     yield* disk.syncDir(directory);
-    return { ...written, file, ...(unconfirmedAfter && { unconfirmedAfter }) };
+    return { ...written, file, ...(unconfirmedAfter && { unconfirmedAfter }), ...(time && { time }) };
   } catch (error) {
     yield* discard(disk, temporary);
     throw error;
@@ -100,8 +102,8 @@ function* write(
   disk: Disk,
   directory: string,
   reading: Steps<ReadState>,
-): Steps<{ temporary: string; zxid: Long; digest: Long; unconfirmedAfter: Long | undefined }> {
-  const { tree, unconfirmedAfter } = yield* reading;
+): Steps<{ temporary: string; zxid: Long; digest: Long } & Omit<ReadState, 'tree'>> {
+  const { tree, ...facts } = yield* reading;
   // The membership is the old ensemble's. A new ensemble would adopt it as its own.
   tree.setConfig(octetsFromText(''), ZXID_NONE, 0);
   const source = tree.openSnapshot();
@@ -114,7 +116,7 @@ function* write(
   } finally {
     source.close();
   }
-  return { temporary, zxid: tree.lastZxid, digest: tree.digest(), unconfirmedAfter };
+  return { temporary, zxid: tree.lastZxid, digest: tree.digest(), ...facts };
 }
 
 /** Reads the entire state and verifies its digests, retrying if a running server changes the files. */
@@ -125,7 +127,7 @@ export function* readWithRetry(find: () => Steps<DataFiles>, options: BackupOpti
       const {
         tree,
         damage: corruption,
-        unconfirmedAfter,
+        ...facts
       } = yield* readPast(files, options.moment ?? { zxid: Long.MAX_UNSIGNED_VALUE }, true);
       if (corruption !== undefined) {
         throw corrupt(
@@ -134,7 +136,7 @@ export function* readWithRetry(find: () => Steps<DataFiles>, options: BackupOpti
       }
       if (tree.digestMismatches > 0)
         throw corrupt(`${files.dirs.snapshots}: the digests in its files do not match its znodes`);
-      return { tree, unconfirmedAfter };
+      return { tree, ...facts };
     } catch (error) {
       const isTransient = !(error instanceof DiskError) || error.code === 'ENOENT';
       if (!isTransient || attempt === READ_ATTEMPTS || options.signal?.aborted) throw error;
@@ -170,13 +172,16 @@ export function* loadBackup(disk: Disk, file: SnapshotFile): Steps<ZnodeTree> {
     if (error instanceof SnapshotError) throw corrupt(`${file.path}: ${error.message}`);
     throw error;
   }
+  return backupIn(sink, file.path);
+}
+
+/** The tree of a backup that was loaded with digests. Throws BAD_ARGUMENTS unless it is one exact state. */
+export function backupIn(sink: StateSink, path: string): ZnodeTree {
   const { tree, highest, isExact, withoutAcl } = sink.state();
   if (isExact !== true || withoutAcl !== undefined) {
     const reason =
       isExact === undefined ? 'it has no digest that proves it complete' : 'its tree changed while it was written';
-    throw badArgument(
-      `${file.path} is not a valid backup: ${reason}. Restore a directory that also has the subsequent log`,
-    );
+    throw badArgument(`${path} is not a valid backup: ${reason}. Restore a directory that also has the subsequent log`);
   }
   tree.lastZxid = highest;
   return tree;

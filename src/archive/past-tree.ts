@@ -88,6 +88,8 @@ export interface PastState {
   readonly tree: ZnodeTree;
   readonly damage: string | undefined;
   readonly unconfirmedAfter: Long | undefined;
+  /** That of the last transaction, if it was replayed. */
+  readonly time: Date | undefined;
 }
 
 /** Reads the tree at a point in time. With `digest`, it verifies the digests in the files. */
@@ -116,9 +118,11 @@ export function* readPast(files: DataFiles, moment: Moment, digest: boolean): St
     );
   }
   start ??= { tree: new ZnodeTree({ digest }), reach: ZXID_NONE };
-  const corruption = yield* untilCorruption(complete(files, start, limit));
+  const last = { time: 0 };
+  const corruption = yield* untilCorruption(complete(files, start, limit, last));
   const damage = corruption === undefined ? undefined : [corruption, ...faults].join('; ');
-  return { tree: start.tree, damage, unconfirmedAfter: committed.endBefore(start.tree.lastZxid) };
+  const time = last.time === 0 ? undefined : new Date(last.time);
+  return { tree: start.tree, damage, time, unconfirmedAfter: committed.endBefore(start.tree.lastZxid) };
 }
 
 /** The tree of a fuzzy snapshot, and the last transaction that it partly contains. */
@@ -225,9 +229,12 @@ function* load(
   }
 }
 
-/** Applies the log's transactions up to `limit`. */
-function* complete(files: DataFiles, { tree, reach }: BaseSnapshot, limit: Long): Steps<void> {
-  yield* replayComplete(files, tree.lastZxid, limit, (payload) => tree.apply(decodeTxn(payload), false));
+/** Applies the log's transactions up to `limit`, and notes the time of the last. */
+function* complete(files: DataFiles, { tree, reach }: BaseSnapshot, limit: Long, last: { time: number }): Steps<void> {
+  yield* replayComplete(files, tree.lastZxid, limit, (payload) => {
+    last.time = payloadTime(payload);
+    return tree.apply(decodeTxn(payload), false);
+  });
   if (compareZxid(tree.lastZxid, reach) < 0) {
     throw corrupt(
       `${files.dirs.logs}: the log ends at ${formatZxid(tree.lastZxid)}, but the snapshot contains parts of ${formatZxid(reach)}`,

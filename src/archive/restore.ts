@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { counterOf, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { compareZxid, counterOf, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { EPOCH_TIME, epochAfterBackup, MAX_RESTORED_EPOCH, markRestored } from '../replica/restored-state.ts';
 import { badArgument } from '../session/arguments.ts';
 import { Disk } from '../storage/disk.ts';
@@ -18,6 +18,7 @@ import {
   store,
   summaryOf,
 } from './backup.ts';
+import { backupsAmong } from './backup-names.ts';
 import { type ArchiveOptions, checkPaths, findFiles, namesIfDirectory } from './data-files.ts';
 import { runToCompletion } from './run-steps.ts';
 
@@ -36,10 +37,22 @@ const NO_HISTORY = /^(?:lost\+found|tmp\.[\da-f]+)$/;
 
 function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<Backup> {
   checkPaths({ source, dataDir }, options);
-  const { dataLogDir = dataDir, clock } = options;
+  const { dataLogDir = dataDir } = options;
   const disk = new Disk(options.fs, true, options.gunzip);
   const reading = yield* findSource(disk, source, { ...options, dataLogDir: undefined });
   for (const directory of new Set([dataDir, dataLogDir])) yield* requireEmpty(disk, directory, NO_DATA);
+  return yield* putState(source, reading, dataDir, options);
+}
+
+/** Writes the state that `reading` returns into a data directory without a history. `source` names it. */
+export function* putState(
+  source: string,
+  reading: Steps<ReadState>,
+  dataDir: string,
+  options: ArchiveOptions,
+): Steps<Backup> {
+  const { dataLogDir = dataDir, clock } = options;
+  const disk = new Disk(options.fs, true, options.gunzip);
   const unlocks: Steps<void>[] = [];
   try {
     const configured = yield* openDirs(disk, { dataDir, dataLogDir }, function* (directory) {
@@ -88,10 +101,17 @@ function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps
   if (names === undefined) return readFile(disk, source, options);
   if (isServerDirectory(source, names)) return readWithRetry(() => findFiles(source, options, source), options);
   if (names.includes('version-2')) return readWithRetry(() => findFiles(source, options), options);
-  const [newest] = yield* listSnapshots(disk, source);
+  return readBackup(disk, yield* newestBackup(disk, source));
+}
+
+function* newestBackup(disk: Disk, directory: string): Steps<SnapshotFile> {
+  const named = backupsAmong(yield* disk.readdir(directory)).map(
+    ({ name, zxid }): SnapshotFile => ({ path: `${directory}/${name}`, zxid, compression: 'none' }),
+  );
+  const [newest] = [...(yield* listSnapshots(disk, directory)), ...named].sort((a, b) => compareZxid(b.zxid, a.zxid));
   if (newest === undefined)
-    throw badArgument(`${source} holds no backup named snapshot.<zxid>: specify the file itself`);
-  return readBackup(disk, newest);
+    throw badArgument(`${directory} holds no backup named snapshot.<zxid>: specify the file itself`);
+  return newest;
 }
 
 function* readBackup(disk: Disk, file: SnapshotFile): Steps<ReadState> {

@@ -286,9 +286,11 @@ export class PortReport implements PortView {
   *#ensembleGauges(): Generator<Family> {
     const { mode } = this;
     if (mode === 'standalone' || mode === 'read-only') return;
-    const { proposals, learners, pendingSyncs, failuresTolerated, majorityInOneDomain } = this.#control.report();
+    const { proposals, learners, pendingSyncs, failuresTolerated, majorityInOneDomain, backupAge } =
+      this.#control.report();
     if (failuresTolerated !== undefined) yield gauge('failures_tolerated', failuresTolerated);
     if (majorityInOneDomain !== undefined) yield gauge('majority_in_one_domain', majorityInOneDomain);
+    if (backupAge !== undefined) yield gauge('backup_age_seconds', Math.round(backupAge / 1000));
     yield gauge('quorum_size', this.#control.servers.filter(({ role }) => role !== 'observer').length);
     if (mode === 'observer') yield gauge('observer_master_id', this.#control.leaderId ?? 0);
     if (mode !== 'leader') return;

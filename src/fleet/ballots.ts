@@ -8,6 +8,8 @@
 export interface EnsembleInfo {
   readonly id: string;
   readonly config: string;
+  /** The name of the data from which it was founded, if any. */
+  readonly seed?: string;
 }
 
 export interface Ballot {

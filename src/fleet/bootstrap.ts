@@ -1,3 +1,6 @@
+import type Long from 'long';
+import type { ServerSpec } from '../api/members.ts';
+import { DataError } from '../model/errors.ts';
 import { makeZxid } from '../model/zxid.ts';
 import type { Place } from '../replica/guidance.ts';
 import type { Random } from '../seams/random.ts';
@@ -16,6 +19,9 @@ const SETTLE_TIME = 1000;
  */
 const DISCOVERY_WAIT = 10_000;
 
+/** It has a counter, which marks the configuration as agreed, and it precedes every transaction. */
+export const FIRST_VERSION: Long = makeZxid(0, 1);
+
 /** What an instance without an ensemble knows. */
 export interface BootstrapView {
   readonly record: InstanceRecord;
@@ -23,6 +29,9 @@ export interface BootstrapView {
   readonly address: Address | undefined;
   readonly client: Address | undefined;
   readonly place?: Place;
+  /** See {@link InstanceState}. */
+  readonly seed?: string;
+  readonly backup?: string | null;
   /** All instances that it has heard from. */
   readonly peers: readonly Peer[];
   /** Its last round. */
@@ -34,11 +43,15 @@ export interface BootstrapView {
   readonly ensembleId: string | undefined;
 }
 
-/** The record to store next; `view.record` if it has to wait. The record has `ensemble` once that is decided. */
+/**
+ * The record to store next; `view.record` if it has to wait. The record has `ensemble` once that is decided. Throws
+ * FOREIGN if the instance has data that the fleet would not get.
+ */
 export function nextRecord(view: BootstrapView, random: Random): InstanceRecord {
   const { record, peers, round, ensembleId } = view;
   const found = ensemblesIn(view);
   const joined = found.find(({ id }) => id === ensembleToJoin(view, found));
+  if (view.seed !== undefined) checkSeed(view, joined);
   if (joined !== undefined) return { id: record.id, name: record.name, ensemble: joined };
   if (ensembleId !== undefined || found.length > 0) return record;
   const statuses = peers.map(({ status }) => status);
@@ -50,6 +63,58 @@ export function nextRecord(view: BootstrapView, random: Random): InstanceRecord 
   const proposed = propose(own, group, () => newPlan(view, random));
   // Other instances determine its numbers, and a record that is invalid would fail every later start.
   return isInstanceState(proposed) ? proposed : own;
+}
+
+function checkSeed({ seed, peers, record }: BootstrapView, joined: EnsembleInfo | undefined): void {
+  const refuse = (problem: string, advice: string): never => {
+    throw new DataError('FOREIGN', `this instance has data (${seed}), but ${problem}. Nothing was changed: ${advice}`);
+  };
+  const rival = peers.find(({ status }) => status.seed !== undefined && status.seed !== seed);
+  if (rival !== undefined && joined === undefined)
+    refuse(
+      `the instance at ${formatAddress(rival.address)} has other data (${rival.status.seed})`,
+      'keep one, and empty the other directories',
+    );
+  // An accepted plan might have been chosen, so no later ballot could replace it.
+  const plans = joined
+    ? [joined]
+    : [record, ...peers.map(({ status }) => status)].flatMap(({ accepted }) => accepted?.plan ?? []);
+  const other = plans.find((plan) => plan.seed !== seed);
+  if (other !== undefined)
+    refuse(
+      `ensemble ${other.id} was founded without it`,
+      'empty this directory to join, or stop the other instances and empty theirs',
+    );
+}
+
+/** The backup that this instance must restore before it proposes a plan, if any. */
+export function backupToRestore(view: BootstrapView): string | undefined {
+  const { record, round, backup } = view;
+  const statuses = round.peers.map(({ status }) => status);
+  const isProposer = statuses.every(({ id }) => id > record.id);
+  const hasPlan = [record, ...statuses].some(({ accepted }) => accepted !== undefined);
+  return backup && isProposer && !hasPlan && seedsIn(view).length === 0 && obstacleOf(view) === null
+    ? backup
+    : undefined;
+}
+
+const seedsIn = ({ seed, round }: BootstrapView): string[] =>
+  [...new Set([seed, ...round.peers.map(({ status }) => status.seed)])].filter((name) => name !== undefined);
+
+/** No instance must found an empty ensemble while one of them might have data or a backup. */
+function dataObstacle(view: BootstrapView): string | null {
+  const seeds = seedsIn(view);
+  if (seeds.length > 1)
+    return `instances have different data: ${seeds.join(' and ')}. Keep one, and empty the other directories`;
+  if (seeds.length === 1) return null;
+  if (view.backup === null) return 'the store of backups has not been listed yet';
+  for (const { status, address } of view.round.peers) {
+    const other = `the instance at ${formatAddress(address)}`;
+    if (status.backup === null) return `${other} cannot list the store of backups`;
+    if (status.backup !== undefined && status.backup !== (view.backup ?? ''))
+      return `${other} sees another newest backup (${status.backup || 'none'}): all instances must have the same option backups, and share its store`;
+  }
+  return null;
 }
 
 /** The ensembles of the other instances, first as their leaders describe them. */
@@ -94,7 +159,7 @@ export function obstacleOf(view: BootstrapView): string | null {
     return `two instances report the address ${formatAddress(shared)}: check their options host and port`;
   if (gaps.length > 0)
     return withGaps('not founding an ensemble, because an unreachable instance might have one', round);
-  return quietFor < SETTLE_TIME ? 'discovery is still finding new addresses' : null;
+  return quietFor < SETTLE_TIME ? 'discovery is still finding new addresses' : dataObstacle(view);
 }
 
 /** An address whose ports overlap those of another. No membership can contain both. */
@@ -103,10 +168,21 @@ const sharedAddress = (addresses: readonly Address[]): Address | undefined =>
     addresses.some((b, j) => j > i && a.host === b.host && Math.abs(a.port - b.port) < PORTS_PER_INSTANCE),
   );
 
-/** The first voters are the proposer, and then the lowest ids in the least crowded domains. The others are observers. */
-function newPlan({ record, address, client, place, round, voters }: BootstrapView, random: Random): EnsembleInfo {
+/**
+ * The first voters are the proposer, and then the lowest ids in the least crowded domains. The others are observers. An
+ * instance with data is the only first member, because empty voters could elect one of themselves.
+ */
+function newPlan({ record, address, client, place, seed, round, voters }: BootstrapView, random: Random): EnsembleInfo {
   const others = round.peers.map(({ status, address }) => specOf(status.id, address, status.client));
   const servers = [specOf(record.id, address as Address, client), ...others.sort((a, b) => a.id - b.id)];
+  const planOf = (members: readonly ServerSpec[]): EnsembleInfo => ({
+    id: newEnsembleId(random),
+    config: configText(members, FIRST_VERSION),
+  });
+  const seeded = [{ id: record.id, seed }, ...round.peers.map(({ status }) => status)].find(
+    (one) => one.seed !== undefined,
+  );
+  if (seeded !== undefined) return { ...planOf(servers.filter(({ id }) => id === seeded.id)), seed: seeded.seed };
   const places = new Map([[record.id, place], ...round.peers.map(({ status }) => [status.id, status.place] as const)]);
   const domains = new Domains(servers.map((spec) => ({ id: spec.id, isUp: true, spec, place: places.get(spec.id) })));
   const ids = [record.id];
@@ -120,6 +196,5 @@ function newPlan({ record, address, client, place, round, voters }: BootstrapVie
   const members = servers.map((server) =>
     ids.includes(server.id) ? server : { ...server, role: 'observer' as const },
   );
-  // The version has a counter, which marks the configuration as agreed, and it precedes every transaction.
-  return { id: newEnsembleId(random), config: configText(members, makeZxid(0, 1)) };
+  return planOf(members);
 }

@@ -3,12 +3,12 @@ import type { Clock } from '../seams/clock.ts';
 import type { FileSystem, LockNotes } from '../seams/file-system.ts';
 import { bytesOf, checksumOf, corrupt } from '../storage/checksums.ts';
 import { Disk } from '../storage/disk.ts';
-import { identityIn } from '../storage/ensemble-files.ts';
+import { writeIdentity } from '../storage/ensemble-files.ts';
 import { IDENTITY_FILE, INSTANCE_FILE, LOCK_FILE } from '../storage/layout.ts';
 import { run, type Steps } from '../storage/steps.ts';
 import { storageError } from '../storage/storage-error.ts';
-import { parseIdentity } from '../zab/identity.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';
+import { hasHistory, readSeed, type Seed, storedIdentity } from './seed.ts';
 import { isInstanceState, parseJson } from './status.ts';
 
 /** What an instance stores next to the data of its replica (docs/internals/protocol/discovery.md#the-stored-state). */
@@ -27,6 +27,8 @@ export class InstanceFile {
   readonly #clock: Clock;
   readonly #directory: string;
   #unlock: Steps<void> | null = null;
+  /** Releases the lock of the storage, which keeps a single server out of a seed until the replica starts. */
+  #unlockSeed: Steps<void> | null = null;
   /** The last operation. Each starts after the previous one. */
   #last: Promise<unknown> = Promise.resolve();
 
@@ -41,7 +43,7 @@ export class InstanceFile {
     return this.#run(this.#lock(notes));
   }
 
-  /** Undefined for an empty directory. Rejects with a DataError if it is not that of an instance with this name. */
+  /** Undefined if the directory has never been an instance's. Rejects with a DataError if it is not that of an instance with this name. */
   read(name: string): Promise<InstanceRecord | undefined> {
     return this.#run(this.#read(name));
   }
@@ -50,7 +52,24 @@ export class InstanceFile {
     return this.#run(this.#write(record));
   }
 
-  unlock(): Promise<void> {
+  /** For an instance without an ensemble. Undefined if it has no data. Rejects with DIRECTORY_LOCKED or FOREIGN. */
+  seed(notes: LockNotes): Promise<Seed | undefined> {
+    return this.#run(this.#seed(notes));
+  }
+
+  /** Gives the seed the identity of the ensemble that it founds, unless it has one of a fleet already. */
+  adoptSeed(ensembleId: string, notes: LockNotes): Promise<void> {
+    return this.#run(this.#adoptSeed(ensembleId, notes));
+  }
+
+  unlockSeed(): Promise<void> {
+    const unlock = this.#unlockSeed;
+    this.#unlockSeed = null;
+    return unlock === null ? Promise.resolve() : this.#run(unlock);
+  }
+
+  async unlock(): Promise<void> {
+    await this.unlockSeed();
     const unlock = this.#unlock;
     this.#unlock = null;
     return unlock === null ? Promise.resolve() : this.#run(unlock);
@@ -61,19 +80,28 @@ export class InstanceFile {
     this.#unlock = yield* this.#disk.lock(`${this.#directory}/${LOCK_FILE}-copy`, notes);
   }
 
+  *#seed(notes: LockNotes): Steps<Seed | undefined> {
+    if (!(yield* hasHistory(this.#disk, this.#directory))) return undefined;
+    this.#unlockSeed ??= yield* this.#disk.lock(`${this.#directory}/${LOCK_FILE}`, notes);
+    return yield* readSeed(this.#disk, this.#directory);
+  }
+
+  *#adoptSeed(ensembleId: string, notes: LockNotes): Steps<void> {
+    const [disk, snapshots] = [this.#disk, `${this.#directory}/version-2`];
+    const identity = yield* storedIdentity(disk, this.#directory);
+    if (identity !== undefined && !identity.isAlone) return;
+    // Without this check, an empty tree would become the fleet's.
+    if ((yield* this.#seed(notes)) === undefined)
+      throw corrupt(`${snapshots} is empty, but had the data from which ensemble ${ensembleId} was founded`);
+    yield* disk.remove(`${snapshots}/${IDENTITY_FILE}.tmp`);
+    yield* writeIdentity(disk, snapshots, ensembleId);
+  }
+
   *#read(name: string): Steps<InstanceRecord | undefined> {
     const directory = this.#directory;
     const text = yield* this.#disk.readUtf8(`${directory}/${INSTANCE_FILE}`);
     const advice = 'Nothing was changed: use an empty directory';
-    if (text === undefined) {
-      // Treating it as empty would discard its data, or let it found an ensemble although it has a history.
-      if ((yield* this.#disk.namesIn(`${directory}/version-2`)).length === 0) return undefined;
-      const problem = `${directory} has the data of a server that did not use discover, or of an offline restore`;
-      throw new DataError(
-        'FOREIGN',
-        `${problem}. ${advice}, and restore a backup into the running fleet (docs/operations/backups.md)`,
-      );
-    }
+    if (text === undefined) return undefined;
     const [json, checksum] = text.split('\n');
     const record = parseJson(json);
     if (checksum !== String(checksumOf(json)) || !isInstanceState(record))
@@ -85,8 +113,7 @@ export class InstanceFile {
 
   /** `members --force` changes the identity of the replica, which must be known before the first status is sent. */
   *#withForcedIdentity(record: InstanceRecord): Steps<InstanceRecord> {
-    const text = yield* this.#disk.readUtf8(`${this.#directory}/version-2/${IDENTITY_FILE}`);
-    const identity = parseIdentity(text === undefined ? undefined : identityIn(text));
+    const identity = yield* storedIdentity(this.#disk, this.#directory);
     const { ensemble } = record;
     if (identity?.forced === undefined || ensemble === undefined || ensemble.id === identity.id) return record;
     const forced = { ...record, ensemble: { ...ensemble, id: identity.id } };

@@ -9,7 +9,7 @@ import type { Service } from '../node/service.ts';
 import type { Guided, Place } from '../replica/guidance.ts';
 import { isInUse, ReleaseWait } from '../replica/release-wait.ts';
 import type { Clock } from '../seams/clock.ts';
-import type { FileSystem } from '../seams/file-system.ts';
+import type { FileSystem, LockNotes } from '../seams/file-system.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
@@ -22,8 +22,9 @@ import { emitHostWarning } from '../util/host-warning.ts';
 import { isLoopback } from '../util/ip-address.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { serversIn, versionOf } from '../zab/ensemble-config.ts';
+import { BackupSearch, type BackupSource } from './backup-search.ts';
 import type { EnsembleInfo } from './ballots.ts';
-import { type BootstrapView, nextRecord, obstacleOf } from './bootstrap.ts';
+import { type BootstrapView, backupToRestore, FIRST_VERSION, nextRecord, obstacleOf } from './bootstrap.ts';
 import { Discovery } from './discovery.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { Encryption } from './encryption.ts';
@@ -35,6 +36,7 @@ import { type FirstQueries, type Pace, type PollRole, paceOf } from './pace.ts';
 import { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
 import { Resolver } from './resolver.ts';
+import type { Seed } from './seed.ts';
 import { type Address, addressOf, formatAddress, type InstanceState, specOf } from './status.ts';
 
 /** How often a start looks again without having been woken, in ms. */
@@ -74,6 +76,8 @@ export interface InstanceHost {
   /** The address of the client port, as it is published. */
   readonly client?: Address;
   readonly ensembleId?: string;
+  /** Set if a new ensemble is to be founded from the newest backup. */
+  readonly backups?: BackupSource;
   /** How long to wait for the directory and the port, in ms. */
   readonly releaseTimeout: number;
   /** The id for an empty directory, which no other can ever have had. @default a random one */
@@ -110,6 +114,9 @@ class Instance {
   #discovery!: Discovery;
   /** Whether another running instance might have the stored id. */
   #isTentative = false;
+  /** Until it has an ensemble: the data in its directory, or its search for a backup. */
+  #seed: Seed | undefined;
+  #backups: BackupSearch | undefined;
   #node: LocalNode | null = null;
   #membership: Membership | null = null;
   /** When the node last stopped serving as a member, monotonic ms. */
@@ -167,18 +174,19 @@ class Instance {
   async #claim(): Promise<void> {
     const { clock, random, signal, releaseTimeout } = this.#host;
     const { name, defaultPort } = this.#fleet;
-    const waiting = (reason: string, abort: () => void): void => {
-      this.#abortLock = abort;
-      this.#logger('warn', reason);
-    };
     const release = new ReleaseWait({ clock, random, logger: this.#logger, releaseTimeout });
     release.begin();
-    // If the lock is lost, so is that of the storage, which stops the node.
-    await release.repeat(() => this.#file.lock({ waiting, lost: () => {} }), signal);
+    await release.repeat(() => this.#file.lock(this.#lockNotes), signal);
     const stored = await this.#file.read(name);
-    this.#record = stored ?? { name, id: this.#host.newId?.() ?? randomServerId(random) };
+    // Treating data as empty would discard it, or let this instance found an ensemble although it has a history.
+    if (stored?.ensemble === undefined)
+      this.#seed = await release.repeat(() => this.#file.seed(this.#lockNotes), signal);
+    const seededId = this.#seed?.serverId;
+    const record = stored ?? { name, id: seededId ?? this.#host.newId?.() ?? randomServerId(random) };
+    // A single server can have run in the directory since an earlier attempt to start.
+    this.#record = (seededId ?? record.id) === record.id ? record : { name, id: seededId as number };
     this.#nextRecord = this.#record;
-    this.#isTentative = stored !== undefined;
+    this.#isTentative = stored !== undefined || seededId !== undefined;
     this.#encryption.begin(stored);
     if (stored?.isSealed && !this.#encryption.isSealed) await this.#store(stored);
     this.#slot = await release.repeat(() => this.#listen(), signal);
@@ -206,6 +214,15 @@ class Instance {
       changed: () => this.#update(),
     });
   }
+
+  readonly #lockNotes: LockNotes = {
+    waiting: (reason, abort) => {
+      this.#abortLock = abort;
+      this.#logger('warn', reason);
+    },
+    // If the lock is lost, so is that of the storage, which stops the node.
+    lost: () => {},
+  };
 
   async #listen(): Promise<Slot> {
     const errors: ZabError[] = [];
@@ -256,7 +273,13 @@ class Instance {
       place: this.#place,
       encryption: this.#encryption.state,
     };
-    return { ...own, ...(this.#isTentative && { isTentative: true }), ...this.#membership?.state };
+    return { ...own, ...this.#data, ...(this.#isTentative && { isTentative: true }), ...this.#membership?.state };
+  }
+
+  get #data(): Pick<InstanceState, 'seed' | 'backup'> {
+    if (this.#record.ensemble !== undefined) return {};
+    if (this.#seed !== undefined) return { seed: this.#seed.name };
+    return this.#host.backups === undefined ? {} : { backup: this.#backups?.newest ?? null };
   }
 
   async #poll(): Promise<void> {
@@ -359,7 +382,18 @@ class Instance {
     const { ownAddress: address, all: peers, round } = this.#peers;
     const { voters } = this.#fleet;
     const waitedFor = this.#host.clock.now() - this.#startedAt;
-    return { record: this.#record, round, waitedFor, address, peers, client, place: this.#place, voters, ensembleId };
+    return {
+      ...this.#data,
+      record: this.#record,
+      round,
+      waitedFor,
+      address,
+      peers,
+      client,
+      place: this.#place,
+      voters,
+      ensembleId,
+    };
   }
 
   /** Throws if another running instance has the stored id. Otherwise lets the others associate it with this address. */
@@ -369,25 +403,54 @@ class Instance {
     // While a copy waits, a restart of its original would be refused too.
     while (this.#peers.twin === undefined && !this.#peers.hasTriedAll && clock.now() < deadline) await this.#next();
     const { twin } = this.#peers;
-    if (twin !== undefined) {
-      const cause = `the instance at ${formatAddress(twin)} has the same id, so one directory is a copy of the other`;
-      throw new DataError(
-        'FOREIGN',
-        `${this.#host.dataDir}: ${cause}. Start every new instance with an empty directory`,
-      );
-    }
+    if (twin !== undefined) throw this.#twinError(twin);
     this.#isTentative = false;
     this.#peers.announce();
   }
 
+  #twinError(twin: Address): DataError {
+    const reason = this.#seed ? 'both have the data of a single server' : 'one directory is a copy of the other';
+    const cause = `the instance at ${formatAddress(twin)} has the same id, so ${reason}`;
+    return new DataError(
+      'FOREIGN',
+      `${this.#host.dataDir}: ${cause}. Start every new instance with an empty directory`,
+    );
+  }
+
   async #findEnsemble(): Promise<EnsembleInfo> {
+    const { backups, clock, random, signal } = this.#host;
+    if (backups !== undefined && this.#record.ensemble === undefined && this.#seed === undefined)
+      this.#backups = new BackupSearch(backups, clock, () => this.#update());
     while (this.#record.ensemble === undefined) {
-      const record = nextRecord(this.#view, this.#host.random);
+      const view = this.#view;
+      if (this.#seed !== undefined && this.#peers.twin !== undefined) throw this.#twinError(this.#peers.twin);
+      const needsBackup = backupToRestore(view) !== undefined;
+      const record = needsBackup ? this.#record : nextRecord(view, random);
       if (record !== this.#record) await this.#store(record);
-      else await this.#wait(obstacleOf(this.#view) ?? 'the instances are agreeing on the first members');
+      else if (!needsBackup || !(await this.#backups!.restore(signal)))
+        await this.#wait(
+          this.#backups?.failure ?? obstacleOf(view) ?? 'the instances are agreeing on the first members',
+        );
+      // A restore that has failed at its end has left the data too.
+      if (needsBackup) this.#seed = await this.#file.seed(this.#lockNotes);
     }
+    this.#backups?.stop();
+    const { ensemble } = this.#record;
+    if (this.#isSeeding) await this.#file.adoptSeed(ensemble.id, this.#lockNotes);
+    await this.#file.unlockSeed();
     this.#update();
-    return this.#record.ensemble;
+    return ensemble;
+  }
+
+  /** Whether the data of this instance founds the ensemble, and it has not served yet. */
+  get #isSeeding(): boolean {
+    const { id, ensemble, hasServed } = this.#record;
+    return (
+      !hasServed &&
+      ensemble?.seed !== undefined &&
+      versionOf(ensemble.config)?.equals(FIRST_VERSION) === true &&
+      serversIn(ensemble.config)?.[0].id === id
+    );
   }
 
   /** Other instances see a record only once it is durable. */
@@ -444,11 +507,15 @@ class Instance {
       const isRecorded = this.#record.hasServed && this.#record.ensemble?.id === membership.ensembleId;
       // It might serve all the same, but a rollout must stop here.
       const mismatch = this.#encryption.mismatchWith(this.#peers.round.peers);
-      membership.holdBack(mismatch !== undefined);
+      // The first writes of an instance that has founded the ensemble from its data would be on one disk.
+      const isAlone =
+        ensemble.seed !== undefined && this.#fleet.voters > 1 && node.members.version.equals(FIRST_VERSION);
+      const hindrance = mismatch ?? (isAlone && node.serving ? 'no other voter has its data yet' : undefined);
+      membership.holdBack(hindrance !== undefined);
       if (node.serving && !isRecorded)
         await this.#store({ ...this.#record, hasServed: true, ensemble: membership.state.ensemble });
-      else if (membership.isActive && mismatch === undefined) return node;
-      else await this.#wait(mismatch ?? this.#waitReason(node));
+      else if (membership.isActive && hindrance === undefined) return node;
+      else await this.#wait(hindrance ?? this.#waitReason(node));
     }
   }
 
@@ -497,6 +564,7 @@ class Instance {
 
   async #release(): Promise<void> {
     this.#membership?.stop();
+    this.#backups?.stop();
     this.#resolver.stop();
     this.#schedule.notify();
     await this.#port.close();

@@ -57,7 +57,7 @@ export class Membership {
     const { version, servers } = node.members;
     const config = version.isZero() ? ensemble.config : configText(servers, version);
     return {
-      ensemble: { id: this.ensembleId, config },
+      ensemble: { ...ensemble, id: this.ensembleId, config },
       ...(this.#isLeader && { leader: this.#leaderState }),
       isLeaving: this.#isLeaving,
     };

@@ -50,6 +50,10 @@ export interface InstanceState extends BallotState {
   readonly isTentative?: boolean;
   readonly client?: Address;
   readonly place?: Place;
+  /** Until it has an ensemble: the name of the data in its directory. */
+  readonly seed?: string;
+  /** Until then, if it is to restore a backup: the newest in its store, '' if there is none, or null if it cannot tell. */
+  readonly backup?: string | null;
   /** Absent on a connection in plaintext, and from an instance of release 0.3.0. */
   readonly encryption?: EncryptionState;
 }
@@ -102,7 +106,7 @@ const isFlag: Check = (value) => typeof value === 'boolean';
 const isWord: Check = (value) => typeof value === 'string' && value.length <= 64;
 const isId = integer(0, MAX_SERVER_ID);
 const isPort = integer(1, MAX_PORT);
-const isEnsemble = shape({ id: isEnsembleId, config: isConfig });
+const isEnsemble = shape({ id: isEnsembleId, config: isConfig, seed: optional(isWord) });
 const isBallot = shape({ round: integer(1), by: isId });
 const isKnown = shape({ host: isHost, port: isPort, age: integer(0) });
 
@@ -122,6 +126,8 @@ export const isInstanceStatus = shape({
   isLeaving: optional(isFlag),
   isTentative: optional(isFlag),
   place: optional(isPlace),
+  seed: optional(isWord),
+  backup: optional((value) => value === null || isWord(value)),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
   encryption: optional(shape({ secrets: listOf(isWord, MAX_SECRETS), plaintext: isWord })),
   run: integer(0),

@@ -1,4 +1,7 @@
+import { resolve } from 'node:path';
 import type { EnsembleNode } from '../api/node.ts';
+import type { AssembledNode } from '../assembly/assemble.ts';
+import { type BackupSettings, type FleetBackups, fleetBackups } from '../assembly/backups.ts';
 import { HOW_TO_MAKE_SECRET, secretsOf } from '../auth/secrets.ts';
 import { type InstanceHost, startInstance } from '../fleet/instance.ts';
 import { type ResolvedFleet, resolveFleet } from '../fleet/options.ts';
@@ -30,6 +33,7 @@ export const FLEET_ONLY = [
   'port',
   'replaceAfter',
   'zone',
+  'backups',
 ] as const;
 
 /** The options that a fleet determines, with what to use instead. */
@@ -55,7 +59,8 @@ export async function createInstance(given: FleetOptions, warn: Warn): Promise<E
       throw new ZabError('BAD_OPTIONS', `option ${option}: not available with discover: ${advice}`);
   }
   const checked = checkedNodeOptions(given, warn);
-  const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, zone, signal, ...rest } = checked;
+  const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, zone, backups, signal, ...rest } =
+    checked;
   const { dataDir, thread = false } = rest;
   if (!dataDir)
     throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this instance');
@@ -65,7 +70,9 @@ export async function createInstance(given: FleetOptions, warn: Warn): Promise<E
   buildNode({ ...options, id: SOLE_SERVER.id, servers: [SOLE_SERVER] }, warn);
   checkOtherPorts(checked, fleet);
   checkClientAccess(checked, fleet, warn);
-  const create: InstanceHost['create'] = (own, service) => buildNode({ ...options, ...own }, warn, 'fleet', [service]);
+  let assembled: AssembledNode;
+  const create: InstanceHost['create'] = (own, service) =>
+    (assembled = buildNode({ ...options, ...own }, warn, 'fleet', [service]));
   const parts: InstanceHost = {
     ...options,
     fs: nodeFileSystem({ roots: [dataDir], fileMode: rest.fileMode }),
@@ -79,7 +86,20 @@ export async function createInstance(given: FleetOptions, warn: Warn): Promise<E
     signal,
     create,
   };
-  return startInDirectory(checked, warn, () => startInstance(fleet, parts));
+  const job = backups && backupsOf(backups, checked, parts);
+  const node = await startInDirectory(checked, warn, () => startInstance(fleet, { ...parts, backups: job?.source }));
+  job?.start(assembled!);
+  return node;
+}
+
+function backupsOf(settings: BackupSettings, { storage, fileMode }: FleetOptions, host: InstanceHost): FleetBackups {
+  if (settings.restore && storage !== undefined)
+    throw new ZabError(
+      'BAD_OPTIONS',
+      'option backups.restore: not available with storage, because it writes to dataDir',
+    );
+  const to = typeof settings.to === 'string' ? resolve(settings.to) : settings.to;
+  return fleetBackups({ ...settings, to }, nodeFileSystem({ fileMode }), host);
 }
 
 /** The start would otherwise wait for the instance itself to release the port. */

@@ -1,3 +1,4 @@
+import type { BackupStore } from '../api/backups.ts';
 import type { DiscoveredOptions } from '../node/joining/join.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 
@@ -61,6 +62,17 @@ export interface FleetOptions
   readonly zone?: string;
   /** How long a member can be down before it is replaced or removed, in ms. @default 5000 */
   readonly replaceAfter?: number;
+  /** Makes the fleet take backups, each on one of its instances. @default none */
+  readonly backups?: {
+    /** A directory that exists and that all instances share, or a store such as a bucket. */
+    readonly to: string | BackupStore;
+    /** The interval, in ms. @default 3600000 */
+    readonly every?: number;
+    /** How many backups of this ensemble to retain. @default 24 */
+    readonly keep?: number;
+    /** Whether instances that are all empty found their ensemble from the newest good backup. @default false */
+    readonly restore?: boolean;
+  };
   /** Cancels the start and stops the server. */
   readonly signal?: AbortSignal;
 }

@@ -30,6 +30,10 @@ import { badOption } from '../session/options.ts';
 import { FILE_MODE_RULE, isFileMode } from '../util/file-mode.ts';
 import { NODE_SETTINGS } from './settings.ts';
 
+const BACKUP_STORE = typed('a directory, or an object with list, write, read, remove', (value) =>
+  ['list', 'write', 'read', 'remove'].every((method) => typeof Object(value)[method] === 'function'),
+);
+
 /*
  * Every option of the public functions, with the rule for its type. A table without `satisfies` belongs
  * to a type of a higher layer, and the compiler compares the two where `checkedOptions` is called.
@@ -233,6 +237,15 @@ export const ENSEMBLE_NODE_RULES = {
   port: number,
   replaceAfter: number,
   zone: string,
+  backups: fields(
+    {
+      to: (value, name, warn) => (typeof value === 'string' && value !== '' ? value : BACKUP_STORE(value, name, warn)),
+      every: number,
+      keep: number,
+      restore: boolean,
+    },
+    { required: ['to'] },
+  ),
   signal: orNull(withMethods('addEventListener')),
 } satisfies Record<string, OptionRule>;
 

@@ -90,6 +90,8 @@ export interface ReplicaReport {
   readonly failuresTolerated?: number;
   /** 1 or 0, if the leader of a fleet reports it. */
   readonly majorityInOneDomain?: number;
+  /** In ms, if the fleet takes backups. */
+  readonly backupAge?: number;
 }
 
 export interface LearnerReport {

@@ -6,6 +6,7 @@ import type { Request, SnapshotSource, TxnHeader } from '../model/records.ts';
 import type { LogLevel } from '../seams/logger.ts';
 import type { Done } from '../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../seams/transport.ts';
+import { backupAge } from '../tree/backup-age.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { clearArray } from '../util/clear-array.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
@@ -252,7 +253,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     const { pendingSyncs } = this.#peer;
     const learners = this.#learnerMetrics.reports();
     const lastSnapshot = this.#schedule.last;
-    return { ...this.#state.report(), learners, pendingSyncs, lastSnapshot, ...this.#fleetMetrics };
+    return { ...this.#state.report(), learners, pendingSyncs, lastSnapshot, ...this.#fleetMetrics, ...this.#backupAge };
   }
 
   metrics(): Record<string, number> {
@@ -266,7 +267,12 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       sessions: sessions.size,
       digestMismatches,
       ...this.#fleetMetrics,
+      ...this.#backupAge,
     };
+  }
+
+  get #backupAge(): { readonly backupAge?: number } {
+    return this.#fleet === undefined ? {} : backupAge(this.tree, this.#options.clock.wall());
   }
 
   // ---- Guided ----

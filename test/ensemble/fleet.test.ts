@@ -158,7 +158,7 @@ test('a directory that does not belong to this instance is refused and left alon
   await writeFile(file, (await readFile(file, 'utf8')).replace(`${member.id}`, `${member.id + 1}`));
   expect(await refusal('clone')).toMatch(/^CORRUPT/);
   await (await createEnsembleNode({ dataDir: join(root, 'single') })).stop();
-  expect(await refusal('single')).toMatch(/^FOREIGN: .* did not use discover/);
+  expect(await refusal('single')).toMatch(/^FOREIGN: .* was founded without it/);
   expect(await refusal('empty', { port: ports[0] })).toMatch(/^PORT_UNAVAILABLE/);
   await member.session.create('/still-serving');
 });

@@ -1,4 +1,4 @@
-import { readdirSync, rmSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { blocksOf, HAS_TOOLS, Project, type Terminal } from './project.ts';
@@ -118,19 +118,46 @@ describe.runIf(HAS_TOOLS)('the shop', () => {
     expect((await fetch(`http://127.0.0.1:${project.ports[9081]}/api/znode?path=/stock`)).status).toBe(401);
   });
 
-  test('is restored from its backup after all directories are lost', async () => {
+  test('is rolled back to a backup while it runs', async () => {
     const project = await newProject();
     const [start] = commandsOf(PRODUCTION).split('\n\n');
     const [backup, restore] = blocksOf('docs/operations/backups.md', 'sh');
-    const lost = await project.run(`${start}\ncurl -X POST 127.0.0.1:8081/restock/tea # → 10\n${backup}`);
-    await lost.kill('SIGKILL');
+    project.edit('main.mjs', 'admin: {', 'admin: { restore: true,');
+    const sell = 'curl -X POST 127.0.0.1:8081/sell/tea # → 9';
+    const terminal = await project.run(
+      `${start}\ncurl -X POST 127.0.0.1:8081/restock/tea # → 10\n${backup}${sell}\n${restore}${sell}`,
+    );
+    expect(terminal.output).toMatch(/the last transaction is from .*, \d+ s ago/);
+  });
+
+  test('grows from one process to three, and comes back from the loss of every disk', async () => {
+    const project = await newProject();
+    const [start] = commandsOf(PRODUCTION).split('\n\n');
+    copyFileSync(new URL('drill.mjs', import.meta.url), join(project.directory, 'drill.mjs'));
+    project.edit('main.mjs', 'restore: true', 'restore: true, every: 1000');
+    project.edit('main.mjs', 'stop = await', "await (await import('./drill.mjs')).report(node);\nstop = await");
+    const reports = (): { token: string; stock: number; jobs: number; runs: number }[] =>
+      ['a', 'b', 'c'].map((name) =>
+        JSON.parse(/^drill (.*)$/m.exec(readFileSync(join(project.directory, `${name}.log`), 'utf8'))![1]),
+      );
+    const newest = (): string =>
+      readdirSync(join(project.directory, 'backups'))
+        .filter((name) => name.startsWith('backup.'))
+        .sort()
+        .at(-1) ?? '';
+    const tokens = (): bigint[] => reports().map(({ token }) => BigInt(token));
+
+    const single = BigInt((await project.run('node drill.mjs volumes/a')).output);
+    const fleet = await project.run(`${start}\ncurl -X POST 127.0.0.1:8082/sell/tea # → 6`);
+    const before = tokens();
+    expect(reports()).toMatchObject(Array(3).fill({ stock: 7, jobs: 2, runs: 1 }));
+    // The backup that is in progress might precede the sale.
+    for (let i = 0; i < 2; i++) await expect.poll(newest).not.toBe(newest());
+    await fleet.kill('SIGKILL');
     rmSync(join(project.directory, 'volumes'), { recursive: true });
 
-    project.edit('main.mjs', 'admin: {', 'admin: { restore: true,');
-    await project.run(`${start}\ncurl 127.0.0.1:8082/count/tea # → 0\n${restore}`);
-    const count = async (): Promise<string> =>
-      (await fetch(`http://127.0.0.1:${project.ports[8082]}/count/tea`)).text();
-    await expect.poll(count).toBe('10\n');
-    await project.run('curl -X POST 127.0.0.1:8082/sell/tea # → 9');
+    await project.run(start);
+    expect(reports()).toMatchObject(Array(3).fill({ stock: 6, jobs: 2, runs: 1 }));
+    expect(before.every((token) => token > single && tokens().every((later) => later > token))).toBe(true);
   });
 });

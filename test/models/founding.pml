@@ -3,6 +3,8 @@
  *
  * An instance acts on the statuses that it last received, which can be outdated. Its group can differ at each step, and
  * has at least two of the three instances, so any two groups share one. A plan is named by the ballot that created it.
+ *
+ * With DATA, instance 2 has data, as does a proposer that has restored a backup. It must take part in no other plan.
  */
 #define N 3
 #define ROUNDS 2
@@ -25,6 +27,16 @@ byte founded;
 #define isNews(k) (seen(k).promised > own.promised || offers(k))
 #define max(a, b) (a > b -> a : b)
 
+#if defined(DATA) || defined(ACCEPT_EMPTY_PLAN)
+#define hasData(i) (i == 2)
+#else
+#define hasData(i) false
+#endif
+#define SEEDED 16
+#define groupHasData (hasData(_pid) || (inGroup(1) && hasData((_pid + 1) % N)) || (inGroup(2) && hasData((_pid + 2) % N)))
+#define isEmpty(plan) (plan != 0 && plan < SEEDED)
+#define seesEmpty(k) (isEmpty(seen(k).plan) || isEmpty(seen(k).ensemble))
+
 inline clear(record) { record.promised = 0; record.accepted = 0; record.plan = 0; record.ensemble = 0 }
 
 inline receive(k) {
@@ -34,6 +46,7 @@ inline receive(k) {
 
 inline join(id) {
   assert(founded == 0 || founded == id); /* One ensemble. */
+  assert(!hasData(_pid) || !isEmpty(id)); /* No data is discarded. */
   founded = id;
   clear(own); clear(seen(1)); clear(seen(2));
   own.ensemble = founded
@@ -66,7 +79,7 @@ inline propose() {
 #ifndef IGNORE_EARLIER_PLANS
     preferLater(1); preferLater(2);
 #endif
-    own.plan = (own.plan == 0 -> own.promised : own.plan);
+    own.plan = (own.plan == 0 -> own.promised + (groupHasData -> SEEDED : 0) : own.plan);
     own.accepted = own.promised
   :: else
   fi
@@ -75,6 +88,9 @@ inline propose() {
 /* Inside a d_step, the first option that applies is taken. */
 inline nextRecord() {
   if
+#ifndef ACCEPT_EMPTY_PLAN
+  :: hasData(_pid) && (seesEmpty(1) || seesEmpty(2)) -> skip /* Its start is refused. */
+#endif
   :: seen(1).ensemble != 0 -> join(seen(1).ensemble)
   :: seen(2).ensemble != 0 -> join(seen(2).ensemble)
   :: isNews(1) || isNews(2) -> acknowledge()

@@ -12,7 +12,10 @@ const MODELS = {
     correct: ['DEFAULT', 'ANY_VOTERS'],
     broken: ['SKIP_PREDECESSOR', 'IGNORE_PENDING', 'COMMIT_WITH_OLD_QUORUM'],
   },
-  founding: { correct: ['DEFAULT'], broken: ['IGNORE_EARLIER_PLANS', 'SKIP_PROMISES', 'FORGET_BALLOTS'] },
+  founding: {
+    correct: ['DEFAULT', 'DATA'],
+    broken: ['IGNORE_EARLIER_PLANS', 'SKIP_PROMISES', 'FORGET_BALLOTS', 'ACCEPT_EMPTY_PLAN'],
+  },
 };
 
 /** Spin's report. */

@@ -1,3 +1,4 @@
+import { IDENTITY_FILE } from '../../src/storage/layout.ts';
 import { FLEETS } from '../../src/testing/fleet/fleet.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 
@@ -14,11 +15,13 @@ function restart(sim: Simulation, id: number): void {
   if (sim.servers.includes(id)) sim.restart(id);
 }
 
-/** Whether a fleet could lose its quorum with this disk. */
+/** Whether a fleet could lose its quorum or its data with this disk. */
 export function isNeeded(sim: Simulation, id: number): boolean {
   const { instances, memberships } = FLEETS.get(sim)!;
   const kept = instances.filter((instance) => instance.id !== id);
-  return !memberships.surviveOn(kept, instances);
+  // Until a fleet is founded from it, a single server's data has no other copy.
+  const identity = sim.disk(id).get(`/data/version-2/${IDENTITY_FILE}`) ?? [];
+  return String.fromCharCode(...identity).includes('alone') || !memberships.surviveOn(kept, instances);
 }
 
 export const FAULTS = {

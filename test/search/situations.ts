@@ -1,6 +1,7 @@
 import type { Session } from '../../src/api/session.ts';
 import { FLEETS } from '../../src/testing/fleet/fleet.ts';
 import type { Simulation, SimulationOptions } from '../../src/testing/simulation.ts';
+import { addBackup, MemoryStore, useBackups, withSingleServer } from '../fleet/data.ts';
 import { batchingTransport } from './batching.ts';
 import { isNeeded } from './faults.ts';
 
@@ -39,6 +40,10 @@ const change = (sim: Simulation, session: Session, ...voters: number[]): Promise
     session.create(`/voters-${voters.join('')}`, ''),
   ]);
 
+const startAll = (sim: Simulation) => async (): Promise<void> => {
+  for (const id of sim.servers) sim.restart(id);
+};
+
 export const SITUATIONS = {
   /** The leader is replaced, and hands over. */
   reconfiguration: {
@@ -68,8 +73,28 @@ export const SITUATIONS = {
   founding: {
     simulation: { fleet: FLEET, servers: 3 },
     outage: FLEET_OUTAGE,
-    prepare: async (sim) => async () => {
-      for (const id of sim.servers) sim.restart(id);
+    prepare: async (sim) => startAll(sim),
+  },
+
+  /** The same, but the instance with the highest id has a single server's data. */
+  'founding-from-data': {
+    simulation: { fleet: FLEET, servers: 3 },
+    outage: FLEET_OUTAGE,
+    async prepare(sim) {
+      withSingleServer(sim, 3);
+      return startAll(sim);
+    },
+  },
+
+  /** The same with empty disks and a backup. */
+  'founding-from-backup': {
+    simulation: { fleet: FLEET, servers: 3 },
+    outage: FLEET_OUTAGE,
+    async prepare(sim) {
+      const store = new MemoryStore();
+      addBackup(sim, store);
+      useBackups(sim, { to: store, restore: true });
+      return startAll(sim);
     },
   },
 

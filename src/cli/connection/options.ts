@@ -62,7 +62,7 @@ export function connectOptionsOf(values: ConnectionValues, environment: Environm
 }
 
 /** No option takes the secret itself, because other users can see a command line. */
-function secretOf(file: string | undefined, usesTls: boolean, environment: Environment): string | undefined {
+export function secretOf(file: string | undefined, usesTls: boolean, environment: Environment): string | undefined {
   if (file === undefined) return usesTls ? undefined : environment.ZAB_CLIENT_SECRET || undefined;
   if (usesTls)
     throw new FlagError('secret-file', ' cannot be combined with TLS options: the secret encrypts the connection');

@@ -39,7 +39,7 @@ export function valueText(value: unknown): string {
   return String(value);
 }
 
-const mebibytes = (bytes: number): string => `${Math.round(bytes / 0x100000)} MiB`;
+export const mebibytes = (bytes: number): string => `${Math.round(bytes / 0x100000)} MiB`;
 
 /** Returns a function that shows the progress of work on files. */
 export const progressOn =

@@ -2,11 +2,11 @@ import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import type { AssembledNode } from '../../assembly/assemble.ts';
 import type { EnsembleInfo } from '../../fleet/ballots.ts';
+import { FIRST_VERSION } from '../../fleet/bootstrap.ts';
 import { Membership, type MembershipHost } from '../../fleet/membership.ts';
 import { type ResolvedFleet, resolveFleet } from '../../fleet/options.ts';
 import type { Peer } from '../../fleet/peers.ts';
 import { addressOf } from '../../fleet/status.ts';
-import { makeZxid } from '../../model/zxid.ts';
 import { withFleetDefaults } from '../../options/forms.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { systemRandom } from '../../seams/system-clock.ts';
@@ -17,8 +17,6 @@ import { LOOPBACK } from './loopback-port.ts';
 
 /** In ms. A test waits this long for the replacement of a voter. */
 const REPLACE_AFTER = 200;
-/** The version of a founding. */
-const FIRST_VERSION = makeZxid(0, 1);
 
 interface Presence {
   readonly id: number;

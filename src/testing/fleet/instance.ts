@@ -1,5 +1,7 @@
 import type Long from 'long';
 import type { EnsembleNode } from '../../api/node.ts';
+import type { AssembledNode } from '../../assembly/assemble.ts';
+import { type BackupSettings, fleetBackups } from '../../assembly/backups.ts';
 import { type InstanceHost, type InstanceOptions, startInstance } from '../../fleet/instance.ts';
 import { type FleetSettings, resolveFleet } from '../../fleet/options.ts';
 import { clientOf } from '../../node/joining/join.ts';
@@ -26,6 +28,7 @@ export interface Launch {
   readonly secure?: (sockets: Sockets, clock: Clock) => Sockets;
   /** The event loop of an application whose replica has its own thread. @default the machine's */
   readonly loop?: { readonly clock: Clock; sockets(inner: Sockets): Sockets };
+  readonly backups?: BackupSettings;
   /** Gets the lines that go into the trace. */
   readonly logger?: Logger;
 }
@@ -93,8 +96,16 @@ export class SimInstance extends SimServer {
     this.hasShutdownWarning = false;
     this.#logger = launch.logger;
     const fleet = resolveFleet(launch.settings, () => {});
-    const started = startInstance(fleet, this.#hostOf(launch, random, abort.signal)).then(
-      (node) => machine.life === life && this.run(node),
+    const host = this.#hostOf(launch, random, abort.signal);
+    const backups = launch.backups && fleetBackups(launch.backups, this.disk, host);
+    let assembled: AssembledNode;
+    const create: InstanceHost['create'] = (...parts) => (assembled = host.create(...parts) as AssembledNode);
+    const started = startInstance(fleet, { ...host, create, backups: backups?.source }).then(
+      (node) => {
+        if (machine.life !== life) return;
+        this.run(node);
+        backups?.start(assembled);
+      },
       (error: Error) => machine.life === life && this.ended(abort.signal.aborted ? null : error),
     );
     this.#abortStart = () => {
