@@ -12,7 +12,7 @@ import { type Address, addressOf } from './status.ts';
 /** How often an instance looks at the leader's verdict, in ms. */
 const PERIOD = 100;
 /** The pauses between the checks whether the fleet goes on, in ms. Each costs a TLS handshake. */
-const BACKOFF = { min: 200, max: 1600 };
+const BACKOFF = { min: 200, max: 800 };
 /** How long an instance that has had no vote waits for a leader, in ms. */
 const ELECTION_WAIT = 3000;
 
@@ -31,6 +31,8 @@ export interface DepartureHost {
  * warning: when the time is up, or as soon as no instance is left that would miss it.
  */
 export class Departure {
+  /** Until {@link wait} is called. */
+  isDraining = true;
   readonly #host: DepartureHost;
   readonly #wakeup: Wakeup;
   readonly #pause: Wakeup;
@@ -60,6 +62,7 @@ export class Departure {
 
   async wait(signal: AbortSignal): Promise<void> {
     const { node, clock } = this.#host;
+    this.isDraining = false;
     // The shutdown continues at once, so the warning cannot wait for the loop.
     signal.addEventListener('abort', () => this.#end());
     if (!this.#isReleased) void this.#watchFleet();
@@ -113,7 +116,7 @@ export class Departure {
     }
   }
 
-  /** Whether another instance runs and is not shutting down, or is a member that might only be paused. */
+  /** Whether another instance runs and still needs a quorum, or is a member that might only be paused. */
   async #findWitness(): Promise<boolean> {
     const { peers, node } = this.#host;
     for (const [id, address] of this.#others) {
@@ -121,7 +124,8 @@ export class Departure {
       const found = await peers.probe(address);
       if (this.#isOver) return this.#goesOn;
       const mightStay = found === 'silent' && this.#members.has(id) && before?.isLeaving !== true;
-      if (!mightStay && (typeof found === 'string' || found.isLeaving || found.id === node.id)) continue;
+      if (!mightStay && (typeof found === 'string' || (found.isLeaving && !found.isDraining) || found.id === node.id))
+        continue;
       this.#witness = id;
       return true;
     }

@@ -70,7 +70,9 @@ export class Domains {
       const level = kind === 'zone' ? this.#zones : this.#machines;
       const [key] = [...sizesIn(level, voters)].find(([, size]) => size > voters.length / 2) ?? [];
       const hasOutsiders = this.#instances.some(({ id, isUp }) => isUp && level.has(id) && level.get(id) !== key);
-      return key ? { name: `${kind} ${key}`, kind, hasOutsiders } : [];
+      // A machine can have several addresses, and is named by that of a voter.
+      const name = kind === 'zone' ? key : this.#addresses.get(voters.find((id) => level.get(id) === key) as number);
+      return key ? { name: `${kind} ${name}`, kind, hasOutsiders } : [];
     });
     return found.find(({ hasOutsiders }) => hasOutsiders) ?? found[0];
   }

@@ -23,6 +23,8 @@ export interface MembershipHost extends DepartureHost {
   /** The address of this instance, or a guess while that is unknown. */
   address(): Address;
   plaintext(): Plaintext;
+  /** The shutdown no longer needs a quorum for its own work. */
+  drained?(): void;
   dataError(error: DataError): void;
 }
 
@@ -60,6 +62,7 @@ export class Membership {
       ensemble: { ...ensemble, id: this.ensembleId, config },
       ...(this.#isLeader && { leader: this.#leaderState }),
       isLeaving: this.#isLeaving,
+      isDraining: this.#departure?.isDraining,
     };
   }
 
@@ -123,7 +126,9 @@ export class Membership {
 
   /** After {@link leave}, waits until the fleet no longer needs this instance. */
   handOver(signal: AbortSignal): Promise<void> {
-    return this.#departure!.wait(signal);
+    const departed = this.#departure!.wait(signal);
+    this.#host.drained?.();
+    return departed;
   }
 
   /** The members in the latest configuration that any instance has reported. */
@@ -179,7 +184,8 @@ export class Membership {
     if (foreign === undefined || node.ensembleId === undefined || !this.#throttle.admits('foreign', clock.now()))
       return;
     const other = `the instance at ${formatAddress(foreign.address)} belongs to ensemble ${foreign.status.ensemble?.id}`;
-    const advice = 'Stop the instances of one of them and empty their directories';
+    const advice =
+      'Decide whose data to keep, and only then stop the instances of the other and empty their directories';
     const text = `two ensembles have the name ${fleet.name}: ${other}, and this one to ${this.ensembleId}. ${advice}`;
     logger('error', text, { server: node.id });
     this.#host.dataError(new DataError('FOREIGN', text));

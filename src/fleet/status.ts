@@ -44,6 +44,8 @@ export interface InstanceState extends BallotState {
   /** Set while it is the leader. An instance that is shutting down waits while its id is `needed`. */
   readonly leader?: { readonly failuresTolerated: number; readonly needed: readonly number[] };
   readonly isLeaving?: boolean;
+  /** Set while its shutdown still waits for jobs and writes, which need a quorum. */
+  readonly isDraining?: boolean;
   /**
    * Set while it looks for another instance with its id. Until then, the id says nothing about that member's address.
    */
@@ -124,6 +126,7 @@ export const isInstanceStatus = shape({
   ...STATE,
   leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId, MAX_INSTANCES) })),
   isLeaving: optional(isFlag),
+  isDraining: optional(isFlag),
   isTentative: optional(isFlag),
   place: optional(isPlace),
   seed: optional(isWord),

@@ -45,7 +45,7 @@ export class Alarms {
   dataError({ code, message }: DataError): void {
     if (this.#dataErrors.has(code)) return;
     this.#dataErrors.add(code);
-    this.#unlogged(`data error: ${message}. Keep the data directory, and see ${code} in docs/operations/failures.md`);
+    this.#unlogged(`data error: ${message}. See ${code} in docs/operations/failures.md`);
   }
 
   /** A logger already has the error. */

@@ -215,6 +215,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       endKeptSession: (reason) => void this.#session?.end(reason),
       stop: () => this.stop(),
       halt: () => this.#end(null),
+      alarm: this.alarms?.raise,
     });
   }
 

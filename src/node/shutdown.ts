@@ -5,12 +5,17 @@ import { checkedWait, onState } from '../recipes/waits.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { badArgument } from '../session/arguments.ts';
 import { ShutdownError } from '../session/drain.ts';
+import { silent } from '../session/listeners.ts';
+import type { Warn } from '../session/option-rules.ts';
 import type { LocalSession } from './sessions/session.ts';
 import type { Sessions } from './sessions/sessions.ts';
 
 const DEFAULT_TIMEOUT = 5000;
 /** The most time that is reserved for the steps after the recipes, in ms. */
 const MAX_RESERVE = 1000;
+
+/** The steps that abandon the application's work if they time out. */
+const [JOBS, WRITES] = ['waiting for jobs and locks', 'waiting for writes'];
 
 /** The parts of a node that its shutdown uses. */
 export interface ShutdownHost {
@@ -21,6 +26,8 @@ export interface ShutdownHost {
   stop(): Promise<void>;
   /** Stops without waiting for the handover. */
   halt(): void;
+  /** Reports lost work even without a logger. */
+  readonly alarm: Warn | undefined;
 }
 
 /** `signal` aborts when the step's time is up. The shutdown then continues, as it does if the step fails. */
@@ -70,8 +77,8 @@ export class Shutdown {
     const ended = this.#ended.signal;
     if (!ended.aborted) this.begun();
     const drained = host.sessions.drain.start(reason);
-    await this.#step('waiting for jobs and locks', end - reserve, () => drained, ended);
-    await this.#step('waiting for writes', end - 0.8 * reserve, () => host.sessions.drain.seal(), ended);
+    await this.#step(JOBS, end - reserve, () => drained, ended);
+    await this.#step(WRITES, end - 0.8 * reserve, () => host.sessions.drain.seal(), ended);
     host.endKeptSession(reason);
     const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => this.#close(one, signal)));
     await this.#step('closing the sessions', end - 0.6 * reserve, closeAll, ended);
@@ -108,7 +115,9 @@ export class Shutdown {
     try {
       await until(skip, until(over.signal, step(over.signal)));
     } catch (error) {
-      if (over.signal.aborted) logger('warn', `the shutdown timed out while ${name}`, { server: id });
+      const isLoss = logger === silent && (name === JOBS || name === WRITES);
+      if (over.signal.aborted && isLoss) this.#host.alarm?.(`the shutdown timed out while ${name}, and abandons them`);
+      else if (over.signal.aborted) logger('warn', `the shutdown timed out while ${name}`, { server: id });
       else if (!skip?.aborted) logger('warn', `the shutdown failed while ${name}`, { server: id, error });
     } finally {
       if (timer !== null) clock.clearTimer(timer);

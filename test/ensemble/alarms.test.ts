@@ -6,6 +6,7 @@ import { freePortRanges, freePorts } from '../../examples/support/ports.ts';
 import { createEnsembleNode, DataError, type EnsembleNode, MemoryNetwork, memoryStorage } from '../../src/index.ts';
 import type { LocalNode } from '../../src/node/ensemble-node.ts';
 import { readZooCfgOrDirectory } from '../../src/nodejs/zoo-cfg/zoo-cfg-file.ts';
+import { Lock } from '../../src/recipes/index.ts';
 import { createSimulation } from '../../src/testing/index.ts';
 
 /* The process warnings of a node that has neither a logger nor a listener. */
@@ -51,7 +52,7 @@ test('with a logger or a listener it causes none', async () => {
 test('a data error causes one, however often it recurs', async () => {
   const node = (await start({})) as LocalNode;
   for (let i = 0; i < 3; i++) node.reportDataError(new DataError('FOREIGN', 'two ensembles'));
-  expect(warnings()).toEqual([expect.stringMatching(/two ensembles.*Keep the data directory/)]);
+  expect(warnings()).toEqual([expect.stringMatching(/two ensembles.*See FOREIGN/)]);
 });
 
 test('a loss of the quorum causes one if it lasts', async () => {
@@ -70,6 +71,13 @@ test('a loss of the quorum causes one if it lasts', async () => {
   await advance(120_000);
   expect(warnings()).toEqual([expect.stringMatching(/server 1 has had no quorum.*Start a majority/)]);
   await Promise.all([first.stop(), advance(1000)]);
+});
+
+test('a shutdown that abandons a job causes one', async () => {
+  const node = await start({});
+  await new Lock(node.session, '/lock').acquire();
+  await node.shutdown({ timeout: 200 });
+  expect(warnings()).toEqual([expect.stringContaining('timed out while waiting for jobs')]);
 });
 
 test('an unset discover causes one, and an omitted one does not', async () => {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { voterIds } from '../../src/fleet/policy.ts';
+import { Lock } from '../../src/recipes/index.ts';
 import type { SimInstance } from '../../src/testing/fleet/instance.ts';
 import type { FleetRig } from './fleet-rig.ts';
 import { shutDownSlowly, started, within, withRole } from './steps.ts';
@@ -105,3 +106,23 @@ test('a leader does not name a successor that has begun to shut down', async () 
   expect(voterIds(rig.leader!.server!.members.servers)).toContain(spare.id);
   expect(rig.leader).toBe(staying);
 });
+
+test.each(['following', 'observing'])(
+  'a fleet that stops keeps its quorum for the job of a %s instance',
+  async (role) => {
+    using rig = await started(4);
+    const { node, machine } = withRole(rig, role);
+    const hold = await rig.kernel.keepRunning(new Lock(node!.session, '/lock').acquire());
+    let result = 'pending';
+    machine.clock.setTimer(
+      3000,
+      () =>
+        void node!.session
+          .create('/result')
+          .then(() => (result = 'stored'))
+          .then(() => hold.release()),
+    );
+    expect(await shutDown(rig, rig.instances)).toBeLessThan(5000);
+    expect([result, linesWith(rig, 'timed out')]).toEqual(['stored', []]);
+  },
+);

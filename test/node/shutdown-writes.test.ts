@@ -26,7 +26,10 @@ const RECIPES: Record<string, (source: Source) => Write | Promise<Write>> = {
   },
   'value.set': (source) => (i) => new SharedValue(source, `/values/${i}`, { codec: int, initial: 0 }).set(i),
   'counter.add': (source) => () => new Counter(source, '/counter').add(1),
-  'ids.next': (source) => () => new IdAllocator(source, '/ids').next(),
+  'ids.next': (source) => {
+    const ids = new IdAllocator(source, '/ids', { block: 2 });
+    return () => ids.next();
+  },
   'queue.put': (source) => (i) => new Queue(source, '/queue', { codec: int }).put(i, { id: `${i}` }),
   'barrier.set': (source) => (i) => new Barrier(source, `/barriers/a/${i}`).set(),
   'latch.countDown': (source) => () => new CountdownLatch(source, '/latch', 100).countDown(),

@@ -13,6 +13,7 @@ import {
   text,
 } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { encoded } from '../../src/recipes/values/codecs.ts';
 
 let sim: Simulation;
 let session: Session;
@@ -268,4 +269,13 @@ it('infers the types of a codec with one type as before', () => {
   expectTypeOf(inline).toEqualTypeOf<SharedValue<string[]>>();
   const checked = new SharedValue(session, '/types', { codec: json(checkLimit), initial: { max: 1 } });
   expectTypeOf(checked).toEqualTypeOf<SharedValue<Limit>>();
+});
+
+it('refuses a default of the current time that JSON cannot hold', () => {
+  const codec = json((value) => {
+    const { at = new Date() } = value as { at?: unknown };
+    if (!(at instanceof Date)) throw new TypeError('not a Date');
+    return { at };
+  });
+  expect(() => encoded(codec, {} as never, '/a')).toThrow(/the default of at is the current time/);
 });

@@ -43,7 +43,13 @@ export function withDefaults(check: Check, input: string, output: unknown): { da
       return REJECTED;
     }
   };
-  const defaults = groupsOf(addedTo(JSON.parse(input), output, [])).flatMap((group) => defaultsIn(group, input, read));
+  const added = [...addedTo(JSON.parse(input), output, [])];
+  const defaults = groupsOf(added).flatMap((group) => defaultsIn(group, input, read));
+  const time = added.find((field) => !defaults.includes(field) && isDefaultOfNow(check, input, field));
+  if (time !== undefined)
+    throw new TypeError(
+      `the default of ${time.path.join('.')} is the current time as a Date, which JSON cannot store: coerce it from a string`,
+    );
   const filled = withFields(input, defaults);
   const value = read(filled);
   if (fingerprint(value) === expected) return { data: filled, value };
@@ -54,6 +60,18 @@ export function withDefaults(check: Check, input: string, output: unknown): { da
   throw new TypeError(
     'its schema or check returns another result each time, which cannot be stored as a default: put the generated part into the value',
   );
+}
+
+/** Repeated reads cannot reveal it, because the clock has not advanced. */
+function isDefaultOfNow(check: Check, input: string, { path, value }: Added): boolean {
+  if (!(value instanceof Date) || Math.abs(Date.now() - value.getTime()) > 1000) return false;
+  const root: unknown = JSON.parse(input);
+  (valueAt(root, path.slice(0, -1)) as Fields)[path.at(-1)!] = new Date(0);
+  try {
+    return Number(valueAt(check(root), path)) === 0;
+  } catch {
+    return false;
+  }
 }
 
 function isEcho(input: string, output: unknown): boolean {

@@ -9,7 +9,6 @@ import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
 import { unlessUnknown } from '../retry.ts';
-import { acceptWrite } from '../shutdown.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
@@ -64,15 +63,16 @@ export class IdAllocator {
    * or reset, because ids could then repeat.
    */
   next(options?: WaitOptions): Promise<number> {
-    return withWaitOptions(this.#subject, options, async ({ signal }) => {
+    // A shutdown finishes the call however many blocks it takes, but an id that is at hand needs no write.
+    const isWrite = this.#block.next > this.#block.last && this.#spare === undefined;
+    return withWaitOptions({ ...this.#subject, isWrite }, options, async ({ signal }) => {
       for (;;) {
         const id = this.#take();
         if (id !== undefined) return id;
         const loss = this.#loss;
         this.#loss = undefined;
         if (loss !== undefined) throw loss;
-        const finished = acceptWrite(this.#source);
-        await until(signal, this.#reserve()).finally(finished);
+        await until(signal, this.#reserve());
       }
     });
   }

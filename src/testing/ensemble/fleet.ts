@@ -68,6 +68,7 @@ export class MemoryFleet {
       peers: this.#peersOf(instance),
       logger: silent,
       alarm: () => {},
+      drained: () => this.changed(),
       dataError: node.reportDataError,
       isNew: former === undefined && spec.role !== 'observer',
       client: spec.client as MembershipHost['client'],
