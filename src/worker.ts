@@ -4,9 +4,10 @@ import { ZabError } from './model/errors.ts';
 import { MemberSearch, type SearchDependencies, type SearchTarget } from './node/joining/member-search.ts';
 import { checkedNodeOptions, servicesOf, withDefaults } from './nodejs/defaults.ts';
 import { markReplicaThread } from './nodejs/file-storage.ts';
+import { hostMemoryMeter } from './nodejs/memory-meter.ts';
 import type { EnsembleNodeOptions } from './nodejs/options.ts';
 import type { OptionWarning, ThreadStart } from './nodejs/thread/replica-thread.ts';
-import { withThreadDefaults } from './options/forms.ts';
+import { FORMS, withThreadDefaults } from './options/forms.ts';
 import { errorRecord } from './thread/error-record.ts';
 import type { ApplicationLink, ToApplication } from './thread/link.ts';
 import { PostedLines } from './thread/posted-lines.ts';
@@ -61,7 +62,8 @@ async function run(start: ThreadStart): Promise<void> {
   if (start.search !== undefined) return search(start.search, withDefaults(options, false));
   const { hangTimeout, form = 'member' } = start;
   const own = withDefaults(withThreadDefaults(options), options.standalone === true);
-  assembleReplicaThread(own, { form, link, services: servicesOf(options), hangTimeout, lines });
+  const memory = FORMS[form].hasBudget ? hostMemoryMeter(false) : undefined;
+  assembleReplicaThread(own, { form, link, memory, services: servicesOf(options), hangTimeout, lines });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

@@ -223,6 +223,13 @@ export interface PortableNodeOptions {
   readonly extendedTypes?: boolean;
   /** Rejects writes that exceed a hard quota with QUOTA_EXCEEDED. @default false */
   readonly enforceQuota?: boolean;
+  /**
+   * The size of the tree, in bytes, beyond which writes that add data fail with QUOTA_EXCEEDED. `Infinity` turns the
+   * budget off.
+   *
+   * @default none; in a fleet and a single server, what the voters' memory can hold
+   */
+  readonly memoryBudget?: number;
   /** Stores ZooKeeper's tree digest in the transaction log and in snapshots. @default false */
   readonly digest?: boolean;
   /** How often the leader deletes empty containers and expired TTL znodes, in ms. @default 60000 */

@@ -8,6 +8,7 @@ import type { ResolvedOptions, ResolvedPort } from '../replica/options.ts';
 import type { Sizes } from '../replica/size-range.ts';
 import type { DiskUsage } from '../seams/storage.ts';
 import { ExactSnapshot } from '../tree/exact-snapshot.ts';
+import { footprintOf } from '../tree/footprint.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { WatchKind, type WatchTable } from '../tree/watches.ts';
@@ -272,6 +273,11 @@ export class PortReport implements PortView {
     yield gauge('ephemerals_count', ephemerals);
     yield gauge('watch_count', this.#port.reads.watches.watchCount);
     yield gauge('approximate_data_size', tree.table.bytes + 1);
+    const { memoryBudget = Number.POSITIVE_INFINITY } = this.#control;
+    if (Number.isFinite(memoryBudget)) {
+      yield gauge('memory_budget_bytes', memoryBudget);
+      yield gauge('memory_budget_used_bytes', footprintOf(tree));
+    }
     yield gauge('global_sessions', tree.sessions.size);
     yield gauge('local_sessions', 0);
     yield gauge('uptime', this.#uptime);

@@ -16,6 +16,7 @@ import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '..
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { SavedState } from '../replica/restore.ts';
 import type { Surveyed } from '../replica/survey.ts';
+import type { MemoryMeter } from '../seams/memory-meter.ts';
 import { Access } from '../session/access.ts';
 import { Authentication } from '../session/authentication.ts';
 import { CallSettler } from '../session/call-settler.ts';
@@ -38,6 +39,7 @@ import type { SessionTouch } from '../zab/messages.ts';
 import { Alarms } from './alarms.ts';
 import { ChangeStreams } from './changes/change-streams.ts';
 import { NodeLifecycle } from './lifecycle.ts';
+import { BudgetWatch } from './memory/budget-watch.ts';
 import { PortOpening } from './port-opening.ts';
 import { isByAutopilot, leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
 import type { PortName, Service, ServiceHost } from './service.ts';
@@ -87,6 +89,8 @@ export interface NodeExtras {
   readonly sessionRecord?: SessionRecord;
   /** Set for the node of an application, except in the test tools whose users cause outages on purpose. */
   readonly hasAlarms?: boolean;
+  /** Set if the memory budget follows from the memory of this thread. */
+  readonly memory?: MemoryMeter;
 }
 
 /** The public interface of a replica, with its sessions, watches and events. */
@@ -107,6 +111,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #watches: Watches;
   readonly #nodeWatches: WatchOwner;
   readonly #changes: ChangeStreams;
+  readonly #budget: BudgetWatch;
   readonly #sessions: Sessions;
   readonly #abandoned: AbandonedSessions | undefined;
   /** Serves network clients, if a client port is configured. */
@@ -143,7 +148,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   constructor(
     options: ResolvedOptions,
     engine: (hooks: ReplicaHooks) => Engine,
-    { services = [], guests, sessionRecord, hasAlarms }: NodeExtras = {},
+    { services = [], guests, sessionRecord, hasAlarms, memory }: NodeExtras = {},
   ) {
     super(logListenerErrors(options.logger));
     this.#services = services;
@@ -167,7 +172,19 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const taken = (id: Long, by: SessionHolder) => {
       for (const holder of this.#holders) if (holder !== by) holder.taken(id);
     };
-    const host: HolderHost = { control: this.#engine, access, authentication, audit: options.audit, ids, taken };
+    const log = (text: string): void => options.logger('warn', text, { server: options.id });
+    // With a replica thread, the application's node warns.
+    const warn = guests === undefined ? (this.alarms?.raise ?? log) : () => {};
+    this.#budget = new BudgetWatch(options, { control: this.#engine, access, meter: memory, warn });
+    const host: HolderHost = {
+      control: this.#engine,
+      access,
+      authentication,
+      audit: options.audit,
+      ids,
+      taken,
+      explainQuota: this.#budget.explain,
+    };
     this.#sessions = new Sessions(options, host, this.#watches, this.listenerFailed, (id, state) =>
       this.emit('session', id, state),
     );
@@ -295,6 +312,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     };
     try {
       this.#options.processMeter.start((ms) => this.#blocked(ms));
+      this.#budget.start();
       this.#opening.begin(this.#services, this.#serviceHost);
       this.#engine.start(done);
     } catch (error) {
@@ -381,6 +399,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const { state: before, isRunning } = this.#life;
     this.#life.end(cause);
     this.#opening.cancel();
+    this.#budget.stop();
     this.alarms?.setOutage(false);
     if (isRunning) this.#options.audit?.server('serverStop', 'invoked');
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');
@@ -551,6 +570,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     return {
       ...this.#engine.metrics(),
       znodes: this.#engine.tree.nodeCount,
+      ...this.#budget.metrics(),
       localSessions: this.#sessions.size,
       ...(this.#servesClients && this.#port.metrics()),
       callsUnderWay: this.#sessions.inFlight,
@@ -648,6 +668,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     // Any write that was in flight and survived has been applied by now.
     this.#options.audit?.clear();
     this.#changes.resume();
+    this.#budget.check();
     this.#nodeWatches.release();
     this.#tree.advanced();
     for (const holder of this.#holders) holder.resume();
@@ -682,6 +703,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     // While the replica catches up, events are buffered, and the zxid waiters wait too.
     if (this.serving) this.#tree.advanced();
     if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);
+    if (this.serving) this.#budget.check();
   }
 
   #treeReplaced(oldTree: ZnodeTree, newTree: ZnodeTree): void {

@@ -1,9 +1,10 @@
 import { type AssembledNode, assembleApplication, assembleNode } from '../assembly/assemble.ts';
 import type { Service } from '../node/service.ts';
-import type { Form } from '../options/forms.ts';
+import { FORMS, type Form } from '../options/forms.ts';
 import type { Warn } from '../session/option-rules.ts';
 import { servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';
 import { sessionFile } from './disk/session-file.ts';
+import { hostMemoryMeter } from './memory-meter.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 import { startThread, threadStart } from './thread/replica-thread.ts';
 
@@ -23,12 +24,14 @@ export function buildNode(
   // With a thread, this only reports invalid options of the HTTP ports now instead of on start.
   const ports = servicesOf(options);
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
+  const memory = FORMS[form].hasBudget ? hostMemoryMeter(start !== null) : undefined;
   if (start === null)
-    return assembleNode(local, { form, services: [...ports, ...services], sessionRecord, hasAlarms: true });
+    return assembleNode(local, { form, services: [...ports, ...services], sessionRecord, memory, hasAlarms: true });
   return assembleApplication(local, {
     form,
     services,
     sessionRecord,
+    memory,
     hasAlarms: true,
     open: () => startThread(`replica ${id}`, start, warn),
     audit: typeof audit === 'function' ? audit : undefined,

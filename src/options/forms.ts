@@ -9,6 +9,8 @@ interface FormTraits {
   /** The default of the session option. */
   readonly transparentFailover: boolean;
   readonly hasAutopilot: boolean;
+  /** Whether the memory budget is on by default. */
+  readonly hasBudget: boolean;
 }
 
 const RELEASE_TIMEOUT = 60_000;
@@ -17,13 +19,19 @@ const THREAD_LEADER_TIMEOUT = 600;
 
 /** The forms of a node, in production and in the test tools. A `member` is listed in `servers`, or uses `join`. */
 export const FORMS = {
-  member: { defaults: {}, transparentFailover: false, hasAutopilot: false },
-  single: { defaults: { releaseTimeout: RELEASE_TIMEOUT }, transparentFailover: true, hasAutopilot: false },
+  member: { defaults: {}, transparentFailover: false, hasAutopilot: false, hasBudget: false },
+  single: {
+    defaults: { releaseTimeout: RELEASE_TIMEOUT },
+    transparentFailover: true,
+    hasAutopilot: false,
+    hasBudget: true,
+  },
   fleet: {
     // Without a thread, the leader's timeout must also cover the pauses of the application.
     defaults: { releaseTimeout: RELEASE_TIMEOUT, leaderTimeout: 1000, selfRepair: true },
     transparentFailover: true,
     hasAutopilot: true,
+    hasBudget: true,
   },
 } as const satisfies Record<string, FormTraits>;
 

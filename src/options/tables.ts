@@ -172,6 +172,7 @@ export const NODE_RULES = {
   fourLetterWords: checkedOnUse,
   environment: checkedOnUse,
   processMeter: checkedOnUse,
+  memoryBudget: checkedOnUse,
 } satisfies OptionRules<PortableNodeOptions>;
 
 /** A client proves its secret on `clientPort`. The secure port has only certificates. */

@@ -29,6 +29,8 @@ export interface FleetLinksHost {
   now(): number;
   /** When the oldest write began that this server's disk has not completed; Infinity if there is none. */
   writingSince(): number;
+  /** The size of the tree that this instance can hold, in bytes; Infinity if it sets no limit. */
+  capacity(): number;
   verdictChanged(): void;
   /** Runs a step of the protocol. */
   step(input: (peer: Peer) => void): void;
@@ -42,6 +44,8 @@ interface LinkState {
   zxid: Long;
   report?: LinkReport;
   joined?: Mark;
+  /** At a leader: what the learner can hold. At a learner: the leader's budget. */
+  budget?: number;
 }
 
 /**
@@ -52,6 +56,8 @@ export class FleetLinks implements Surveyed {
   guidance: Guidance;
   /** See {@link Guided.verdict}. */
   verdict: Verdict | null = NO_VERDICT;
+  /** The memory budget that the other voters impose, in bytes. */
+  budget = Number.POSITIVE_INFINITY;
   readonly contacts: VoterContacts;
   readonly reports = new FleetReports();
   readonly #peer: Peer;
@@ -115,12 +121,18 @@ export class FleetLinks implements Surveyed {
   sending(link: LinkToken, ping: PingMessage): PingMessage {
     if (isProgressPing(ping)) return ping;
     const isReply = ping.touches !== null;
-    const news = isReply ? [this.guidance, this.contacts.unreached, this.#pauses, this.#isStalled] : [this.verdict];
+    const budget = Math.min(this.#host.capacity(), isReply ? Number.POSITIVE_INFINITY : this.budget);
+    const news = isReply
+      ? [this.guidance, this.contacts.unreached, this.#pauses, this.#isStalled, budget]
+      : [this.verdict, budget];
     const report = isReply ? this.reports.toLeader() : this.reports.toLearner(link);
     if (report === undefined && this.#told.get(link)?.every((told, i) => told === news[i])) return ping;
     this.#told.set(link, news);
     const state = isReply ? this.#ownReport() : this.#verdictFor(link);
-    return { ...ping, extension: { ...ping.extension, ...state, ...report } };
+    return {
+      ...ping,
+      extension: { ...ping.extension, ...state, ...(Number.isFinite(budget) && { budget }), ...report },
+    };
   }
 
   received(link: LinkToken, ping: PingMessage): void {
@@ -135,6 +147,18 @@ export class FleetLinks implements Surveyed {
     if (ping.touches === null && ping.extension !== undefined) this.reports.fromLeader(ping.extension);
     if (ping.touches === null) this.#pinged(link, state, ping.extension);
     else this.#answered(link, state, ping);
+    // A ping that has one of these fields has all that apply.
+    if ((ping.extension?.run ?? ping.extension?.leaving) === undefined) return;
+    state.budget = ping.extension?.budget;
+    this.#reviewBudget();
+  }
+
+  /** An observer has no say, so that one small instance cannot hold back the fleet. */
+  #reviewBudget(): void {
+    const { learners, config } = this.#peer;
+    const voters = [...learners.values()].filter(({ serverId }) => config.quorum.isVoter(serverId as number));
+    const states = this.#isLeader ? voters.map(({ link }) => this.#links.get(link)) : [this.#leader];
+    this.budget = Math.min(...states.map((state) => state?.budget ?? Number.POSITIVE_INFINITY));
   }
 
   /** The other end has closed a link. Must be called before the protocol is told. */
@@ -153,6 +177,7 @@ export class FleetLinks implements Surveyed {
     this.#links.delete(link);
     this.#told.delete(link);
     this.reports.forget(link);
+    this.#reviewBudget();
   }
 
   servingChanged(serving: boolean): void {
@@ -184,6 +209,7 @@ export class FleetLinks implements Surveyed {
   check(): void {
     if (!this.#isLeader && this.#peer.serving) this.contacts.probe(this.patience);
     this.#probeDisk();
+    this.#reviewBudget();
     this.#adoptVerdict();
   }
 

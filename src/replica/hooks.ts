@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Role } from '../api/node.ts';
 import type { DataError } from '../model/errors.ts';
-import type { Request, Txn, TxnHeader } from '../model/records.ts';
+import type { Id, Request, Txn, TxnHeader } from '../model/records.ts';
 import type { ServerAddress } from '../seams/transport.ts';
 import type { Access } from '../session/access.ts';
 import type { Audit } from '../session/audit.ts';
@@ -152,6 +152,10 @@ export interface ReplicaControl {
   holds?(sessionId: Long, timeout: number | null): void;
   /** The session's client has disconnected, so its unsent writes can be dropped. */
   abandon?(sessionId: Long): void;
+  /** The memory budget as this server knows it, in bytes; Infinity if there is none. */
+  readonly memoryBudget?: number;
+  /** The size of the tree that the thread of this node, or that of its application, can hold. */
+  canHold?(bytes: number, where: 'node' | 'application'): void;
   /** The servers of the ensemble, as this server knows them. */
   readonly servers: readonly ConfigServer[];
   /** The address at which the other servers reach this one. It need not be a member. */
@@ -201,6 +205,8 @@ export interface HolderHost {
   readonly authentication: Authentication;
   readonly audit: Audit | null;
   readonly ids: SessionIds;
+  /** The cause of a QUOTA_EXCEEDED at `path`, as far as the identities `ids` may know it; '' if it is unknown. */
+  readonly explainQuota?: (path: string | undefined, ids: readonly Id[]) => string;
   /** Notifies the other holders that `by` has taken the session over. */
   taken(sessionId: Long, by: SessionHolder): void;
 }

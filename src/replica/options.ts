@@ -46,6 +46,8 @@ export interface ResolvedOptions extends ReplicaSettings {
   readonly logger: Logger;
   readonly metrics: ServerMetrics;
   readonly processMeter: ProcessMeter;
+  /** Undefined: what the memory can hold, if the node measures that. */
+  readonly memoryBudget: number | undefined;
   /** initLimit * tickTime */
   readonly initTime: number;
   /** syncLimit * tickTime */
@@ -132,6 +134,7 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
         ? NO_METER
         : seam('processMeter', options.processMeter, ['start', 'stop', 'gauges', 'families']),
     ...settings,
+    memoryBudget: resolveBudget(options.memoryBudget),
     initTime: settings.initLimit * settings.tickTime,
     syncTime: settings.syncLimit * settings.tickTime,
     ensembleId: options.ensembleId,
@@ -154,6 +157,12 @@ function resolveProcedures(procedures: unknown): ReadonlyMap<string, Procedure> 
     if (typeof procedure !== 'function') throw badOption(`procedures.${name}`, 'must be a function', procedure);
   }
   return resolved;
+}
+
+function resolveBudget(bytes: number | undefined): number | undefined {
+  if (bytes === undefined || bytes === Number.POSITIVE_INFINITY || (Number.isSafeInteger(bytes) && bytes > 0))
+    return bytes;
+  throw badOption('memoryBudget', 'must be a positive integer of bytes, or Infinity for no budget', bytes);
 }
 
 function resolveVersion(version: unknown): Long {

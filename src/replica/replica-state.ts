@@ -52,6 +52,8 @@ export interface StateHost {
   learners(): ReadonlyMap<LinkToken, LearnerHandle>;
   /** Whether a watch needs the full difference between the old and the new tree. */
   comparesTrees(): boolean;
+  /** The memory budget in bytes, or Infinity. */
+  readonly budget?: () => number;
 }
 
 /**
@@ -288,6 +290,7 @@ export class ReplicaState implements StateMachine {
     this.#preparer = new Preparer(this.tree, {
       extendedTypes: options.extendedTypes,
       enforceQuota: options.enforceQuota,
+      budget: this.#host.budget,
       skipAcl: options.skipAcl,
       aclRules: options.auth,
       digest: options.digest,

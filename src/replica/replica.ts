@@ -102,6 +102,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   /** The callbacks of `stop`; null once the transport and the storage are released. */
   #awaitingRelease: (() => void)[] | null = [];
   #nextMaintenance = 0;
+  /** What the threads of this process can hold, as far as they measure it. */
+  readonly #capacities = { node: Number.POSITIVE_INFINITY, application: Number.POSITIVE_INFINITY };
   readonly #counts = { committed: 0, elections: 0, snapshotsSent: 0, linksClosed: 0 };
 
   constructor(options: ResolvedOptions, hooks: ReplicaHooks, slicing: Slicing = defaultSlicing(options.clock)) {
@@ -120,6 +122,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       liveSessions: () => hooks.liveSessions(),
       learners: () => this.#peer.learners,
       comparesTrees: () => hooks.comparesTrees(),
+      budget: () => this.memoryBudget,
     });
     this.#peer = new Peer(
       zabConfigOf(options, ensemble, slicing.bytes),
@@ -208,6 +211,17 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     return this.#transport.self;
   }
 
+  get memoryBudget(): number {
+    return Math.min(this.#capacity, this.#fleet?.budget ?? Number.POSITIVE_INFINITY);
+  }
+  get #capacity(): number {
+    return this.#options.memoryBudget ?? Math.min(this.#capacities.node, this.#capacities.application);
+  }
+
+  canHold(bytes: number, where: 'node' | 'application'): void {
+    this.#capacities[where] = bytes;
+  }
+
   submit(request: Request): boolean {
     return this.#submit({ type: Packet.REQUEST, request });
   }
@@ -281,6 +295,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#fleet ??= new FleetLinks(this.#peer, guidance, {
       now: () => Math.max(this.#peer.now, this.#time.now()),
       writingSince: () => this.#writes.pendingSince,
+      capacity: () => this.#capacity,
       verdictChanged: () => this.verdictChanged(),
       step: (input) => this.#step(input),
     });

@@ -9,7 +9,7 @@ import type { OpResult } from '../tree/tree.ts';
 import { brand } from '../util/brand.ts';
 import { octetsFromText } from '../util/bytes.ts';
 import { badArgument, checkOptions, show } from './arguments.ts';
-import { MultiError, multiResults, rejectionError } from './results.ts';
+import { type ExplainQuota, MultiError, multiResults, rejectionError } from './results.ts';
 
 /* Encodes procedure calls as requests, and decodes their results. */
 
@@ -69,7 +69,11 @@ function jsonOf(name: string, args: unknown): string {
 }
 
 /** The result of a call that became a transaction, or its error. */
-export function procedureResult(name: string, results: readonly OpResult[]): ProcedureResult | ZabError {
+export function procedureResult(
+  name: string,
+  results: readonly OpResult[],
+  explain?: ExplainQuota,
+): ProcedureResult | ZabError {
   const head = results[0]?.path ?? null;
   if (!isResponsePath(head)) return notRunError(name, results[0]?.err ?? Err.ok);
   const answer = parseResponse(head);
@@ -101,7 +105,7 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
   const errors = parts.map(({ err }, part) => {
     if (err === Err.ok) return null;
     return part === at
-      ? rejectionError(err, refused?.path, refused?.isCreate === true)
+      ? rejectionError(err, refused?.path, refused?.isCreate === true, '', explain)
       : rejectionError(err, undefined, false);
   });
   return new MultiError(errors[at]!, at, errors, `procedure ${name}`);

@@ -44,14 +44,26 @@ export function multiResults(results: readonly OpResult[]): MultiResult[] {
   });
 }
 
+/** The cause of a QUOTA_EXCEEDED at a path, for a session that has the tree at hand; otherwise ''. */
+export type ExplainQuota = (path: string | undefined) => string;
+
 /** The error for a call that a server rejected. */
-export function rejectionError(err: number, path: string | undefined, isCreate: boolean, chroot = ''): ZabError {
-  return ZabError.fromNumber(err, path, chroot, causeOf(err, path, isCreate));
+export function rejectionError(
+  err: number,
+  path: string | undefined,
+  isCreate: boolean,
+  chroot = '',
+  explain?: ExplainQuota,
+): ZabError {
+  const cause = err === Err.quotaExceeded && explain ? explain(path) : causeOf(err, path, isCreate);
+  return ZabError.fromNumber(err, path, chroot, cause);
 }
 
 /** The cause of a rejection if its code does not make it obvious, otherwise ''. Servers send only the code. */
 function causeOf(err: number, path: string | undefined, isCreate: boolean): string {
   if (err === Err.invalidAcl) return 'the ACL is empty or malformed, or uses auth in a session without an identity';
+  if (err === Err.quotaExceeded)
+    return 'nothing was written, because that would exceed a hard quota or the memory budget';
   if (!isCreate || path === undefined) return '';
   if (err === Err.noNode) return `its parent ${outer(parentOf(path))} does not exist`;
   return err === Err.unimplemented ? 'the ensemble does not support this mode; TTL znodes require extendedTypes' : '';
@@ -61,10 +73,15 @@ function causeOf(err: number, path: string | undefined, isCreate: boolean): stri
  * The error of a multi that failed at one operation. Earlier operations have null as their error,
  * later ones RUNTIME_INCONSISTENCY.
  */
-export function multiError(results: readonly OpResult[], ops: readonly MultiOp[], chroot = ''): ZabError {
+export function multiError(
+  results: readonly OpResult[],
+  ops: readonly MultiOp[],
+  chroot = '',
+  explain?: ExplainQuota,
+): ZabError {
   const errors = results.map(({ err }, part) => {
     const op = ops[part];
-    return err === Err.ok ? null : rejectionError(err, op?.path, op !== undefined && 'flags' in op, chroot);
+    return err === Err.ok ? null : rejectionError(err, op?.path, op !== undefined && 'flags' in op, chroot, explain);
   });
   const part = errors.findIndex((error) => error !== null);
   return new MultiError(errors[part]!, part, errors);

@@ -77,6 +77,8 @@ export type ToReplica =
   | { readonly kind: 'guide'; readonly guidance: Guidance }
   | { readonly kind: 'readBatch'; readonly id: number; readonly query: LogQuery }
   | { readonly kind: 'start' }
+  /** The size of the tree that the application's thread can hold. */
+  | { readonly kind: 'canHold'; readonly bytes: number }
   /** The application has begun its shutdown. */
   | { readonly kind: 'shutdownBegun' }
   | { readonly kind: 'stop' }

@@ -81,6 +81,7 @@ export class RemoteReplica implements Engine, Guided {
   #listening: 'yes' | 'lapsing' | 'no' = 'no';
   #metrics: Readonly<Record<string, number>> = {};
   #guidance: Guidance | undefined;
+  #capacity = Number.POSITIVE_INFINITY;
   #hasEnded = false;
   #stopped: (() => void) | null = null;
 
@@ -107,6 +108,7 @@ export class RemoteReplica implements Engine, Guided {
       (error) => inbox.add(() => this.#ended(error), false),
     );
     if (this.#guidance !== undefined) this.guide(this.#guidance);
+    if (Number.isFinite(this.#capacity)) this.canHold(this.#capacity);
     this.#link.post({ kind: 'start' });
     this.#options.clock.defer(() => done(null));
   }
@@ -141,6 +143,18 @@ export class RemoteReplica implements Engine, Guided {
 
   holds(sessionId: Long, timeout: number | null): void {
     if (!this.#hasEnded) this.#link?.post({ kind: 'holds', sessionId, timeout });
+  }
+
+  get memoryBudget(): number {
+    return Math.min(
+      this.#options.memoryBudget ?? this.#capacity,
+      this.#metrics.memoryBudget ?? Number.POSITIVE_INFINITY,
+    );
+  }
+
+  canHold(bytes: number): void {
+    this.#capacity = bytes;
+    if (!this.#hasEnded) this.#link?.post({ kind: 'canHold', bytes });
   }
 
   readBatch(query: LogQuery, done: LogBatchDone): void {

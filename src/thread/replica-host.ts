@@ -6,6 +6,7 @@ import type { HolderHost, ReplicaHooks } from '../replica/hooks.ts';
 import type { LogQuery } from '../replica/log-batches.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { TimerHandle } from '../seams/clock.ts';
+import type { MemoryMeter } from '../seams/memory-meter.ts';
 import { NOTICED_PAUSE } from '../session/lease-terms.ts';
 import { asError } from '../util/assert.ts';
 import { QuorumDecoder } from '../wire/quorum.ts';
@@ -26,6 +27,7 @@ export interface ReplicaHostParts {
   readonly link: ApplicationLink;
   readonly engine: (hooks: ReplicaHooks) => Engine;
   readonly services?: readonly Service[];
+  readonly memory?: MemoryMeter;
   readonly maxUnread?: number;
   /** How long the sessions of an unresponsive application are kept alive, in ms. @default no limit */
   readonly hangTimeout?: number;
@@ -54,7 +56,7 @@ export class ReplicaHost {
   #silence = 0;
 
   constructor(options: ResolvedOptions, parts: ReplicaHostParts) {
-    const { link, engine, services, hangTimeout = Number.POSITIVE_INFINITY, lines } = parts;
+    const { link, engine, services, memory, hangTimeout = Number.POSITIVE_INFINITY, lines } = parts;
     // A single transaction is no backlog, however large.
     const maxUnread = parts.maxUnread ?? Math.max(MAX_UNREAD, 2 * options.maxRequestBytes);
     this.#hangTimeout = hangTimeout;
@@ -76,7 +78,7 @@ export class ReplicaHost {
       this.#guests = new GuestSessions(host, this.#feed);
       return this.#guests;
     };
-    this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, { services, guests: newGuests });
+    this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, { services, memory, guests: newGuests });
     this.#feed.isAwaited = (sessionId) => this.#isListening || this.#guests.isLocal(sessionId);
     this.#node.portsChanged = () => this.#feed.notify({ kind: 'ports', ports: this.#node.ports });
     link.listen((message) => this.#received(message));
@@ -88,6 +90,8 @@ export class ReplicaHost {
     switch (message.kind) {
       case 'guide':
         return this.#engine.guide?.(message.guidance);
+      case 'canHold':
+        return this.#engine.canHold?.(message.bytes, 'application');
       case 'start':
         return this.#start();
       case 'shutdownBegun':

@@ -28,6 +28,10 @@ function canonicalText(acl: readonly Acl[]): string {
   return text;
 }
 
+/** The memory that a list takes in a table, which has it both as objects and as text, in bytes. */
+export const aclBytes = (acl: readonly Acl[] | null): number =>
+  acl?.reduce((sum, { scheme, id }) => sum + 64 + 2 * (scheme.length + id.length), 0) ?? 0;
+
 /** Storages and transports receive the table's lists with a snapshot, and can retain those that they load. */
 const frozenCopy = (acl: readonly Acl[]): readonly Acl[] =>
   Object.freeze(acl.map(({ perms, scheme, id }) => Object.freeze({ perms, scheme, id: detached(id) })));
@@ -41,12 +45,18 @@ export class AclTable {
   #byKey = new Map<number, AclEntry>();
   #byText = new Map<string, AclEntry>();
   #next = 1;
+  #bytes = 0;
   /** The entry of the list that nearly every znode has: world:anyone all. */
   #open: AclEntry | null = null;
 
   /** Number of lists in use. */
   get size(): number {
     return this.#byKey.size;
+  }
+
+  /** The memory that they take. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Returns the key of `acl` and increments its reference count. */
@@ -127,6 +137,7 @@ export class AclTable {
       refs: 0,
     };
     this.#byKey.set(key, entry);
+    this.#bytes += aclBytes(acl);
     if (acl !== null && !this.#byText.has(text)) this.#byText.set(text, entry);
     if (key >= this.#next) this.#next = key + 1;
     return entry;
@@ -134,6 +145,7 @@ export class AclTable {
 
   #drop(entry: AclEntry): void {
     this.#byKey.delete(entry.key);
+    this.#bytes -= aclBytes(entry.acl);
     if (this.#byText.get(entry.text) === entry) this.#byText.delete(entry.text);
     if (this.#open === entry) this.#open = null;
   }

@@ -23,7 +23,9 @@ import { Fifo } from '../util/fifo.ts';
 import { LongMap } from '../util/long-map.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
+import { aclBytes } from './acl-table.ts';
 import { listOf } from './closed-paths.ts';
+import { type Creation, GrowthLimit } from './growth-limit.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
 import { CONFIG_PATH, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
@@ -60,6 +62,11 @@ export interface PrepareOptions {
    * @default false
    */
   readonly enforceQuota?: boolean;
+  /**
+   * The memory budget in bytes, beyond which growth is rejected (-125).
+   * @default null
+   */
+  readonly budget?: (() => number) | null;
   /** Turns every permission check off. @default false */
   readonly skipAcl?: boolean;
   /** @default no super user, and ZooKeeper's own schemes */
@@ -114,6 +121,8 @@ export class Preparer {
   readonly #extendedTypes: boolean;
   /** Null unless quotas are enforced. */
   readonly #usage: ProposedUsage | null;
+  /** Null without a memory budget. */
+  readonly #limit: GrowthLimit | null;
   readonly #skipAcl: boolean;
   readonly #aclRules: AclRules;
   readonly #digest: boolean;
@@ -140,11 +149,16 @@ export class Preparer {
   #err = 0;
   /** Whether the parts of the current multi have been rolled back. */
   #hasPartFailed = false;
+  /** Whether a multi is being prepared, and which of its parts adds the most bytes. */
+  #isInMulti = false;
+  #largestPart = 0;
+  #largestGrowth = 0;
 
   constructor(tree: ZnodeTree, options: PrepareOptions = {}) {
     this.#tree = tree;
     this.#extendedTypes = options.extendedTypes ?? true;
     this.#usage = options.enforceQuota ? new ProposedUsage(tree) : null;
+    this.#limit = options.budget ? new GrowthLimit(tree, options.budget) : null;
     this.#skipAcl = options.skipAcl ?? false;
     this.#aclRules = options.aclRules ?? PLAIN_RULES;
     this.#digest = options.digest ?? tree.digestOn;
@@ -177,6 +191,7 @@ export class Preparer {
       body = this.#prepareOne(record);
     }
     this.#out.end();
+    this.#limit?.end(zxid);
     body ??= { type: Op.error, err: this.#err };
     const digest = this.#digest && body.type !== Op.error ? new PreparedDigest(this.#out.sum.toLong()) : null;
     return new PreparedTxn(new PreparedHeader(sessionId, cxid, zxid, time, body.type), body, digest);
@@ -186,6 +201,7 @@ export class Preparer {
   applied(zxid: Long): void {
     this.#out.applied(zxid);
     this.#usage?.applied();
+    this.#limit?.applied(zxid);
     const queue = this.#sessionQueue;
     while (queue.length > 0 && compareZxid(queue.at(0).zxid, zxid) <= 0) {
       const change = queue.shift() as SessionChange;
@@ -197,6 +213,7 @@ export class Preparer {
   reset(): void {
     this.#out.reset();
     this.#usage?.reset();
+    this.#limit?.reset();
     this.#sessions.clear();
     this.#sessionQueue.clear();
   }
@@ -286,6 +303,13 @@ export class Preparer {
     return false;
   }
 
+  /** Whether a request of one operation exceeds the memory budget. A multi is judged by {@link #endParts}. */
+  #isOverBudget(): boolean {
+    if (this.#isInMulti || !this.#limit?.isExceeded) return false;
+    this.#limit.rollBack();
+    return true;
+  }
+
   // ---- operations ----
 
   #setData(record: SetDataRequest): TxnBody | null {
@@ -296,6 +320,8 @@ export class Preparer {
     const more = this.#usage ? (data?.length ?? 0) - (change.data?.length ?? 0) : 0;
     if (this.#usage?.exceeded(change.path, more, 0)) return this.#fail(Err.quotaExceeded);
     if (!this.#versionOk(change.words[VERSION], record.version)) return null;
+    this.#limit?.dataSet(change, data);
+    if (this.#isOverBudget()) return this.#fail(Err.quotaExceeded);
     this.#usage?.add(this.#zxid, change.path, more, 0);
     const version = (change.words[VERSION] + 1) | 0;
     this.#out.touch(change, this.#zxid);
@@ -324,11 +350,13 @@ export class Preparer {
     if (ownerKind(parent.words[OWNER], parent.words[OWNER + 1]) === OwnerKind.session)
       return this.#fail(Err.noChildrenForEphemerals);
     if (this.#usage?.exceeded(path, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);
-    this.#usage?.add(this.#zxid, path, data?.length ?? 0, 1);
-
     const ephemeral =
       (type === Op.create || type === Op.create2) &&
       (flags === CreateFlag.ephemeral || flags === CreateFlag.ephemeralSequential);
+    this.#limit?.created(path, data, ephemeral ? 'ephemeral' : creationOf(type, flags), parent);
+    if (this.#isOverBudget()) return this.#fail(Err.quotaExceeded);
+    this.#usage?.add(this.#zxid, path, data?.length ?? 0, 1);
+
     const ttl = type === Op.createTtl ? record.ttl : 0;
     const parentCVersion = (counter + 1) | 0;
     this.#out.touch(parent, this.#zxid);
@@ -390,6 +418,7 @@ export class Preparer {
     }
     this.#out.touch(change, this.#zxid);
     this.#usage?.add(this.#zxid, change.path, -(change.data?.length ?? 0), -1);
+    this.#limit?.deleted(change, this.#zxid);
     change.exists = false;
     change.acl = null;
     change.data = null;
@@ -403,6 +432,8 @@ export class Preparer {
     if (acl === null) return this.#fail(Err.invalidAcl);
     const change = this.#findValid(path, Perms.ADMIN);
     if (change === null || !this.#versionOk(change.words[AVERSION], record.version)) return null;
+    this.#limit?.aclSet(Math.max(0, aclBytes(acl) - aclBytes(this.#out.acl(change))));
+    if (this.#isOverBudget()) return this.#fail(Err.quotaExceeded);
     const version = (change.words[AVERSION] + 1) | 0;
     this.#out.touch(change, this.#zxid);
     change.words[AVERSION] = version;
@@ -481,19 +512,38 @@ export class Preparer {
   #parts(ops: readonly MultiOp[]): TxnBody[] {
     const txns: TxnBody[] = [];
     this.#beginParts();
-    for (const op of ops) txns.push(this.#nextPart(op));
-    this.#out.endMulti();
+    for (const op of ops) txns.push(this.#nextPart(op, txns.length));
+    this.#endParts(txns);
     return txns;
   }
 
   #beginParts(): void {
     this.#hasPartFailed = false;
+    this.#isInMulti = true;
+    this.#largestGrowth = 0;
     this.#out.beginMulti();
   }
 
-  #nextPart(op: MultiOp): TxnBody {
+  /** If the parts together exceed the memory budget, the one that adds the most fails. */
+  #endParts(txns: TxnBody[]): void {
+    if (this.#limit?.isExceeded) {
+      this.#discardParts();
+      txns.fill({ type: Op.error, err: Err.runtimeInconsistency }, this.#largestPart);
+      txns[this.#largestPart] = { type: Op.error, err: Err.quotaExceeded };
+    }
+    this.#isInMulti = false;
+    this.#out.endMulti();
+  }
+
+  #nextPart(op: MultiOp, part: number): TxnBody {
     if (this.#hasPartFailed) return { type: Op.error, err: Err.runtimeInconsistency };
+    const before = this.#limit?.growth ?? 0;
     const body = this.#multiPart(op);
+    const growth = (this.#limit?.growth ?? 0) - before;
+    if (growth > this.#largestGrowth) {
+      this.#largestGrowth = growth;
+      this.#largestPart = part;
+    }
     if (body === null) this.#discardParts();
     return body ?? { type: Op.error, err: this.#err };
   }
@@ -503,6 +553,7 @@ export class Preparer {
     this.#hasPartFailed = true;
     this.#out.rollBack();
     this.#usage?.rollBack(this.#zxid);
+    this.#limit?.rollBack();
   }
 
   /** A procedure's response, followed by its writes and the operations that it returns. */
@@ -512,7 +563,7 @@ export class Preparer {
     const ops: MultiOp[] = [];
     const txns: TxnBody[] = [];
     const write: Write = (op) => {
-      const txn = this.#nextPart(op);
+      const txn = this.#nextPart(op, txns.length);
       ops.push(op);
       txns.push(txn);
       return txn.type === Op.error ? txn.err : (txn as CreateTxn).path;
@@ -521,7 +572,7 @@ export class Preparer {
     const outcome = procedures.run(call, requester, this.#pending, write);
     if ('err' in outcome) this.#discardParts();
     else for (const op of outcome.ops) write(op);
-    this.#out.endMulti();
+    this.#endParts(txns);
     if ('err' in outcome) return [responseTxn(outcome.answer), { type: Op.error, err: outcome.err }];
     const at = txns.findIndex(({ type }) => type === Op.error);
     if (at === -1) return [responseTxn(outcome.answer), ...txns];
@@ -542,6 +593,9 @@ export class Preparer {
     return this.#create(op, op.flags === CreateFlag.container ? Op.createContainer : Op.create);
   }
 }
+
+const creationOf = (type: number, flags: number): Creation =>
+  type === Op.createContainer ? 'container' : isSequential(flags) ? 'sequential' : 'named';
 
 function sizeOf(record: MultiOp | SetAclRequest): number {
   return record.path.length + ('data' in record && record.data !== null ? record.data.length : 0);

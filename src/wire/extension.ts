@@ -74,6 +74,7 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   released: isFlag,
   concentrated: isFlag,
   place: isPlace,
+  budget: isCount,
   decisions: listOf(isDecision),
   inquiry: isCount,
   health: shape({

@@ -84,6 +84,8 @@ export interface Extension {
   readonly stalled?: boolean;
   /** Its failure domains. */
   readonly place?: { readonly zone?: string; readonly machine: string };
+  /** The size of the tree that it can hold, in bytes. From the leader: the least among the voters. */
+  readonly budget?: number;
   // From the leader:
   /** A random number that identifies its process. */
   readonly run?: number;

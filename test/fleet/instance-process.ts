@@ -13,8 +13,8 @@ export async function until(what: string, condition: () => boolean | Promise<boo
     if (Date.now() > deadline) throw new Error(`timed out waiting for ${what}`);
 }
 
-/** Runs instance-program.ts. */
-export class InstanceProcess {
+/** Runs instance-program.ts, or a program with other commands. */
+export class InstanceProcess<Known extends Record<string, (...args: never[]) => Promise<unknown>> = Commands> {
   log = '';
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #calls = new Map<number, (reply: { result?: unknown; error?: string }) => void>();
@@ -38,7 +38,7 @@ export class InstanceProcess {
     });
   }
 
-  call<Name extends keyof Commands>(name: Name, ...args: Parameters<Commands[Name]>): ReturnType<Commands[Name]> {
+  call<Name extends keyof Known & string>(name: Name, ...args: Parameters<Known[Name]>): ReturnType<Known[Name]> {
     const id = ++this.#lastCall;
     return new Promise((resolve, reject) => {
       assert.equal(this.#exit, null, 'the instance has exited');
@@ -50,7 +50,7 @@ export class InstanceProcess {
         else reject(new Error(`${name}: ${error}`));
       });
       this.#child.stdin.write(`${JSON.stringify([id, name, ...args])}\n`);
-    }) as ReturnType<Commands[Name]>;
+    }) as ReturnType<Known[Name]>;
   }
 
   logged(text: string): Promise<void> {

@@ -3,7 +3,7 @@ import { ZabError } from '../../model/errors.ts';
 import type { Txn, TxnBody } from '../../model/records.ts';
 import { type Call, CallKind, type CallKindCode } from '../../session/calls.ts';
 import { procedureResult } from '../../session/procedures.ts';
-import { multiError, multiResults, rejectionError } from '../../session/results.ts';
+import { type ExplainQuota, multiError, multiResults, rejectionError } from '../../session/results.ts';
 import type { TxnResult } from '../../tree/tree.ts';
 import { ZnodeData } from '../../tree/znode-data.ts';
 import { Fifo } from '../../util/fifo.ts';
@@ -21,9 +21,11 @@ import { Fifo } from '../../util/fifo.ts';
 export class CallQueue {
   readonly #calls = new Fifo<Call>();
   readonly #onRemove: (call: Call) => void;
+  readonly #explain: ExplainQuota | undefined;
 
   /** `left` is called for every call that leaves the queue. */
-  constructor(left: (call: Call) => void) {
+  constructor(left: (call: Call) => void, explain?: ExplainQuota) {
+    this.#explain = explain;
     this.#onRemove = left;
   }
 
@@ -59,7 +61,7 @@ export class CallQueue {
     const first = this.#calls.peek();
     if (first === undefined || !first.isWrite || first.cxid !== header.cxid) return null;
     const call = this.#shift();
-    settleWithResult(call, body, result);
+    settleWithResult(call, body, result, this.#explain);
     this.#runReady();
     return call;
   }
@@ -128,16 +130,18 @@ export class CallQueue {
   }
 }
 
-function settleWithResult(call: Call, body: TxnBody, result: TxnResult): void {
+function settleWithResult(call: Call, body: TxnBody, result: TxnResult, explain?: ExplainQuota): void {
   if (call.kind === CallKind.procedure && result.results !== null) {
-    const value = procedureResult(call.path, result.results);
+    const value = procedureResult(call.path, result.results, explain);
     return value instanceof ZabError ? call.fail(value) : call.succeed(value);
   }
   if (result.err !== Err.ok) {
     const { ops } = call;
     const isMulti = ops !== null && result.results !== null;
     return call.fail(
-      isMulti ? multiError(result.results, ops) : rejectionError(result.err, call.path, call.kind === CallKind.create),
+      isMulti
+        ? multiError(result.results, ops, '', explain)
+        : rejectionError(result.err, call.path, call.kind === CallKind.create, '', explain),
     );
   }
   switch (call.kind) {

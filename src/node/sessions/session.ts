@@ -6,7 +6,7 @@ import { Err, Op, Perms } from '../../model/codes.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Request, Stat, SyncRequest, Txn } from '../../model/records.ts';
 import { frozenLong } from '../../model/zxid.ts';
-import type { ReplicaControl } from '../../replica/hooks.ts';
+import type { HolderHost, ReplicaControl } from '../../replica/hooks.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
@@ -63,6 +63,7 @@ export interface SessionHost {
   readonly audit: Audit | null;
   readonly outstanding: OutstandingCalls;
   readonly drain: Drain;
+  readonly explainQuota: HolderHost['explainQuota'];
   /** Rejects a call that `control` has not accepted. */
   refuse(path: string, signal: AbortSignal | undefined): Promise<never>;
   /** Null until the node has stopped. */
@@ -137,7 +138,7 @@ export class LocalSession extends BaseSession {
     this.watchOwner = new WatchOwner(host.watches, this.listenerFailed);
     const release = (call: Call): void => host.outstanding.remove(call);
     const admit = (call: Call): void => host.outstanding.add(call);
-    this.#calls = new CallQueue(release);
+    this.#calls = new CallQueue(release, (path) => host.explainQuota?.(path, this.#auth) ?? '');
     const send = ({ op, auth, record, body }: RequestDraft): number => this.#send(op, auth, record, body);
     this.#failover = transparentFailover
       ? new Failover({ control: host.control, calls: this.#calls, settler: this.settler, send, admit, release })

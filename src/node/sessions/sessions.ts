@@ -86,6 +86,7 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly audit: Audit | null;
   readonly outstanding: OutstandingCalls;
   readonly drain = new Drain();
+  readonly explainQuota: SessionHost['explainQuota'];
   stopped: { readonly cause: Error | null } | null = null;
   readonly #options: ResolvedOptions;
   readonly #warn: Warn;
@@ -121,6 +122,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.maxRequestBytes = options.maxRequestBytes;
     this.access = host.access;
     this.authentication = host.authentication;
+    this.explainQuota = host.explainQuota;
     this.audit = host.audit;
     this.outstanding = new OutstandingCalls(options);
     this.#onState = onState;

@@ -154,7 +154,13 @@ export class Claim {
     const { parents } = this.context;
     const name = deadLetterName(this.entry.priority, this.token.toString());
     const path = childPath(parents.deadLetters, name);
-    await this.#move((id) => [...this.#creation(path, id), failureRecord(parents, name, failure)]);
+    try {
+      await this.#move((id) => [...this.#creation(path, id), failureRecord(parents, name, failure)]);
+    } catch (error) {
+      // Without room for the record the element must still move, or it would stop every worker that takes it.
+      if (!hasCode(error, 'QUOTA_EXCEEDED')) throw error;
+      await this.#move((id) => this.#creation(path, id));
+    }
     sweepFailures(this.context).catch(() => {});
     return name;
   }
