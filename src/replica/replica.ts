@@ -7,6 +7,7 @@ import type { LogLevel } from '../seams/logger.ts';
 import type { Done } from '../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../seams/transport.ts';
 import { backupAge } from '../tree/backup-age.ts';
+import { footprintOf } from '../tree/footprint.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { clearArray } from '../util/clear-array.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
@@ -220,6 +221,10 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   canHold(bytes: number, where: 'node' | 'application'): void {
     this.#capacities[where] = bytes;
+    // An estimate rises as the tree grows. Under a bulk load the voters' last ones would be too old.
+    const fleet = this.#fleet;
+    if (this.role === 'leading' && fleet !== undefined && 2 * footprintOf(this.tree) > fleet.budget)
+      this.#options.clock.defer(() => fleet.ping());
   }
 
   submit(request: Request): boolean {
@@ -360,6 +365,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     const waiting = this.#awaitingRelease;
     if (waiting === null) return done();
     if (waiting.push(done) > 1) return;
+    if (this.serving && this.#peer.serving) this.#schedule.saveIfShrunk();
     if (!this.#life.hasFailed) this.#life.enter('stopping');
     this.#step((peer) => peer.stop());
     this.#life.enter(this.#life.hasFailed ? 'failed' : 'stopped');
@@ -372,7 +378,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       this.#awaitingRelease = null;
       for (const notify of waiting) notify();
     };
-    this.#transport.close(() => this.#options.storage.close(released));
+    this.#transport.close(() => this.#schedule.finish(() => this.#options.storage.close(released)));
   }
 
   #recover(done: Done): void {
@@ -533,6 +539,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       this.#checkDisk();
       this.#fleet?.check();
       this.#markCommitted();
+      if (this.serving && peer.serving) this.#schedule.tick();
       if (this.serving)
         for (const request of this.#state.maintenanceRequests()) this.#backpressure.submitMaintenance(request);
     });

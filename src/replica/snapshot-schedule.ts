@@ -1,15 +1,22 @@
+import { Timer } from '../async/timer.ts';
 import type { SnapshotSource } from '../model/records.ts';
 import type { Done, Recovered } from '../seams/storage.ts';
+import { footprintOf } from '../tree/footprint.ts';
+import type { ZnodeTree } from '../tree/tree.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import type { WrittenSnapshot } from './hooks.ts';
 import type { ResolvedOptions } from './options.ts';
 
 /** What a snapshot stores for a znode besides its path and data, bytes. */
 const ZNODE_OVERHEAD = 76;
+/** How long a stop waits for the snapshot of a tree that has shrunk, in ms. */
+const STOP_PATIENCE = 2000;
 
 /** The tree that is to be written. */
 export interface SnapshotState {
-  readonly tree: { readonly nodeCount: number; readonly table: { readonly bytes: number } };
+  readonly tree: ZnodeTree;
+  /** Replaces `tree` at the end of a synchronisation. */
+  readonly incoming: ZnodeTree | null;
 }
 
 /**
@@ -17,11 +24,19 @@ export interface SnapshotState {
  * of `snapSizeLimitInKb`, so that the servers of an ensemble do not all write one at the same time
  * (docs/internals/protocol/files.md#transaction-log). Old snapshots and logs are purged after each, unless all are
  * retained.
+ *
+ * One is also due after much data was deleted, because a start replays the log through the largest tree since the last.
  */
 export class SnapshotSchedule {
   #since = 0;
   #due: number;
   #running = false;
+  /** The largest footprint of the tree since the last snapshot, and its footprint at the last {@link tick}. */
+  #peak = 0;
+  #sizeAtTick = Number.POSITIVE_INFINITY;
+  /** Set while a snapshot is written that spares the next start a larger tree. */
+  #isShrinking = false;
+  #onIdle: (() => void) | undefined;
   last: WrittenSnapshot | null = null;
   readonly #options: ResolvedOptions;
   readonly #open: () => SnapshotSource;
@@ -34,9 +49,10 @@ export class SnapshotSchedule {
     this.#due = this.#randomThresholds();
   }
 
-  /** Counts transactions that were added to the log. */
-  logged(count: number): void {
+  /** Counts transactions that were added to the log, and have been applied to `tree`. */
+  logged(count: number, tree = this.#state.incoming ?? this.#state.tree): void {
     this.#since += count;
+    this.#peak = Math.max(this.#peak, footprintOf(tree));
   }
 
   /**
@@ -54,6 +70,7 @@ export class SnapshotSchedule {
 
   /** Wraps the callback of a write of `source`, so that a success makes it the last snapshot. */
   recording({ zxid }: SnapshotSource, done: Done): Done {
+    this.#peak = footprintOf(this.#state.incoming ?? this.#state.tree);
     return (error) => {
       if (error === null) this.last = { zxid, time: this.#options.clock.wall() };
       done(error);
@@ -66,9 +83,53 @@ export class SnapshotSchedule {
    */
   consider(): void {
     if (this.#running || (this.#since < this.#due && !this.#isLogLarge())) return;
+    this.#save();
+  }
+
+  /**
+   * Must be called regularly while the server serves. It waits for the end of a deletion: a series of snapshots would
+   * purge the history from which the data can be recovered.
+   */
+  tick(): void {
+    const size = footprintOf(this.#state.tree);
+    const isSettled = size >= 0.99 * this.#sizeAtTick;
+    this.#sizeAtTick = size;
+    if (isSettled) this.saveIfShrunk();
+  }
+
+  /** Only while the server serves. */
+  saveIfShrunk(): void {
+    if (!this.#running && this.#hasShrunk) this.#save();
+  }
+
+  /** Calls `done` when no snapshot of a shrunk tree is being written, or after a short time. */
+  finish(done: () => void): void {
+    if (!this.#isShrinking) return done();
+    const timer = new Timer(this.#options.clock);
+    this.#onIdle = () => {
+      this.#onIdle = undefined;
+      timer.clear();
+      done();
+    };
+    timer.set(STOP_PATIENCE, this.#onIdle);
+  }
+
+  /** The deleted data outweighs what is left, so these snapshots at most double the bytes written. */
+  get #hasShrunk(): boolean {
+    const size = footprintOf(this.#state.tree);
+    return this.#peak - size >= Math.max(size, THRESHOLDS.shrunkTreeBytes);
+  }
+
+  #idle(): void {
+    this.#running = this.#isShrinking = false;
+    this.#onIdle?.();
+  }
+
+  #save(): void {
     const { storage, clock, metrics, logger, snapRetainCount, id } = this.#options;
     const since = clock.now();
     this.#running = true;
+    this.#isShrinking = this.#hasShrunk;
     this.#since = 0;
     this.#due = this.#randomThresholds();
     const end = (what: string) => (error: Error | null) => {
@@ -80,13 +141,10 @@ export class SnapshotSchedule {
     const source = this.#open();
     const done: Done = (error) => {
       metrics.snapshotTime.add(clock.now() - since);
-      if (!saved(error) || snapRetainCount === Number.POSITIVE_INFINITY) {
-        this.#running = false;
-        return;
-      }
+      if (!saved(error) || snapRetainCount === Number.POSITIVE_INFINITY) return this.#idle();
       storage.purge(snapRetainCount, (failure) => {
-        this.#running = false;
         purged(failure);
+        this.#idle();
       });
     };
     storage.saveSnapshot(source, this.recording(source, done));

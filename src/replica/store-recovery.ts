@@ -30,7 +30,7 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
   const whenEmpty = parts.isNew ? 'vote' : autocreate ? 'new' : 'wait';
   const times = measures.start();
   history.reset(ZXID_NONE);
-  const sink = new TreeRecovery(state, {
+  const sink: TreeRecovery = new TreeRecovery(state, {
     begin: (zxid) => {
       times.begin();
       history.reset(zxid);
@@ -38,7 +38,7 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
     entry: (entry) => {
       times.entry();
       history.recovered(entry);
-      schedule.logged(1);
+      schedule.logged(1, sink.tree);
     },
   });
   storage.recover(sink, (error, found) => {

@@ -45,6 +45,8 @@ export const THRESHOLDS = {
   snapshotBatch: 1024,
   /** A new snapshot is due after this many log files. */
   logFilesPerSnapshot: 100,
+  /** A new snapshot is due when the tree has lost half of its size, and at least this many bytes. */
+  shrunkTreeBytes: 8 << 20,
 
   // ---- storage ----
 

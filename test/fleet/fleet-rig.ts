@@ -8,6 +8,7 @@ export interface RigOptions {
   readonly thread?: boolean;
   readonly ensembleId?: string;
   readonly leaderTimeout?: number;
+  readonly memoryBudget?: number;
   /** Whether each instance writes a znode about once a second. */
   readonly writes?: boolean;
 }
@@ -19,9 +20,10 @@ export class FleetRig extends Environment implements Disposable {
   readonly proposals = this.fleet.memberships.proposals;
   readonly acknowledged: string[] = [];
 
-  constructor({ seed, voters, thread, ensembleId, leaderTimeout, writes }: RigOptions) {
+  constructor({ seed, voters, thread, ensembleId, leaderTimeout, memoryBudget, writes }: RigOptions) {
     const ensemble = {
       ensembleId,
+      memoryBudget,
       ...(leaderTimeout && { leaderTimeout }),
       snapCount: 200,
       commitLogCount: 50,

@@ -2,15 +2,27 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../examples/support/ports.ts';
-import { bundle } from '../bundle.ts';
 import { InstanceProcess, until } from './instance-process.ts';
 import type { ProducerCommands } from './producer-program.ts';
 
 /* Real processes with small heaps. */
 
-const program = fileURLToPath(await bundle(new URL('./producer-program.ts', import.meta.url)));
+const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
+// The thread's file lies next to the program, as in the package. A compiler in the thread would use up its heap.
+const outdir = pathOf('../../tmp/bundles/producer');
+await build({
+  entryPoints: { program: pathOf('producer-program.ts'), worker: pathOf('../../src/worker.ts') },
+  bundle: true,
+  packages: 'external',
+  platform: 'node',
+  target: 'node20',
+  format: 'esm',
+  outdir,
+});
+const program = join(outdir, 'program.js');
 type Producer = InstanceProcess<ProducerCommands>;
 
 /** Returns the directory of a new fleet, and a function that starts one of its instances with a heap in MiB. */
@@ -48,13 +60,12 @@ test.each([
     const instances = [0, 1, 2].map((i) => start(i, 64));
     await statusOf(instances);
     // The budget is an estimate, which can rise after a refusal.
-    for (const instance of [...instances, ...instances])
+    for (const instance of [...instances, instances[0]])
       expect(await instance.call('produce', into, value)).toContain(
         into === 'map' ? 'are /map (' : 'are /jobs/entries (',
       );
     for (const instance of instances) await instance.logged('of the memory budget is used');
     const [{ memoryBudgetUsed }] = await statusOf(instances);
-    console.log('USED', memoryBudgetUsed);
     expect(memoryBudgetUsed).toBeGreaterThan(into === 'map' ? 1e6 : 12e6);
     await instances[0].kill();
     instances[0] = start(0, 64);
@@ -75,3 +86,21 @@ test('the smallest voter sets the budget of the fleet', { timeout: 180_000 }, as
   await instances[1].call('produce', 'map', 'text');
   await statusOf(instances);
 });
+
+test.each(['stop', 'kill'] as const)(
+  'after a deletion and a %s, a start needs little memory',
+  { timeout: 180_000 },
+  async (end) => {
+    const { root, start } = await fleetOf(1);
+    const snapshots = () =>
+      readdirSync(root, { recursive: true }).filter((name) => /snapshot\.[\da-f]+$/.test(`${name}`));
+    const first = start(0, 1024);
+    await first.call('status');
+    const before = snapshots().length;
+    await first.call('bulge', 100);
+    if (end === 'kill') await until('a snapshot', () => snapshots().length > before);
+    await first[end]();
+    expect(snapshots()).toHaveLength(before + 1);
+    expect((await start(0, 64).call('status')).memoryBudgetUsed).toBeLessThan(10_000);
+  },
+);

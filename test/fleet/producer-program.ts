@@ -32,7 +32,8 @@ const commands = {
   },
   /** Completes every job, deletes every key, and writes again. */
   async recover(): Promise<void> {
-    for (let job = await queue.tryTake(); job !== undefined; job = await queue.tryTake()) await job.done();
+    while (node.tree.getAllChildrenNumber('/jobs/entries'))
+      await Promise.all((await queue.takeAll(200)).map((job) => job.done()));
     await Promise.all([...map.keys()].map((key) => map.delete(key)));
     await queue.put(VALUES.text);
   },

@@ -3,6 +3,7 @@ import { createEnsembleNode, memoryStorage, type Procedure } from '../../src/ind
 import { capacityOf } from '../../src/node/memory/capacity.ts';
 import { Lock, Queue, Schedule, Semaphore, SharedMap, text } from '../../src/recipes/index.ts';
 import { createTestEnsemble } from '../../src/testing/index.ts';
+import { FleetRig } from '../fleet/fleet-rig.ts';
 import { until } from '../fleet/instance-process.ts';
 
 const MIB = 2 ** 20;
@@ -96,6 +97,23 @@ test('recipes that start in a full tree can empty it', async () => {
   const left = await queue.restore();
   for (let i = 0; i < left; i++) await queue.run(() => {});
   await map.set('new', 'x'.repeat(BUDGET / 2));
+});
+
+test.each([false, true])('a simulated fleet keeps its budget when its leader crashes (thread: %s)', async (thread) => {
+  using rig = new FleetRig({ seed: 1, voters: 3, thread, writes: true, memoryBudget: 5000 });
+  for (let i = 0; i < 3; i++) rig.boot(rig.add());
+  for (let round = 0; round < 3; round++) {
+    await rig.settle();
+    await rig.kernel.sleep(4000);
+    const leader = rig.instances.find(({ node }) => node?.role === 'leading')!;
+    rig.crash(leader, 'power');
+    rig.boot(leader);
+  }
+  await rig.settle();
+  for (const { node } of rig.instances) {
+    expect(node!.metrics().memoryBudgetUsed).toBeGreaterThan(4800);
+    expect(node!.metrics().memoryBudgetUsed).toBeLessThanOrEqual(5000);
+  }
 });
 
 test('entries expire in a full tree', async () => {

@@ -25,6 +25,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   snapshotSampleBytes: [100, 500],
   snapshotBatch: [1, 3],
   logFilesPerSnapshot: [1, 3],
+  shrunkTreeBytes: [1, 1000],
   logTurnEntries: [1, 3],
   logBatchBytes: [200, 2000],
   logWriteBytes: [512, 2048],
