@@ -62,8 +62,7 @@ export function rejectionError(
 /** The cause of a rejection if its code does not make it obvious, otherwise ''. Servers send only the code. */
 function causeOf(err: number, path: string | undefined, isCreate: boolean): string {
   if (err === Err.invalidAcl) return 'the ACL is empty or malformed, or uses auth in a session without an identity';
-  if (err === Err.quotaExceeded)
-    return 'nothing was written, because that would exceed a hard quota or the memory budget';
+  if (err === Err.quotaExceeded) return 'the write would exceed a hard quota or the memory budget';
   if (!isCreate || path === undefined) return '';
   if (err === Err.noNode) return `its parent ${outer(parentOf(path))} does not exist`;
   return err === Err.unimplemented ? 'the ensemble does not support this mode; TTL znodes require extendedTypes' : '';
