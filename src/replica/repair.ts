@@ -13,8 +13,8 @@ export interface RepairHost {
 }
 
 /**
- * Self-repair: quarantines a corrupt or diverged history and continues without one. Such a server has no vote until a
- * healthy quorum has synchronised it.
+ * Self-repair: quarantines a corrupt history, or a diverged one that is dispensable, and continues without one. Such a
+ * server has no vote until a healthy quorum has synchronised it.
  */
 export class Repair {
   readonly #integrity: Integrity;
@@ -37,9 +37,9 @@ export class Repair {
   }
 
   /** The history of a running replica has turned out to be unusable: repairs it, or fails the replica. */
-  abandonHistory(cause: DataError): void {
+  abandonHistory(cause: DataError, isDispensable = true): void {
     this.#integrity.report(cause);
-    if (!this.#integrity.isRepairable(cause)) return this.#host.fail(cause);
+    if (!isDispensable || !this.#integrity.isRepairable(cause)) return this.#host.fail(cause);
     if (!this.#life.canEnter('repairing')) return;
     this.#life.enter('repairing');
     this.#host.endRole();

@@ -39,6 +39,7 @@ import type { ReplicaReport } from './hooks.ts';
 import type { ResolvedOptions } from './options.ts';
 import { Procedures } from './procedures.ts';
 import { markRestored } from './restored-state.ts';
+import { RollbackCheck } from './rollback-check.ts';
 import { SessionTracker } from './session-tracker.ts';
 import { SizeRange } from './size-range.ts';
 import { StallEstimate } from './stall-estimate.ts';
@@ -71,6 +72,8 @@ export class ReplicaState implements StateMachine {
   /** A snapshot that was received completely and does not replace the tree yet. */
   #received: ZnodeTree | null = null;
   snapshotFault = '';
+  snapshotLacks: string | undefined;
+  #rollback: RollbackCheck | undefined;
   /** What the last SNAP announced. */
   #announced = { zxid: ZXID_NONE, znodes: 0 };
   #preparer: Preparer | null = null;
@@ -149,6 +152,7 @@ export class ReplicaState implements StateMachine {
     // An interrupted snapshot can be as large as the tree.
     this.#loader = null;
     this.#received = null;
+    this.#rollback = undefined;
     if (this.incoming === null) return null;
     const old = this.tree;
     this.tree = this.incoming;
@@ -189,7 +193,8 @@ export class ReplicaState implements StateMachine {
     return this.#host.liveSessions();
   }
 
-  beginSnapshot(zxid: Long, znodes = 0): void {
+  beginSnapshot(zxid: Long, znodes = 0, committed?: Long): void {
+    this.#rollback = committed && new RollbackCheck(this.incoming ?? this.tree, committed);
     this.#loader = this.newLoader();
     this.#received = null;
     this.#announced = { zxid, znodes };
@@ -204,6 +209,7 @@ export class ReplicaState implements StateMachine {
   }
 
   snapshotNodes(nodes: readonly ZnodeRecord[]): boolean {
+    this.#rollback?.compare(nodes);
     return this.#load((loader) => loader.nodes(nodes));
   }
 
@@ -211,6 +217,8 @@ export class ReplicaState implements StateMachine {
     const ended = this.#load((loader) => loader.end(null));
     if (ended) this.#received = this.#loader?.tree ?? null;
     this.#loader = null;
+    this.snapshotLacks = this.#rollback?.missing;
+    this.#rollback = undefined;
     return ended && this.#received !== null;
   }
 

@@ -693,7 +693,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       case 'refused':
         return this.#integrity.report(new DataError(action.code, action.text));
       case 'diverged':
-        return this.#repair.abandonHistory(new DataError('DIVERGED', action.text));
+        return this.#repair.abandonHistory(new DataError('DIVERGED', action.text), action.isDispensable);
       case 'dial':
         return this.#dial(action.peer);
       case 'closeLink':

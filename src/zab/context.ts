@@ -35,14 +35,17 @@ export interface StateMachine {
   touches(): readonly SessionTouch[];
   /**
    * Learner: receives a snapshot in these steps. It is staged until an `installSnapshot` effect, or until the next
-   * `beginSnapshot` drops it. False means that the data does not describe a tree.
+   * `beginSnapshot` drops it. False means that the data does not describe a tree. It should include this server's changes
+   * up to `committed`.
    */
-  beginSnapshot(zxid: Long, znodes?: number): void;
+  beginSnapshot(zxid: Long, znodes?: number, committed?: Long): void;
   snapshotHead(head: SnapshotHead): boolean;
   snapshotNodes(nodes: readonly ZnodeRecord[]): boolean;
   endSnapshot(): boolean;
   /** Learner: why one of these steps returned false. */
   readonly snapshotFault: string;
+  /** Learner: names one of those changes that the complete snapshot lacks, if it shows any. */
+  readonly snapshotLacks?: string;
   /** Learner: applies a committed entry to the staged snapshot. */
   advanceSnapshot(entry: LogEntry): void;
   /** Learner: the configuration text in the staged snapshot; null if it has none. */

@@ -9,6 +9,7 @@ import {
   formatZxid,
   makeZxid,
   maxZxid,
+  minZxid,
   parseZxidHex,
   ZXID_NONE,
   zxidEquals,
@@ -29,6 +30,11 @@ import { isProgressPing, PROGRESS, PROGRESS_REPLY } from './progress.ts';
 const DIAL_RETRY_DELAY = 20;
 /** How long a live leader can refuse connections before a new election starts, in ms. */
 const DIAL_TIMEOUT = 1000;
+
+const HOW_TO_CHOOSE =
+  'This server might have the only copy of acknowledged writes, as after other disks were rolled back, so it keeps its files and does not serve. ' +
+  'To continue with its history, stop all servers, run `zab-ensemble members DATA_DIR --force` on this one, and empty the directories of the others. ' +
+  'To continue with theirs, move its data directory away and restart it (docs/operations/failures.md#divergence)';
 
 /** In their only legal order. */
 const PHASES = ['connecting', 'discovery', 'synchronisation', 'newLeader', 'active'] as const;
@@ -319,7 +325,7 @@ export abstract class Learner {
           this.#keepWaiting();
           return this.ctx.out.send(link, PROGRESS_REPLY);
         }
-        if (m.extension !== undefined && !this.#accepts(m.extension)) return;
+        if (m.extension !== undefined && !this.#accepts(m.extension, m)) return;
         this.ctx.out.send(link, { type: Packet.PING, zxid: m.zxid, touches: this.ctx.app.touches() });
         return;
       case Packet.SYNC:
@@ -343,7 +349,7 @@ export abstract class Learner {
 
   #handshake(m: QuorumMessage): void {
     const { app } = this.ctx;
-    if ('extension' in m && m.extension !== undefined && !this.#accepts(m.extension)) return;
+    if ('extension' in m && m.extension !== undefined && !this.#accepts(m.extension, m)) return;
     switch (m.type) {
       case Packet.LEADERINFO:
         return this.#leaderInfo(epochOf(m.zxid), m.protocolVersion);
@@ -357,7 +363,7 @@ export abstract class Learner {
         this.#inSnapshot = true;
         this.#snapshotFingerprint = m.extension?.fingerprint;
         this.ctx.out.log('info', `receiving a snapshot of ${formatZxid(m.zxid)} from server ${this.leaderId}`);
-        app.beginSnapshot(m.zxid, m.znodes);
+        app.beginSnapshot(m.zxid, m.znodes, this.#expectedIn(m.zxid));
         return;
       case Packet.SNAPSHOT_HEAD:
         if (this.#inSnapshot && !app.snapshotHead(m.head)) this.#rejectSnapshot();
@@ -378,14 +384,17 @@ export abstract class Learner {
   }
 
   /** Processes an extension from the leader. Returns false if this server cannot follow that leader. */
-  #accepts(extension: Extension): boolean {
-    const { identity, screen } = this.ctx;
+  #accepts(extension: Extension, m: QuorumMessage): boolean {
+    const { history, identity, screen } = this.ctx;
     this.#extension = extension;
     if (screen.refusesForeign(this.leaderId, extension) || screen.refusesRestored(this.leaderId, extension)) {
       screen.exclude(this.leaderId, 'foreign');
       this.fail('it belongs to another ensemble');
-    } else if (extension.diverged !== undefined) this.#diverge(extension.diverged);
-    else if (this.acknowledging) identity.learn({ ensemble: extension.ensemble });
+    } else if (extension.diverged !== undefined) {
+      // It has followed this very leader, which therefore has its commits. Only the tree is wrong.
+      const isMismatch = m.type === Packet.LEADERINFO && epochOf(m.zxid) === history.mismatchEpoch;
+      this.#diverge(extension.diverged, isMismatch);
+    } else if (this.acknowledging) identity.learn({ ensemble: extension.ensemble });
     return this.link !== null;
   }
 
@@ -397,13 +406,32 @@ export abstract class Learner {
     return false;
   }
 
-  /** The histories differ. Only a quorum decides which one is the ensemble's. */
-  #diverge(evidence: string): void {
+  /** Whether it has no writes to lose: it has none or only a backup, or the operator has accepted their loss. */
+  get #isDispensable(): boolean {
+    const { history, identity } = this.ctx;
+    const { lastLogged, empty } = history;
+    return lastLogged.isZero() || empty !== undefined || identity.isForcedAfter(epochOf(lastLogged));
+  }
+
+  /** Up to where a snapshot of `zxid` must include this server's changes. ZooKeeper's stats are not exact enough. */
+  #expectedIn(zxid: Long): Long | undefined {
+    const { knownCommitted } = this.ctx.history;
+    if (knownCommitted === undefined || this.#extension === undefined || this.#isDispensable) return undefined;
+    return minZxid(knownCommitted, zxid);
+  }
+
+  /**
+   * The histories differ. A quorum decides which one is served, but not that the other is worthless: its disks might
+   * have been rolled back. The stored commit point lags, so any transaction of this server might be committed.
+   */
+  #diverge(evidence: string, isMismatch = false): void {
     const { out, screen } = this.ctx;
     const text = `the history of this server has diverged from that of server ${this.leaderId}`;
     if (this.#extension?.established === true) {
       this.stop();
-      return out.act({ kind: 'diverged', text: `${text}, which leads a quorum: ${evidence}` });
+      const isDispensable = isMismatch || this.#isDispensable;
+      const advice = isDispensable ? '' : `. ${HOW_TO_CHOOSE}`;
+      return out.act({ kind: 'diverged', text: `${text}, which leads a quorum: ${evidence}${advice}`, isDispensable });
     }
     out.act({
       kind: 'refused',
@@ -490,10 +518,11 @@ export abstract class Learner {
       return this.#retryWithSnapshot(`TRUNC to ${formatZxid(zxid)}, which is not a known position in this log`);
     }
     if (compareZxid(zxid, history.knownCommitted ?? ZXID_NONE) < 0) {
-      // Only a leader that ignores the learner's extension requests this. A snapshot quarantines what it replaces.
-      const text = `server ${this.leaderId} lacks the committed transactions after ${formatZxid(zxid)}: requesting a snapshot`;
-      out.act({ kind: 'refused', code: 'DIVERGED', text });
-      return this.#retryWithSnapshot('TRUNC of committed transactions');
+      // Only a leader that ignores the learner's extension requests this, and it does not say whether it has a quorum.
+      const text = `server ${this.leaderId} lacks the committed transactions after ${formatZxid(zxid)}`;
+      out.act({ kind: 'refused', code: 'DIVERGED', text: `${text}. ${HOW_TO_CHOOSE}` });
+      this.ctx.screen.exclude(this.leaderId, 'diverged');
+      return this.fail('TRUNC of committed transactions');
     }
     if (!this.#verifies(zxid) || !this.#beginSync(zxid)) return;
     out.log(
@@ -529,6 +558,8 @@ export abstract class Learner {
     if (!this.#inSnapshot) return this.fail('snapshot data without SNAP');
     this.#inSnapshot = false;
     if (!this.ctx.app.endSnapshot()) return this.#rejectSnapshot();
+    const { snapshotLacks } = this.ctx.app;
+    if (snapshotLacks !== undefined) return this.#diverge(`its snapshot lacks ${snapshotLacks}`);
     this.#received = { zxid: this.#commitPoint, last: this.#commitPoint, entries: new Fifo() };
   }
 

@@ -42,8 +42,8 @@ export type Action =
   | { readonly kind: 'identified'; readonly ensembleId: string }
   /** Another server was refused because of its data. */
   | { readonly kind: 'refused'; readonly code: 'FOREIGN' | 'DIVERGED'; readonly text: string }
-  /** A quorum has a different history, so this server must not continue with its own. */
-  | { readonly kind: 'diverged'; readonly text: string }
+  /** A quorum has a different history, so this server must not continue with its own. It stops or repairs itself. */
+  | { readonly kind: 'diverged'; readonly text: string; readonly isDispensable: boolean }
   | { readonly kind: 'log'; readonly level: 'info' | 'warn'; readonly text: string };
 
 /** A message that can be sent only when all writes up to `seq` are durable. */

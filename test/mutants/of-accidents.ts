@@ -56,4 +56,13 @@ export const accidentMutants: readonly Mutant[] = [
     seeds: 30,
     plan: 'diverged-disk',
   },
+  {
+    name: 'accidents: self-repair drops a diverged history',
+    why: 'it may be the only one with acknowledged writes',
+    file: 'src/replica/repair.ts',
+    find: '!isDispensable || ',
+    replace: '',
+    seeds: 20,
+    plan: 'diverged-disk',
+  },
 ];

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { fileStorage } from '../../src/storage/file-storage.ts';
 import { createSimulation } from '../../src/testing/simulation.ts';
+import { forceMembers } from '../../src/zoo-cfg/forced-members.ts';
 import { copyDirectory, OUTSIDE, outsiders, runEpoch, write } from '../sim/outsiders.ts';
 
 const TIMES = { tickTime: 200 };
@@ -32,23 +34,27 @@ const FORKS = [
   ['ahead of the leader', 3, 6, {}],
 ];
 
-test.each(FORKS)('a diverged server %s stops, and keeps its files', async (_where, own, copied, options) => {
-  const { sim, odd } = await forked(own, copied, options);
-  odd.start();
-  await sim.until(() => odd.fatal !== undefined || odd.node.serving);
-  expect(odd.fatal).toMatchObject({ name: 'ZabError', code: 'DIVERGED' });
-  expect([odd.errors, odd.node.metrics().divergences]).toEqual([[`DIVERGED: ${odd.fatal.message}`], 1]);
-  expect(odd.lines).toContain(odd.fatal.message);
-  expect(textOf(odd, '')).toContain('/copy-2');
-  expect(textOf(odd, '')).not.toContain('/own-');
-});
+const REPAIRING_FORKS = FORKS.map(([where, own, copied, options]) => [
+  `${where}, with selfRepair,`,
+  own,
+  copied,
+  { ...options, selfRepair: true },
+]);
 
-test.each(FORKS)('a diverged server %s repairs itself', async (_where, own, copied, options) => {
-  const { odd, healthy } = await forked(own, copied, { ...options, selfRepair: true });
-  await write([odd.start(), ...healthy], '/later');
-  expect([odd.names, odd.node.metrics().repairs]).toEqual([healthy[0].names, 1]);
-  expect(textOf(odd, '/quarantine')).toContain('/copy-2');
-});
+test.each([...FORKS, ...REPAIRING_FORKS])(
+  'a diverged server %s stops, and keeps its files',
+  async (_where, own, copied, options) => {
+    const { sim, odd } = await forked(own, copied, options);
+    odd.start();
+    await sim.until(() => odd.fatal !== undefined || odd.node.serving);
+    expect(odd.fatal).toMatchObject({ name: 'ZabError', code: 'DIVERGED' });
+    expect([odd.errors, odd.node.metrics().divergences]).toEqual([[`DIVERGED: ${odd.fatal.message}`], 1]);
+    expect(odd.lines).toContain(odd.fatal.message);
+    expect(textOf(odd, '')).toContain('/copy-2');
+    expect(textOf(odd, '')).not.toContain('/own-');
+    expect(textOf(odd, '/quarantine')).toBe('');
+  },
+);
 
 test.each(['fast', 'basic'])('a diverged server that wins a %s election gets no followers', async (election) => {
   const { sim, odd, healthy } = await forked(3, 6, { election, selfRepair: true });
@@ -59,8 +65,9 @@ test.each(['fast', 'basic'])('a diverged server that wins a %s election gets no 
   await sim.advance(10_000);
   expect([odd.node.serving, healthy[0].node.serving]).toEqual([false, false]);
   expect(healthy[0].errors[0]).toMatch(/^DIVERGED: .*Waiting for a quorum that agrees on a history/);
-  await write([odd, healthy[0], healthy[1].start()]);
-  expect([odd, ...healthy].map((server) => server.names)).toEqual([names, names, names]);
+  await write([healthy[0], healthy[1].start()]);
+  expect(healthy.map((server) => server.names)).toEqual([names, names]);
+  await sim.until(() => odd.fatal?.code === 'DIVERGED');
 });
 
 test.each([500, 2])(
@@ -101,6 +108,55 @@ test('a server whose committed writes a rolled-back majority lacks does not trun
   await sim.until(() => intact.fatal !== undefined);
   expect(intact.fatal.message).toMatch(/it has committed 0x\w+, which the leader does not have/);
   expect(textOf(intact, '')).toContain('/late');
+});
+
+/** Forces these members on a stopped server. */
+async function force({ sim, host, options }, ids) {
+  host.machine.boot();
+  const storage = fileStorage({ dataDir: OUTSIDE, fs: host.disk });
+  await sim.run(forceMembers({ ...options, storage, clock: host.machine.clock, logger: () => {} }, ids, true));
+}
+
+/** Two of three disks go back to before /late was acknowledged in epoch 3. All servers are down. */
+async function rolledBack() {
+  const sim = createSimulation({ seed: 1 });
+  const options = { ...TIMES, selfRepair: true, snapCount: 10, commitLogCount: 2 };
+  const [servers, [, ...images]] = [10, 20].map((host) => outsiders(sim, host, [1, 2, 3], options));
+  const [intact, ...others] = servers;
+  await runEpoch(servers, '/early', '/busy');
+  for (const [i, { host }] of others.entries()) copyDirectory(host.disk, OUTSIDE, images[i].host.disk);
+  await runEpoch(servers);
+  await runEpoch(servers, '/late');
+  await sim.advance(1000);
+  for (const server of servers) server.kill();
+  for (const [i, { host }] of others.entries()) copyDirectory(images[i].host.disk, OUTSIDE, host.disk);
+  return { sim, intact, others };
+}
+
+test.each([
+  ['is in an earlier epoch', 1, 0, 'ahead of the leader'],
+  ['has reused its zxids', 2, 9, 'different transactions'],
+  ['has purged the log of that time', 4, 30, 'its snapshot lacks the change 0x300000002 of /'],
+])('self-repair keeps committed writes from a rolled-back majority that %s', async (_how, epochs, count, evidence) => {
+  const { sim, intact, others } = await rolledBack();
+  for (let i = 0; i < epochs; i++) await runEpoch(others, ...paths(`busy/${i}`, count));
+  intact.start();
+  await sim.until(() => intact.fatal !== undefined || intact.node.serving);
+  expect(intact.fatal).toMatchObject({ code: 'DIVERGED', message: expect.stringContaining(evidence) });
+  expect(intact.fatal.message).toContain('`zab-ensemble members DATA_DIR --force`');
+
+  for (const server of [intact, ...others]) server.kill();
+  await force(intact, [1]);
+  await runEpoch([intact]);
+  expect(intact.names).toEqual(['busy', 'early', 'late']);
+});
+
+test('a survivor repairs itself if the forced members have continued without its writes', async () => {
+  const { intact, others } = await rolledBack();
+  for (const server of [intact, ...others]) await force(server, [1, 2, 3]);
+  await runEpoch(others, '/chosen');
+  await write([intact.start(), ...others]);
+  expect(intact.names).toEqual(['busy', 'chosen', 'early']);
 });
 
 /** Three servers with digests. In memory the tree of the one with this role goes wrong. */

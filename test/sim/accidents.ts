@@ -137,8 +137,7 @@ export const foreignDisk = accident(async (scene) => {
   copyDirectory(other.host.disk, OUTSIDE, host.disk);
   if (!hasIdentity)
     for (const name of ['identity', 'watermark']) host.disk.remove(`${OUTSIDE}/version-2/zab-ensemble.${name}`);
-  const selfRepair = hasIdentity && options.selfRepair;
-  const intruder = new Outsider(sim, host, { ...options, selfRepair, id: victim, servers: sim.specs }).start();
+  const intruder = new Outsider(sim, host, { ...options, id: victim, servers: sim.specs }).start();
   const release = sim.always('ForeignStaysOut', () => !intruder.node.serving);
   await ticks(sim, chance.between(5, 15));
   if (hasIdentity) {
@@ -216,17 +215,17 @@ export const divergedDisk = accident(
     await sim.settled();
 
     copyDirectory(copies[sim.servers.indexOf(victim)].host.disk, OUTSIDE, host.disk);
-    // The checks must see every vote that a new epoch rests on, so a repair must not need one.
-    const selfRepair = options.selfRepair && copies[0].node.epoch <= sim.node(sim.leader!).epoch;
-    const returned = new Outsider(sim, host, { ...options, selfRepair, id: victim, servers: sim.specs }).start();
+    const returned = new Outsider(sim, host, { ...options, id: victim, servers: sim.specs }).start();
     await sim.until(() => returned.node.serving || returned.fatal !== undefined);
     const own = sim
       .treeOf(sim.leader!)
       .getChildren('/')!
       .filter((name) => name !== 'zookeeper');
     if (returned.fatal !== undefined) {
-      if (selfRepair || !returned.errors[0]?.startsWith('DIVERGED')) throw returned.fatal;
-    } else if (`${returned.names}` !== `${own.sort()}`)
+      if (!returned.errors[0]?.startsWith('DIVERGED')) throw returned.fatal;
+    } else if (returned.node.metrics().repairs > 0)
+      throw new Violation('CommittedIsKept', `server ${victim} has repaired itself`);
+    else if (`${returned.names}` !== `${own.sort()}`)
       throw new Violation('DivergenceIsDetected', `server ${victim} serves ${returned.names}`);
     else if (host.disk.list(`${OUTSIDE}/version-2/quarantine`).length === 0)
       throw new Violation('HistoryIsQuarantined', 'it was deleted');
