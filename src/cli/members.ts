@@ -1,4 +1,7 @@
+import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileStorage, systemClock } from '../index.ts';
+import { INSTANCE_FILE } from '../storage/layout.ts';
 import { forceMembers } from '../zoo-cfg/forced-members.ts';
 import { ConfigurationError, type ConfiguredServer } from './configured-server.ts';
 import { dryRunLogger, dryRunStorage, hasLockFile } from './inspect.ts';
@@ -8,6 +11,9 @@ export async function members({ command, options, log }: ConfiguredServer): Prom
   const { file, members: ids = [], force } = command;
   const { dataDir = '', dataLogDir, fileMode } = options;
   try {
+    const isAlone = ids.length === 0 && statSync(file).isDirectory();
+    if (force && ids.length === 0 && !isAlone)
+      throw new Error('--force requires the ids of the surviving members, such as 1,4');
     const storage = force ? fileStorage({ dataDir, dataLogDir, fileMode }) : await dryRunStorage(options);
     const server = {
       ...options,
@@ -15,8 +21,9 @@ export async function members({ command, options, log }: ConfiguredServer): Prom
       clock: systemClock(),
       logger: force ? log : dryRunLogger(log),
       mightBeRunning: !force && hasLockFile(dataDir),
+      isInstance: existsSync(join(dataDir, INSTANCE_FILE)),
     };
-    process.stdout.write(`${await forceMembers(server, ids, force)}\n`);
+    process.stdout.write(`${await forceMembers(server, isAlone ? 'alone' : ids, force)}\n`);
   } catch (error) {
     throw new ConfigurationError(`${file}: ${(error as Error).message}`);
   }

@@ -4,7 +4,7 @@ import { parseOptions } from './parse-options.ts';
 /* The command line of the commands that take a ZooKeeper configuration file. */
 
 export const USAGE = `Usage: zab-ensemble [options] <zoo.cfg>
-       zab-ensemble members <zoo.cfg | dataDir> [<id>,<id>... [--force]]
+       zab-ensemble members <zoo.cfg | dataDir> [<id>,<id>...] [--force]
        zab-ensemble shell [<host:port>,...] [<command>]
        zab-ensemble export <host:port | dataDir> <path>
        zab-ensemble import <file> <host:port> [<path>]
@@ -19,6 +19,7 @@ Runs a ZooKeeper server from a ZooKeeper configuration file until SIGTERM or SIG
 
 "members" prints the membership stored by a stopped server. If a majority is lost
 permanently, pass the ids of the surviving members to restart the ensemble with only those.
+A dataDir needs no ids: its server becomes the only member.
 Without --force it is a dry run that reports what would change and what data can be lost.
 
 "shell" is a client like zkCli.sh. "export", "import" and "copy" move a subtree. "history", "show",
@@ -88,7 +89,6 @@ function parseMembers(
   force: boolean,
 ): Omit<ServerCommand, 'level' | 'isJson'> {
   if (more.length > 0) throw new Error('the member ids must be one list, such as 1,4');
-  if (list === undefined && force) throw new Error('--force requires the ids of the surviving members, such as 1,4');
   if (list !== undefined && !/^\d+(?:,\d+)*$/.test(list))
     throw new Error(`the member ids must be a list such as 1,4, not ${list}`);
   return { file, check: false, members: list?.split(',').map(Number) ?? [], force };

@@ -13,7 +13,7 @@ export function leaderlessReason(ownId: number, members: readonly ServerSpec[], 
   if (missing.length < voters.length / 2) return withGaps(text, round);
   const names = missing.map((voter) => `${voter.id} (last at ${formatAddress(addressOf(voter))})`).join(', ');
   const restart = `The fleet waits for ${names}, even after a clean shutdown: start them on their data directories`;
-  const command = '`npx zab-ensemble members DATA_DIR ID --force`';
+  const command = '`npx zab-ensemble members DATA_DIR --force`';
   const force = `If those are lost, stop all instances, run ${command} on the one with the latest transaction, and empty the others (${MANUAL})`;
   return withGaps(`${text}. ${restart}. ${force}`, round);
 }

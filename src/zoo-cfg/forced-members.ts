@@ -5,7 +5,7 @@ import type { Logger } from '../seams/logger.ts';
 import type { Recovered, RecoverySink, Storage } from '../seams/storage.ts';
 import { sha1 } from '../tree/sha1.ts';
 import { toHex } from '../util/bytes.ts';
-import { configText, EnsembleConfig } from '../zab/ensemble-config.ts';
+import { type ConfigServer, configText, EnsembleConfig } from '../zab/ensemble-config.ts';
 import { FORCED_EPOCHS, formatIdentity, type IdentityRecord, parseIdentity } from '../zab/identity.ts';
 
 /** The server whose membership is forced. It must not be running. */
@@ -15,6 +15,8 @@ export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers
   readonly logger: Logger;
   /** The storage takes no lock, and the directory has a lock file. */
   readonly mightBeRunning?: boolean;
+  /** Whether it belongs to a fleet, where an instance corrects its own address. */
+  readonly isInstance?: boolean;
 }
 
 const NOTHING: RecoverySink = { begin() {}, nodes() {}, end() {}, entry() {} };
@@ -22,9 +24,14 @@ const NOTHING: RecoverySink = { begin() {}, nodes() {}, end() {}, entry() {} };
 /**
  * Recovers from a permanent loss of quorum: makes `ids` the only members of a stopped server, without the agreement of
  * the others. They all become participants with one vote each. Resolves with a report for the operator. Without `force`
- * it is a dry run, and without `ids` it only lists the current members.
+ * it is a dry run, and without `ids` it only lists the current members. `alone` stands for the server's own id.
  */
-export async function forceMembers(server: StoppedServer, ids: readonly number[], force: boolean): Promise<string> {
+export async function forceMembers(
+  server: StoppedServer,
+  wanted: readonly number[] | 'alone',
+  force: boolean,
+): Promise<string> {
+  const ids = wanted === 'alone' ? [server.id] : wanted;
   const { id, storage, clock, logger } = server;
   const call = <T>(start: (done: (error: Error | null, value?: T) => void) => void): Promise<T | undefined> =>
     new Promise((resolve, reject) => start((error, value) => (error === null ? resolve(value) : reject(error))));
@@ -38,15 +45,23 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
     const found = (await call<Recovered>((done) => storage.recover(NOTHING, done)))!;
     const { lastZxid } = found;
     const state = `Server ${id} ${server.mightBeRunning ? 'is running or was killed' : 'is stopped'}. Its last transaction is ${formatZxid(lastZxid)}, and its members are:\n${linesOf(ensemble.text)}`;
-    if (ids.length === 0) return state;
+    const absent = absentMembers(server, ensemble);
+    const hasAddress = [...ensemble.servers, ...absent].some((member) => member.id === id);
+    // Listing the members of a directory works even if it cannot be the survivor.
+    if (ids.length === 0 || (wanted === 'alone' && !force && (lastZxid.isZero() || !hasAddress))) return state;
     const others = ids.filter((other) => other !== id);
     if (lastZxid.isZero() && others.length === 0)
       throw new Error(`server ${id} has no data: also list a server that has data`);
 
-    // A correcting command can list a server that the previous command left out.
-    const leftOut =
-      pendingForce(found) === undefined ? [] : server.servers.filter((member) => !ensemble.ids.has(member.id));
-    const members = [...ensemble.servers, ...leftOut].sort((a, b) => a.id - b.id);
+    if (!hasAddress)
+      throw new Error(
+        `server ${id} was removed from the members: pass a zoo.cfg with its dataDir and all server lines`,
+      );
+
+    // A correcting command knows that those which the previous command left out were members.
+    const isCorrection = pendingForce(found) !== undefined;
+    const added = absent.filter((member) => isCorrection || ids.includes(member.id));
+    const members = [...ensemble.servers, ...added].sort((a, b) => a.id - b.id);
     const known = members.map((member) => member.id);
     const nonMember = ids.find((other) => !known.includes(other));
     if (nonMember !== undefined)
@@ -69,6 +84,7 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
       state,
       `${force ? 'On its next start it has' : 'With --force it restarts with'} only these members:`,
       linesOf(text),
+      ...(server.isInstance ? ['Its address is corrected when it starts.'] : []),
       ...(lastZxid.isZero() ? [`It has no data, and must get it from ${serversOf(others)}.`] : []),
       ...(identity === undefined
         ? []
@@ -83,6 +99,17 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
   } finally {
     await new Promise<void>((resolve) => storage.close(resolve));
   }
+}
+
+/** The servers that can be listed although they are not members: they were removed, or have never been added. */
+function absentMembers(
+  { id, servers, standalone, isInstance }: StoppedServer,
+  ensemble: EnsembleConfig,
+): ConfigServer[] {
+  const { quorumPort, electionPort } = ensemble.servers[0];
+  // This spelling collides with no real entry. The address of a standalone server is made up.
+  const known = isInstance ? [{ id, host: 'localhost.', quorumPort, electionPort }] : standalone ? [] : servers;
+  return known.filter((member) => !ensemble.servers.some(({ id }) => id === member.id));
 }
 
 /** An earlier forced membership under which no leader has been elected yet. The next command replaces it. */

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { loopbackServers } from '../../examples/support/ports.ts';
+import { freePortRanges, loopbackServers } from '../../examples/support/ports.ts';
 import type { EnsembleNode, ServerSpec } from '../../src/index.ts';
 import { createEnsembleNode } from '../../src/index.ts';
 import { eventually } from '../ensemble/client.ts';
@@ -199,4 +199,51 @@ test('a rejected command changes nothing', { timeout: LIMIT }, async () => {
     expect(stderr).toContain(cases[i][1]);
   }
   await expect(readFile(join(dataDirOf(1), 'zab-ensemble.config'))).rejects.toThrow('ENOENT');
+});
+
+test('a removed static member survives with the address in its file', { timeout: LIMIT }, async () => {
+  const servers = await loopbackServers(3);
+  const lines = servers.map((s) => `server.${s.id}=${s.host}:${s.quorumPort}:${s.electionPort}\n`).join('');
+  await writeFile(fileOf(3), `dataDir=${dataDirOf(3)}\n${lines}`);
+  running = servers.map(({ id }) => createEnsembleNode({ id, servers, dataDir: dataDirOf(id), reconfigEnabled: true }));
+  await Promise.all(running.map((node) => node.start()));
+  await running[2].session.create('/before', 'kept');
+  await running[0].reconfigure({ remove: [3] });
+  const stored = () => readFile(join(dataDirOf(3), 'zab-ensemble.config'), 'utf8').catch(() => 'server.3');
+  await eventually('it has stored its removal', async () => !(await stored()).includes('server.3'));
+  await Promise.all(running.map((node) => node.stop()));
+  expect((await run('members', dataDirOf(3), '--force')).stderr).toContain('was removed from the members: pass a');
+  await force(3, '3');
+  await start(servers, [3]);
+  await expectOneEnsemble([3]);
+});
+
+test('a fleet starts again from an instance whose vote had moved', { timeout: LIMIT }, async () => {
+  const ports = await freePortRanges(4, 3);
+  const discover = ports.map((port) => `127.0.0.1:${port}`);
+  const instance = async (i: number, name = i): Promise<EnsembleNode> => {
+    const node = await createEnsembleNode({ dataDir: dataDirOf(name), discover, host: '127.0.0.1', port: ports[i] });
+    running.push(node);
+    return node;
+  };
+  const fleet = await Promise.all([0, 1, 2, 3].map((i) => instance(i)));
+  const at = fleet.findIndex(({ role }) => role === 'following');
+  await fleet[at].session.create('/before', 'kept');
+  await fleet[at].shutdown();
+  await Promise.all(running.splice(0).map((node) => node.stop()));
+
+  const plan = await run('members', dataDirOf(at));
+  const [now, then] = plan.stdout.split('With --force it restarts with only these members:');
+  expect(now).not.toContain(`server.${fleet[at].id}=`);
+  expect(then).toMatch(new RegExp(`^\n  server.${fleet[at].id}=.*\n  version=.*Nothing has changed`, 's'));
+  expect(await run('members', dataDirOf(at), '--force')).toMatchObject({ code: 0 });
+
+  const survivor = await instance(at);
+  await Promise.all([1, 2].map((i) => instance((at + i) % 4, 10 + i)));
+  await eventually('one failure is tolerated', () => survivor.metrics().failuresTolerated === 1);
+  await expectOneEnsemble(survivor.members.servers.map(({ id }) => id));
+  expect(survivor.members.servers.find(({ id }) => id === survivor.id)).toMatchObject({
+    host: '127.0.0.1',
+    quorumPort: ports[at] + 1,
+  });
 });

@@ -53,7 +53,7 @@ test('a voter that must leave says that its disk is needed, and the rest name it
   ]);
   await rig.kernel.sleep(20_000);
   const [outage] = linesWith(rig, 'has had no quorum');
-  for (const text of [`${first.id} (last at`, `${second.id} (last at`, 'zab-ensemble members DATA_DIR ID --force'])
+  for (const text of [`${first.id} (last at`, `${second.id} (last at`, 'zab-ensemble members DATA_DIR --force'])
     expect(outage).toContain(text);
 });
 
