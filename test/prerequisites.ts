@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 
 /*
@@ -42,6 +43,8 @@ const PREREQUISITES = {
   '127.0.0.2': () => hasSecondLoopback,
   'permission to create PID namespaces': () =>
     spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'true']).status === 0,
+  'permission to mount a tmpfs': () =>
+    spawnSync('unshare', ['--map-root-user', '--mount', 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]).status === 0,
   'Node.js with OpenSSL 3.0': () => process.versions.openssl.startsWith('3.0.'),
 };
 

@@ -104,7 +104,11 @@ export interface PortableNodeOptions {
    * @default 100000
    */
   readonly snapCount?: number;
-  /** The size of the transactions between snapshots, in KiB. With 0, only `snapCount` applies. @default 262144 */
+  /**
+   * The size of the transactions between snapshots, in KiB. A small volume lowers it. With 0, only `snapCount` applies.
+   *
+   * @default 262144
+   */
   readonly snapSizeLimitInKb?: number;
   /** How many snapshots to retain, along with the logs that they need. Infinity keeps all. @default 3 */
   readonly snapRetainCount?: number;
@@ -152,7 +156,7 @@ export interface PortableNodeOptions {
    */
   readonly earlyCommit?: boolean;
   /**
-   * If this server's files are corrupt or its history has diverged, quarantine them and resynchronise
+   * If this server's files are corrupt or its tree digest differs, quarantine them and resynchronise
    * from a healthy quorum, instead of stopping with a `DataError`.
    *
    * @default false; true in a fleet

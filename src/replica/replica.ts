@@ -336,11 +336,12 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
    * before any role starts.
    */
   start(done: (error: Error | null) => void): void {
-    const { storage, clock, logger, id, electionPortBindRetry } = this.#options;
+    const { storage, clock, logger, id, electionPortBindRetry, snapRetainCount } = this.#options;
+    const mayPurge = Number.isFinite(snapRetainCount);
     const failed = (error: Error) => this.stop(() => done(error));
     const flushed = (ms: number): void => this.#replicaMetrics.flushed(ms);
     this.#releaseWait.begin();
-    this.#releaseWait.openStorage(storage, { serverId: id, clock, logger, flushed }, (error, config) => {
+    this.#releaseWait.openStorage(storage, { serverId: id, clock, logger, flushed, mayPurge }, (error, config) => {
       if (error !== null) return failed(error);
       if (this.#life.hasEnded) return;
       if (config !== undefined && this.#ensemble.restore(config)) {

@@ -70,6 +70,14 @@ export interface FileSystem {
    * snapshot that a server has started from.
    */
   mtime?(path: string, done: (error: Error | null, time?: number) => void): void;
+  /**
+   * The size of the volume that holds a directory, and how much of it this process can still use, in bytes. Without
+   * this method, the storage does not adapt to a small or full volume.
+   */
+  space?(
+    path: string,
+    done: (error: Error | null, space?: { readonly free: number; readonly total: number }) => void,
+  ): void;
   /** Renames a file atomically, also into another directory. Replaces `to` if it exists. */
   rename(from: string, to: string, done: FileDone): void;
   /** Deletes a file. */

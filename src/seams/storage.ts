@@ -73,6 +73,8 @@ export interface StorageOptions {
   readonly logger: Logger;
   /** Receives the duration of each durable log write, in ms. */
   readonly flushed?: (ms: number) => void;
+  /** Whether the store can {@link Storage.purge} by itself when space is short, down to one snapshot. */
+  readonly mayPurge?: boolean;
 }
 
 /**
@@ -225,7 +227,7 @@ export interface Storage {
    * as soon as {@link saveSnapshot} has returned, and once {@link installSnapshot} has completed.
    */
   readonly logBytesSinceSnapshot: number;
-  /** Caps the option `snapSizeLimitInKb`, for a store that has less capacity for its log than a disk. */
+  /** Caps the option `snapSizeLimitInKb`, for a store with little capacity for its log. It can change at any time. */
   readonly maxSnapSizeLimitInKb?: number;
   /**
    * Releases everything: after `done`, no file handle is open and nothing more is written. Each call in flight either

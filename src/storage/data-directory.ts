@@ -27,9 +27,10 @@ import { type LogOptions, LogWriter } from './log-writer.ts';
 import type { Store, WantedRange } from './openable-storage.ts';
 import { type ConfiguredDirs, claimLog, openDirs, placeFiles, storeDirsOf } from './placement.ts';
 import { beginQuarantine, endQuarantine, pendingQuarantines, quarantineDirOf } from './quarantine.ts';
-import { planTruncation, purgeHistory, readHistory, repairHistory, truncateHistory } from './recovery.ts';
+import { planTruncation, readHistory, repairHistory, truncateHistory } from './recovery.ts';
 import { findWhenEmpty, initializePath, reset, waitPath } from './reset.ts';
 import { discard, install, writeSnapshot } from './snapshots.ts';
+import { SpaceKeeper } from './space-keeper.ts';
 import { run, type Steps } from './steps.ts';
 import { StorageQueue } from './storage-queue.ts';
 import { type ConfigMark, checkEpochs, endingAt } from './watermark.ts';
@@ -56,6 +57,7 @@ export class DataDirectory implements Store {
   readonly #watermark: WatermarkWriter;
   readonly #bookmarks = new Bookmarks();
   readonly calls: StorageQueue;
+  readonly space: SpaceKeeper;
   #unlocks: Steps<void>[] = [];
   /** Aborts the wait for a lock. */
   #abortLock: () => void = () => {};
@@ -80,7 +82,10 @@ export class DataDirectory implements Store {
     this.#dirs = storeDirsOf(settings);
     this.#watermark = new WatermarkWriter(this.#disk, options.clock, (error) => this.#fatal(error));
     this.#log = new LogWriter(this.#disk, () => this.#dirs, options.clock, settings, {
-      progress: () => this.calls.pump(),
+      progress: () => {
+        this.space.logged();
+        this.calls.pump();
+      },
       reached: (ends) => this.#watermark.reached(ends),
       // A log on a device of its own must not wait for the other one.
       writeAndReach: (file, batch, ends, done) =>
@@ -89,6 +94,10 @@ export class DataDirectory implements Store {
       flushed: options.flushed,
     });
     this.calls = new StorageQueue(options.clock, this.#log, (error) => this.#isFatal(error));
+    const parts = { disk: this.#disk, log: this.#log, calls: this.calls };
+    const committed = (): Long => this.#watermark.marks.committed;
+    this.space = new SpaceKeeper({ ...parts, dirs: () => this.#dirs, committed }, options);
+    this.calls.holdsAppends = () => this.space.holdsLog;
   }
 
   close(reason: Error, done: () => void): void {
@@ -235,6 +244,7 @@ export class DataDirectory implements Store {
     checkEpochs(dirs.snapshots, marks, epochs);
 
     yield* repairHistory(disk, dirs, found, logger);
+    yield* this.space.makeRoom();
     // Once the epoch files have checksums, a stale watermark would be trusted again, so it is replaced first.
     if (outdated.length > 0) yield* this.#watermark.store({});
     for (const name of outdated) yield* writeEpoch(disk, dirs.snapshots, name, epochs[name]);
@@ -333,6 +343,7 @@ export class DataDirectory implements Store {
 
   *installSnapshot(source: SnapshotSource): Steps<void> {
     yield* this.#leaveLog();
+    yield* this.space.makeRoom();
     const temporary = yield* this.#write(source);
     // Watermarks up to the snapshot's zxid are valid for both the old history and the new one.
     const { ends } = this.#watermark.marks;
@@ -350,6 +361,10 @@ export class DataDirectory implements Store {
    */
   *saveSnapshot(source: SnapshotSource, logged: Steps<void>): Steps<void> {
     const temporary = yield* this.#write(source, logged);
+    yield* this.space.alone(this.#publish(temporary, source));
+  }
+
+  *#publish(temporary: string, source: SnapshotSource): Steps<void> {
     try {
       yield* this.#disk.rename(temporary, snapshotPath(this.#dirs, source.zxid));
       yield* this.#disk.syncDir(this.#dirs.snapshots);
@@ -366,7 +381,9 @@ export class DataDirectory implements Store {
   *#write(source: SnapshotSource, logged?: Steps<void>): Steps<string> {
     const path = temporaryPath(this.#dirs, source.zxid);
     try {
-      yield* writeSnapshot(this.#disk, path, source);
+      const { space } = this;
+      const makeRoom = space.isEnabled ? () => space.makeRoom(true) : undefined;
+      yield* space.freeing(writeSnapshot(this.#disk, path, source, makeRoom));
       if (logged !== undefined) yield* logged;
     } catch (error) {
       if (this.calls.ended === null) yield* discard(this.#disk, path);
@@ -383,7 +400,7 @@ export class DataDirectory implements Store {
   }
 
   purge(keep: number): Steps<void> {
-    return purgeHistory(this.#disk, this.#dirs, keep, () => this.#log.path);
+    return this.space.purge(keep);
   }
 
   *usage(): Steps<DiskUsage> {

@@ -87,6 +87,18 @@ export class Disk {
     return yield* step<number | undefined>((done) => this.#fs.mtime?.(path, (_error, time) => done(null, time)));
   }
 
+  get knowsSpace(): boolean {
+    return this.#fs.space !== undefined;
+  }
+
+  /** See FileSystem.space. Undefined if that cannot be determined; some file systems report a size of 0. */
+  *space(path: string): Steps<{ readonly free: number; readonly total: number } | undefined> {
+    if (!this.knowsSpace) return undefined;
+    return yield* step((done) =>
+      this.#fs.space?.(path, (_error, space) => done(null, space?.total ? space : undefined)),
+    );
+  }
+
   *rename(from: string, to: string): Steps<void> {
     yield* withDiskError(
       'rename',

@@ -63,6 +63,10 @@ export function fileStorage(options: FileStorageOptions): Storage {
 }
 
 class FileStorage extends OpenableStorage<DataDirectory> {
+  get maxSnapSizeLimitInKb(): number | undefined {
+    return this.store?.space.logLimitInKb;
+  }
+
   usage(done: (error: Error | null, usage?: DiskUsage) => void): void {
     const store = this.opened(done);
     store?.calls.job({ name: 'usage', steps: () => store.usage(), done });

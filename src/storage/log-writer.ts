@@ -97,6 +97,8 @@ export class LogWriter implements Log {
   #onStopped: (() => void) | null = null;
   /** Bytes appended since the last snapshot started. */
   bytesSinceSnapshot = 0;
+  /** Bytes that have become durable since the store was opened. */
+  bytesWritten = 0;
 
   constructor(disk: Disk, dirs: () => StoreDirs, clock: Clock, options: LogOptions, host: LogWriterHost) {
     this.#disk = disk;
@@ -340,6 +342,7 @@ export class LogWriter implements Log {
     if (error === null) {
       if (this.#flight.pos > 0) this.#host.flushed?.(this.#clock.now() - this.#writeAt);
       this.#position += this.#flight.pos;
+      this.bytesWritten += this.#flight.pos;
       this.#unbatched.committed(counterOf(this.#last) - counterOf(this.#durable));
       this.#durable = this.#flightLast;
       if (this.#flightEnds.length > 0) this.#host.reached(this.#flightEnds);

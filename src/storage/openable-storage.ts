@@ -226,6 +226,11 @@ export class OpenableStorage<S extends Store> implements Storage {
     });
   }
 
+  /** Null while it is closed. */
+  protected get store(): S | null {
+    return this.#store;
+  }
+
   /** The open store. Without one, calls `done` with an error and returns null. */
   protected opened(done: Done): S | null {
     if (this.#store === null) this.#refuse(done, 'the store is not open');

@@ -111,6 +111,12 @@ export function* moveHistory(disk: Disk, dirs: StoreDirs, quarantine: Quarantine
   }
 }
 
+/** Deletes the histories that snapshots have replaced. Those of a self-repair might hold the only copy of a write. */
+export function* evictReplaced(disk: Disk, dirs: StoreDirs): Steps<void> {
+  for (const directory of both(dirs))
+    for (const old of yield* list(disk, directory, 'replaced')) yield* evict(disk, quarantineDirOf(directory, old));
+}
+
 /** Deletes a quarantine. Files that an operator has added remain, and so does their directory. */
 function* evict(disk: Disk, place: string): Steps<void> {
   for (const directory of [`${place}/version-2`, place]) {

@@ -248,9 +248,9 @@ export function* truncateHistory(disk: Disk, dirs: StoreDirs, plan: Truncation):
  * Keeps the newest `keep` intact snapshots and deletes all older ones. Deletes the log files that
  * only those needed: all before the last file that begins at or before the oldest kept snapshot
  * (docs/internals/protocol/files.md#snapshots). Snapshots are deleted first, durably, so that no snapshot
- * ever lacks its logs. `current` is never deleted.
+ * ever lacks its logs. `current` is never deleted. Returns how many intact snapshots remain.
  */
-export function* purgeHistory(disk: Disk, dirs: StoreDirs, keep: number, current: () => string | null): Steps<void> {
+export function* purgeHistory(disk: Disk, dirs: StoreDirs, keep: number, current: () => string | null): Steps<number> {
   // Make the names of new snapshots durable before older ones are deleted in their favour.
   yield* disk.syncDir(dirs.snapshots);
   const snapshots = yield* listSnapshots(disk, dirs.snapshots);
@@ -264,7 +264,7 @@ export function* purgeHistory(disk: Disk, dirs: StoreDirs, keep: number, current
       oldest = file;
     }
   }
-  if (oldest === undefined) return;
+  if (oldest === undefined) return 0;
   for (const file of unneeded.reverse()) yield* disk.unlink(file.path);
   if (unneeded.length > 0) yield* disk.syncDir(dirs.snapshots);
   const logs = yield* listLogs(disk, dirs.logs);
@@ -275,4 +275,5 @@ export function* purgeHistory(disk: Disk, dirs: StoreDirs, keep: number, current
     removed++;
   }
   if (removed > 0) yield* disk.syncDir(dirs.logs);
+  return intact;
 }

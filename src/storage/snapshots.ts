@@ -26,19 +26,34 @@ import {
 } from './quarantine.ts';
 import { SnappyDecoder } from './snappy.ts';
 import { type Steps, step } from './steps.ts';
+import { lacksSpace } from './storage-error.ts';
 
 /** Compressed bytes per turn of the event loop. They expand to several times as much. */
 const COMPRESSED_BYTES = 0x4000;
 
-/** Writes and syncs a snapshot file, but not its directory entry. The event loop is free between pieces. */
-export function* writeSnapshot(disk: Disk, path: string, source: SnapshotSource): Steps<void> {
+/**
+ * Writes and syncs a snapshot file, but not its directory entry. The event loop is free between pieces. A piece that
+ * does not fit is written again after `makeRoom`.
+ */
+export function* writeSnapshot(
+  disk: Disk,
+  path: string,
+  source: SnapshotSource,
+  makeRoom?: () => Steps<void>,
+): Steps<void> {
   if ((yield* disk.size(path)) >= 0) yield* disk.unlink(path);
   const file = yield* disk.open(path, 'create');
   try {
     const writer = new SnapshotFileWriter(source);
     let at = 0;
     for (let piece = writer.next(); piece !== null; piece = writer.next()) {
-      yield* file.write(piece, piece.length, at);
+      try {
+        yield* file.write(piece, piece.length, at);
+      } catch (error) {
+        if (makeRoom === undefined || !lacksSpace(error)) throw error;
+        yield* makeRoom();
+        yield* file.write(piece, piece.length, at);
+      }
       at += piece.length;
     }
     yield* file.sync();

@@ -15,3 +15,5 @@ export function storageError(error: Error): Error {
     cause: error,
   });
 }
+
+export const lacksSpace = (error: unknown): boolean => (error as { readonly code?: unknown } | null)?.code === 'ENOSPC';

@@ -74,6 +74,8 @@ export class StorageQueue {
   readonly log: Log;
   /** Whether the history has been recovered. Until then only early calls run. */
   isRecovered = false;
+  /** Whether appends must wait. {@link pump} must be called when that ends. */
+  holdsAppends = (): boolean => false;
   readonly #clock: Clock;
   readonly #failsStore: (error: Error) => boolean;
   readonly #queue: (AppendCall | QueuedCall<unknown>)[] = [];
@@ -156,7 +158,7 @@ export class StorageQueue {
   #mayStart(call: AppendCall | QueuedCall<unknown>): boolean {
     const isAppend = 'entries' in call;
     if (this.#concurrent !== null && (isAppend || !call.overlaps)) return false;
-    return isAppend ? !this.log.full : call.isConcurrent || this.log.idle;
+    return isAppend ? !this.log.full && !this.holdsAppends() : call.isConcurrent || this.log.idle;
   }
 
   /**

@@ -22,6 +22,7 @@ export interface FileCalls {
   close(fd: number, done: ErrorCallback): void;
   readdir(path: string, done: ResultCallback<string[]>): void;
   stat(path: string, done: ResultCallback<Readonly<Record<'size' | 'mtimeMs' | 'mode' | 'uid' | 'gid', number>>>): void;
+  statfs(path: string, done: ResultCallback<Readonly<Record<'bsize' | 'blocks' | 'bavail', number>>>): void;
   chmod(path: string, mode: number, done: ErrorCallback): void;
   chown(path: string, uid: number, gid: number, done: ErrorCallback): void;
   rename(from: string, to: string, done: ErrorCallback): void;

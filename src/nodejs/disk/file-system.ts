@@ -84,6 +84,16 @@ function fileSystemOn(lanes: () => Lanes, access: FileAccess): FileSystem {
     },
     mtime: (path, done) =>
       lanes().urgent.stat(path, (error, stats) => (error ? done(error) : done(null, stats.mtimeMs))),
+    space(path, done) {
+      try {
+        lanes().urgent.statfs(path, (error, stats) =>
+          error ? done(error) : done(null, { free: stats.bavail * stats.bsize, total: stats.blocks * stats.bsize }),
+        );
+      } catch (error) {
+        // Another runtime might lack the function, or deny it.
+        process.nextTick(done, error as Error);
+      }
+    },
     rename: (from, to, done) => settle(modes.replacing(from, to), () => renameFile(lanes().urgent, from, to, done)),
     unlink: (path, done) => deleteFile(lanes().bulk, path, done),
     mkdir: (path, done) => mkdir(modes, fsyncDir, path, unsynced, done),

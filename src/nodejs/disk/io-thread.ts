@@ -59,6 +59,7 @@ export function startIoThread(name: string): FileCalls {
     close: plain('close'),
     readdir: plain('readdir'),
     stat: plain('stat'),
+    statfs: plain('statfs'),
     chmod: plain('chmod'),
     chown: plain('chown'),
     rename: plain('rename'),

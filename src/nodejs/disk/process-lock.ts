@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { ZabError } from '../../model/errors.ts';
 import type { FileDone, LockNotes } from '../../seams/file-system.ts';
 import { lacksDescriptor } from '../../storage/descriptor-wait.ts';
+import { lacksSpace } from '../../storage/storage-error.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../util/host-timers.ts';
 import { deleteFile } from './busy-files.ts';
 import type { FileCalls } from './file-calls.ts';
@@ -104,7 +105,10 @@ class ProcessLock {
     this.#own = own;
     try {
       this.#socket = await openLivenessSocket(own.liveness!.socket);
-      await fs.writeFile(own.file, this.#heartbeatText(), { flag: 'wx', mode });
+      await fs.writeFile(own.file, this.#heartbeatText(), { flag: 'wx', mode }).catch((error: Error) => {
+        // An empty file locks too, and only the holder may make room.
+        if (!lacksSpace(error) || !existsSync(own.file)) throw error;
+      });
       this.#scheduleBeat();
       const other = await this.#findHolder(own);
       if (other !== null)
@@ -157,12 +161,12 @@ class ProcessLock {
     if (this.#own === own) this.#scheduleBeat();
   }
 
-  /** Without a free file descriptor only the file's timestamp is updated, which needs none. */
+  /** Without a free file descriptor or free space only the file's timestamp is updated, which needs neither. */
   #touch(file: string): Promise<void> {
     return new Promise((resolve, reject) => {
       const settle = (error: Error | null): void => (error ? reject(error) : resolve());
       this.#calls.writeFile(file, this.#heartbeatText(), { flag: 'r+' }, (error) => {
-        if (lacksDescriptor(error)) this.#calls.utimes(file, new Date(), new Date(), settle);
+        if (lacksDescriptor(error) || lacksSpace(error)) this.#calls.utimes(file, new Date(), new Date(), settle);
         else settle(error);
       });
     });
