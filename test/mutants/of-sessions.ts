@@ -112,9 +112,9 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'reads after a write are forgotten',
     why: 'every call is answered',
     file: 'src/node/sessions/call-queue.ts',
-    find: `    settleWithResult(call, body, result);
+    find: `    settleWithResult(call, body, result, this.#explain);
     this.#runReady();`,
-    replace: '    settleWithResult(call, body, result);',
+    replace: '    settleWithResult(call, body, result, this.#explain);',
     seeds: 10,
   },
   {
