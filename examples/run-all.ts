@@ -10,8 +10,6 @@ const EXAMPLES = [
   'leader-election.ts',
   'lock.ts',
   'service-discovery.ts',
-  'queue.ts',
-  'rate-limiter/main.ts',
   'read-model/main.ts',
   'fleet/replace-all.ts',
   'custom-transport/main.ts',
@@ -33,12 +31,14 @@ function run(name: string, command: readonly string[]): boolean {
 
 const results = [
   ...EXAMPLES.map((name) => run(`examples/${name}`, [...process.execArgv, `examples/${name}`])),
-  run('examples/unit-test.test.ts', [
+  run('the examples that are tests', [
     'node_modules/vitest/vitest.mjs',
     'run',
     '--config',
     'test/vitest.config.ts',
     'examples/unit-test',
+    'examples/express',
+    'examples/orders',
   ]),
 ];
 const failed = results.filter((good) => !good).length;

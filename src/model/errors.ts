@@ -55,6 +55,7 @@ export type TlsFault =
  *
  * - `NODE_STOPPED`: `stop()` was called, or the replica failed.
  * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.
+ * - `ENDED_HOLD`: the hold to which a write was tied has ended. Nothing was written.
  * - `ABORTED`: the caller's AbortSignal aborted.
  * - `EXPIRED_HISTORY`: a change stream cannot continue without a gap.
  * - `EXPLICIT_REFUSAL`: a procedure refused the call. The error's `reason` is the application's own code.
@@ -73,7 +74,8 @@ export type ErrorCode =
   | 'OVERLOADED'
   | 'ABORTED'
   | 'EXPIRED_HISTORY'
-  // The pattern below covers it, so it does not widen the type that released programs switch over.
+  // The pattern below covers these two, so they do not widen the type that released programs switch over.
+  | 'ENDED_HOLD'
   | 'EXPLICIT_REFUSAL'
   | 'BAD_OPTIONS'
   | 'PORT_UNAVAILABLE'

@@ -5,12 +5,20 @@ import type { Stat } from '../model/records.ts';
 import { compareZxid } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import { MultiError } from '../session/results.ts';
+import { checkFence, type Fence, guardError, guardsOf } from './fence.ts';
 import { confirming } from './lease.ts';
 import { type Marker, type MarkerLocation, Markers } from './markers.ts';
 import { isTransient, retried, sentOnce } from './retry.ts';
 
 /** Identifies the parent of the markers at the time of a read. */
 export type Incarnation = Pick<Stat, 'czxid' | 'pzxid'>;
+
+/** What applies to all transactions of one {@link ExactlyOnce}. */
+export interface Conditions {
+  readonly fences?: readonly Fence[];
+  /** Called each time a transaction is handed to the session. */
+  sending?(): void;
+}
 
 const LAST_VERSION = 2 ** 31 - 1;
 
@@ -23,6 +31,7 @@ export class ExactlyOnce {
   readonly #session: Session;
   readonly #marks: Markers;
   readonly #location: MarkerLocation;
+  #conditions: Conditions = {};
 
   private constructor(session: Session, location: MarkerLocation) {
     this.#session = session;
@@ -33,6 +42,11 @@ export class ExactlyOnce {
   /** A session's markers are ephemeral children of `parent`, which is created with `data` if it is missing. */
   static of(session: Session, parent: string, clock: Clock, data: DataInput = ''): ExactlyOnce {
     return new ExactlyOnce(session, { parent, data, clock });
+  }
+
+  under(conditions: Conditions): this {
+    this.#conditions = conditions;
+    return this;
   }
 
   /**
@@ -82,19 +96,25 @@ export class ExactlyOnce {
     operations: readonly MultiOperation[],
     signal?: AbortSignal,
   ): Promise<readonly MultiResult[] | null> {
+    const { fences = [], sending } = this.#conditions;
+    const guards = guardsOf(fences);
     for (let isLost = false; ; ) {
       try {
         const count: MultiOperation = { type: 'setData', path: mark.path, data: null, version: mark.version };
-        const write = () => confirming(this.#session, this.#session.multi([count, ...operations], { signal }));
-        const [, ...results] = await sentOnce(this.#session, signal, write);
-        return results;
+        const write = (): Promise<MultiResult[]> => {
+          // Only the marker can tell whether a lost attempt was applied while the hold lasted.
+          if (!isLost) for (const fence of fences) checkFence(fence, this.#session);
+          if (!signal?.aborted) sending?.();
+          return confirming(this.#session, this.#session.multi([count, ...guards, ...operations], { signal }));
+        };
+        return (await sentOnce(this.#session, signal, write)).slice(1 + guards.length);
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
         isLost ||= error.outcome === 'unknown';
         if (isTransient(error)) continue;
         if (!(error instanceof MultiError)) throw isLost ? lost(error) : error;
         const [ofMark, ...results] = error.results;
-        if (ofMark === null) throw refused(results);
+        if (ofMark === null) throw guardError(results.slice(0, guards.length)) ?? refused(results.slice(guards.length));
         if (ofMark.code === 'BAD_VERSION' && isLost) return null;
         throw isLost ? lost(ofMark) : ofMark;
       }

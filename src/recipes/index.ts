@@ -6,6 +6,7 @@
 
 export type { KeptSession, KeptSessionEvents, WaitOptions } from '../api/kept-session.ts';
 export * from './barriers/index.ts';
+export type { WriteOptions } from './fence.ts';
 export * from './groups/index.ts';
 export { type KeepOptions, keepSession } from './kept-session.ts';
 export * from './locks/index.ts';

@@ -1,5 +1,6 @@
 import { ShutdownError } from '../session/drain.ts';
 import { internalsOf } from '../session/internals.ts';
+import { warnIfRepeated } from './repeatable.ts';
 
 /** Aborted when the node behind a session or kept session starts to shut down. */
 export const shutdownSignal = (source: object): AbortSignal | undefined => internalsOf(source).drain?.signal;
@@ -11,6 +12,7 @@ export const delayShutdown = (source: object): (() => void) => internalsOf(sourc
 
 /** Like {@link delayShutdown}, for a write. Throws NODE_STOPPED if the shutdown is past its jobs. */
 export function acceptWrite(source: object): () => void {
+  warnIfRepeated(source);
   const { drain } = internalsOf(source);
   const finished = drain === undefined ? () => {} : drain.enterWrite();
   if (finished === undefined) throw new ShutdownError();

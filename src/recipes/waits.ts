@@ -40,11 +40,19 @@ export function checkedWait<O extends WaitOptions>(options: O | undefined, path?
   return checked;
 }
 
-function timeoutError({ source, path, cause: causeOf }: WaitSubject, timeout: number): ZabError {
+export function timeoutError({ source, path, cause: causeOf }: WaitSubject, timeout: number): ZabError {
   const cause = (source && internalsOf(source).unavailableReason?.()) ?? causeOf?.();
   const why = cause === undefined ? '' : `: ${cause instanceof Error ? cause.message : String(cause)}`;
   const message = `OPERATION_TIMEOUT${path === undefined ? '' : ` ${path}`}: timed out after ${timeout} ms${why}`;
   return new ZabError('OPERATION_TIMEOUT', message, 'not-done', path, cause instanceof Error ? { cause } : undefined);
+}
+
+/** Replaces ABORTED with a typed `reason` of the abort, and keeps the outcome. */
+export function explainAbort(error: unknown, reason: unknown): unknown {
+  if (!(error instanceof ZabError) || error.code !== 'ABORTED' || !(reason instanceof ZabError)) return error;
+  if (error.outcome === 'not-done') return reason;
+  const message = `${reason.message}; a request in flight may still be applied`;
+  return new ZabError(reason.code, message, 'unknown', reason.path ?? error.path, { cause: error });
 }
 
 /** Combines the signal and the timeout of one wait into one signal. Call `end` when the wait is over. */
@@ -81,19 +89,7 @@ export class Wait implements Abortable {
 
   /** The error to report: the abort reason or the timeout if that caused `error`, otherwise `error`. */
   explain(error: unknown): unknown {
-    const { reason, aborted } = this.signal;
-    if (!aborted || !(error instanceof ZabError) || error.code !== 'ABORTED' || !(reason instanceof ZabError))
-      return error;
-    if (error.outcome === 'not-done') return reason;
-    return new ZabError(
-      reason.code,
-      `${reason.message}; a request in flight may still be applied`,
-      'unknown',
-      reason.path ?? error.path,
-      {
-        cause: error,
-      },
-    );
+    return this.signal.aborted ? explainAbort(error, this.signal.reason) : error;
   }
 
   end(): void {

@@ -1,10 +1,10 @@
+import { systemClock } from '../seams/system-clock.ts';
 import { internalsOf } from '../session/internals.ts';
 import { type ListenerErrors, logListenerErrors, silent } from '../session/listeners.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { messageOf } from './attempts.ts';
-import { clockOf } from './waits.ts';
 
 const throttles = new WeakMap<object, LogThrottle>();
 
@@ -13,7 +13,13 @@ const throttles = new WeakMap<object, LogThrottle>();
  * process warning. Each `kind` is reported at most once a minute.
  */
 export function warn(source: object, kind: string, text: string): void {
-  if (!getOrAdd(throttles, source, () => new LogThrottle()).admits(kind, clockOf(source).now())) return;
+  if (
+    !getOrAdd(throttles, source, () => new LogThrottle()).admits(
+      kind,
+      (internalsOf(source).clock ?? systemClock()).now(),
+    )
+  )
+    return;
   const { logger } = internalsOf(source);
   if (logger === undefined) emitHostWarning(text);
   else logger('warn', text);

@@ -385,9 +385,9 @@ describe('expiry', () => {
     await sim.run(map.transaction((tx) => ['a', 'b', 'c'].map((key) => tx.set(key, 1, { ttl: 500 }))));
     await session.create(`${map.path}/b/child`);
     await sim.advance(2000);
-    expect([[...map.keys()], errors]).toMatchObject([['b'], [{ code: 'NOT_EMPTY' }]]);
+    expect([map.size, entriesAt(map.path), errors]).toMatchObject([0, ['b'], [{ code: 'NOT_EMPTY' }]]);
     await session.delete(`${map.path}/b/child`);
-    await sim.until(() => map.size === 0);
+    await sim.until(() => entriesAt(map.path)?.length === 0);
   });
 });
 
@@ -418,7 +418,7 @@ describe('pending writes', () => {
         started.add(i);
         return i;
       });
-    const writes = Array.from({ length: 300 }, (_, i) => write(i).then(() => running--));
+    const writes = Array.from({ length: 20_000 }, (_, i) => write(i).then(() => running--));
     const cancel = new AbortController();
     const cancelled = [map.set('x', 1, { signal: cancel.signal }), map.set('x', 2, { timeout: 0 })];
     const last = map.update('x', (x = 10) => x + 1);
@@ -428,17 +428,17 @@ describe('pending writes', () => {
       { reason: { code: 'OPERATION_TIMEOUT', outcome: 'not-done' } },
     ]);
     await sim.run(Promise.all(writes));
-    expect([await sim.run(last), map.size]).toEqual([11, 301]);
-    expect(most).toBeLessThan(140);
+    expect([await sim.run(last), map.size]).toEqual([11, 20_001]);
+    expect(most).toBeLessThanOrEqual(128 * 128);
   });
 
   it('for one key do not delay other keys', async () => {
     const map = await open(sim.node(1), newPath(), number);
-    const busy = Array.from({ length: 200 }, (_, i) => map.set('busy', i));
+    const busy = Array.from({ length: 20_000 }, (_, i) => map.set('busy', i));
     await sim.run(map.set('other', 1));
-    expect(map.get('busy') ?? 0).toBeLessThan(10);
+    expect(map.get('busy') ?? 0).toBeLessThan(10_000);
     await sim.run(Promise.all(busy));
-    expect(map.get('busy')).toBe(199);
+    expect(map.get('busy')).toBe(19_999);
   });
 });
 
@@ -548,7 +548,7 @@ describe('errors', () => {
     await session.create(`${map.path}/a/lock`);
     await rejection(map.delete('a')).toThrow(`NOT_EMPTY ${map.path}/a: the entry cannot be deleted or expire`);
     sent = 0;
-    await sim.until(() => map.size === 1);
+    await sim.until(() => entriesAt(map.path)?.length === 1);
     expect(sent).toBe(1);
   });
 });

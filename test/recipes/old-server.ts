@@ -26,7 +26,10 @@ export function atOldServers(kept: KeptSession, wrap = atOldServer): KeptSession
   });
 }
 
-/** A session as at a server of ZooKeeper 3.8, whose events have no zxid. */
+/**
+ * A network session as at a server of ZooKeeper 3.8, whose events have no zxid. An in-process session cannot stand for
+ * one, because its `lastZxid` also advances with its events.
+ */
 export function withoutEventZxids(session: Session): Session {
   const watch = (path: string, listener: Watcher | WatchOptions, options?: WatchOptions) =>
     typeof listener === 'function'

@@ -10,6 +10,7 @@ import * as procedures from './rules/procedures.ts';
 import * as queues from './rules/queues.ts';
 import * as sessions from './rules/sessions.ts';
 import * as shares from './rules/shares.ts';
+import * as transactions from './rules/transactions.ts';
 import * as values from './rules/values.ts';
 
 /*
@@ -30,6 +31,7 @@ const rooms = {
   queues,
   sessions,
   shares,
+  transactions,
   values,
 };
 

@@ -3,13 +3,16 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import { checkedTarget } from '../../session/arguments.ts';
+import { fencedMulti, fenceOf, type WriteOptions } from '../fence.ts';
+import { split } from '../own-znode.ts';
+import { withParent } from '../parents.ts';
 import { hasCode, retried } from '../retry.ts';
 import { checkedWait } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
 /** Options of {@link Barrier.set}. */
-export interface SetBarrierOptions extends WaitOptions {
+export interface SetBarrierOptions extends WriteOptions {
   /**
    * Whether the barrier is removed when the session that set it ends, so that a crashed process does not block the
    * others.
@@ -35,9 +38,14 @@ export class Barrier {
   /** Sets the barrier. Has no effect if it is already set. */
   async set(options: SetBarrierOptions = {}): Promise<void> {
     const mode = checkedWait(options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
+    const fence = fenceOf(options.fence, this.#path);
     return this.#calls.write(options, async (session, signal) => {
       try {
-        await retried(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
+        const create = (): Promise<void> =>
+          fencedMulti(session, fence, [{ type: 'create', path: this.#path, mode }], signal);
+        if (fence === undefined)
+          await retried(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
+        else await withParent(session, split(this.#path)[0], () => retried(session, signal, create), signal);
       } catch (error) {
         if (!hasCode(error, 'NODE_EXISTS')) throw error;
       }
@@ -45,10 +53,13 @@ export class Barrier {
   }
 
   /** Releases all waiting clients. Has no effect if the barrier is not set. */
-  remove(options?: WaitOptions): Promise<void> {
+  async remove(options?: WriteOptions): Promise<void> {
+    const fence = fenceOf(options?.fence, this.#path);
     return this.#calls.write(options, async (session, signal) => {
       try {
-        await retried(session, signal, () => session.delete(this.#path, { signal }));
+        await retried(session, signal, () =>
+          fencedMulti(session, fence, [{ type: 'delete', path: this.#path }], signal),
+        );
       } catch (error) {
         if (!hasCode(error, 'NO_NODE')) throw error;
       }

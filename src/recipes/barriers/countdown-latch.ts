@@ -4,6 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
+import { type Fence, fencedMulti, fenceOf, type WriteOptions } from '../fence.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
 import { createParent } from '../parents.ts';
 import { hasCode, isTransient, retried, sentOnce } from '../retry.ts';
@@ -12,7 +13,7 @@ import { watchStat } from '../watched-state.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
 /** Options of {@link CountdownLatch.countDown}. */
-export interface CountOptions extends WaitOptions {
+export interface CountOptions extends WriteOptions {
   /**
    * An idempotency key. Each name counts once, so another process can redo the work of one that crashed.
    *
@@ -23,6 +24,7 @@ export interface CountOptions extends WaitOptions {
 
 /** The attempts of one countdown. */
 interface Attempts {
+  readonly fence: Fence | undefined;
   mayHaveCounted: boolean;
 }
 
@@ -55,7 +57,7 @@ export class CountdownLatch {
     const { name } = checkedWait(options, this.#path);
     if (name !== undefined) this.#markOf(name);
     let mark: string | undefined;
-    const attempts: Attempts = { mayHaveCounted: false };
+    const attempts: Attempts = { mayHaveCounted: false, fence: fenceOf(options.fence, this.#path) };
     const counting = this.#calls.write(options, (session, signal) => {
       mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
       const own = mark;
@@ -120,7 +122,7 @@ export class CountdownLatch {
     ];
     if (left === 0) operations.push({ type: 'create', path: this.#openPath });
     try {
-      await sentOnce(session, signal, () => session.multi(operations, { signal }));
+      await sentOnce(session, signal, () => fencedMulti(session, attempts.fence, operations, signal));
       return left;
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;

@@ -4,6 +4,7 @@ import { listenToAbort, unlistenToAbort } from '../../async/abort.ts';
 import { ZabError } from '../../model/errors.ts';
 import { observerOf } from '../activity.ts';
 import { awaitCleanup } from '../cleanup.ts';
+import { registerFence } from '../fence.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import { type OwnZnode, remove } from '../own-znode.ts';
@@ -50,6 +51,7 @@ export class ZnodeHold implements Hold {
   /** The session must just have been `confirmed`. `leave` deletes the znode. */
   constructor(session: Session, { path, czxid }: OwnZnode, leave: () => Promise<void> = () => remove(session, path)) {
     this.token = fencingToken(czxid);
+    registerFence(this.token, { paths: [path], isOver: () => this.lost.aborted });
     this.#session = session;
     this.#path = path;
     this.#leave = leave;

@@ -4,6 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { anySignal, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { awaitCleanup, cleanUpInBackground } from '../cleanup.ts';
+import { fenceOf, registerFence } from '../fence.ts';
 import { checkedOptions } from '../options.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
@@ -89,6 +90,8 @@ class AllHolds implements MultiHold {
   constructor(holds: ReadonlyMap<string, ZnodeHold>) {
     const all = [...holds.values()];
     this.tokens = new Map([...holds].map(([path, { token }]) => [path, token]));
+    const paths = [...holds.values()].flatMap((hold) => fenceOf(hold)?.paths ?? []);
+    registerFence(this.tokens, { paths, isOver: () => this.lost.aborted });
     this.signal = anySignal(all.map(({ signal }) => signal)).signal;
     this.lost = anySignal(all.map(({ lost }) => lost)).signal;
     this.release = async () => {

@@ -1,14 +1,16 @@
 import type Long from 'long';
+import { NamedHeap } from '../../async/named-heap.ts';
 import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Stat } from '../../model/records.ts';
 import { ZXID_NONE, zxidEquals } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { LeaderTime } from '../leader-time.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { childPath } from '../own-znode.ts';
 import { type Codec, decoded, isThenable } from '../values/codecs.ts';
-import { type Binary, immutable, readable } from './immutable.ts';
+import { Binary, immutable, readable } from './immutable.ts';
 import type { Layout } from './layout.ts';
 
 /** The change of one key of a {@link SharedMap}. */
@@ -36,6 +38,19 @@ export interface ContentsListener<T> {
   expiryChanged(key: string, expiry: Expiry | undefined): void;
 }
 
+/** Stands for a value that has a deadline, so that reads of all others need no clock. */
+class Expiring<T> extends Binary<T | undefined> {
+  constructor(
+    readonly stored: T | Binary<T>,
+    deadline: number,
+    time: LeaderTime,
+  ) {
+    super(() => (time.now < deadline ? readable(stored) : undefined));
+  }
+}
+
+type Slot<T> = T | Binary<T> | Expiring<T>;
+
 /** Znodes that changed together. */
 interface Step {
   readonly zxid: Long;
@@ -59,7 +74,10 @@ const isSame = (a: Revision | undefined, b: Revision | undefined): boolean =>
  * are collected, and applied together in a microtask.
  */
 export class Contents<T> {
-  readonly values = new Map<string, T | Binary<T>>();
+  readonly time: LeaderTime;
+  /** Includes the keys that have expired and are not deleted yet. */
+  readonly #values = new Map<string, Slot<T>>();
+  readonly #deadlines = new NamedHeap<{ readonly name: string; readonly time: number }>((a, b) => a.time - b.time);
   readonly unreadable = new Map<string, ZabError>();
   /** Of all entries, including those that cannot be decoded. */
   readonly revisions = new Map<string, Revision>();
@@ -70,21 +88,22 @@ export class Contents<T> {
   incarnation: Long | undefined;
   /** The mirror's zxid at the last change. */
   zxid: Long = ZXID_NONE;
-  /** Whether a value has ever needed copies. Until then stored values can be returned directly. */
-  hasBinary = false;
+  /** Whether a value has ever had a deadline or needed copies. Until then stored values can be returned directly. */
+  #hasWrappers = false;
   listener: ContentsListener<T> | undefined;
   /**
-   * The same as `values`, for lookups. V8 interns property names and the strings that are looked up, and then compares
+   * The same as `#values`, for lookups. V8 interns property names and the strings that are looked up, and then compares
    * addresses. A `Map` would compare the characters of the caller's string with ours, which takes twice as long.
    */
-  readonly #index: Record<string, T | Binary<T>> = Object.create(null);
+  readonly #index: Record<string, Slot<T>> = Object.create(null);
   readonly #mirror: TreeMirror;
   readonly #layout: Layout;
   readonly #codec: Codec<T, never>;
   #steps: Step[] = [];
   #isApplying = false;
 
-  constructor(mirror: TreeMirror, layout: Layout, codec: Codec<T, never>) {
+  constructor(mirror: TreeMirror, layout: Layout, codec: Codec<T, never>, clock: Clock) {
+    this.time = new LeaderTime(clock);
     this.#mirror = mirror;
     this.#layout = layout;
     this.#codec = codec;
@@ -98,18 +117,51 @@ export class Contents<T> {
   }
 
   has(key: string): boolean {
-    return isIndexed(key) ? key in this.#index : this.values.has(key);
+    const isStored = isIndexed(key) ? key in this.#index : this.#values.has(key);
+    return isStored && !(this.#hasWrappers && this.hasExpired(key));
   }
 
   get(key: string): T | undefined {
-    const stored = isIndexed(key) ? this.#index[key] : this.values.get(key);
-    return this.hasBinary ? readable(stored) : (stored as T | undefined);
+    const slot = isIndexed(key) ? this.#index[key] : this.#values.get(key);
+    return this.#hasWrappers ? readable<T | undefined>(slot) : (slot as T | undefined);
+  }
+
+  /** The value regardless of its deadline. */
+  storedValue(key: string): T | undefined {
+    return readable(this.#storedAt(key));
+  }
+
+  get size(): number {
+    const { now } = this.time;
+    return this.#values.size - this.#deadlines.first(Number.POSITIVE_INFINITY, ({ time }) => time <= now).length;
+  }
+
+  *keys(): Generator<string, undefined> {
+    for (const [key, slot] of this.#values) if (!(slot instanceof Expiring && this.hasExpired(key))) yield key;
+  }
+
+  *entries(): Generator<[string, T], undefined> {
+    for (const [key, slot] of this.#values) {
+      const value = readable<T | undefined>(slot);
+      if (value !== undefined) yield [key, value];
+    }
+  }
+
+  /** Whether the deadline of a key has passed, although its entry still exists. */
+  hasExpired(key: string): boolean {
+    const deadline = this.deadlineOf(key);
+    return deadline !== undefined && deadline <= this.time.now;
+  }
+
+  /** The data of an entry, as of the last {@link apply}. */
+  dataOf(key: string): Uint8Array {
+    return this.#mirror.getData(this.#layout.entryOf(key))?.data ?? new Uint8Array();
   }
 
   /** When a key expires; undefined if it does not. */
   deadlineOf(key: string): number | undefined {
     const expiry = this.expiries.get(key);
-    return isSame(expiry, this.revisions.get(key)) ? expiry?.deadline : undefined;
+    return expiry !== undefined && isSame(expiry, this.revisions.get(key)) ? expiry.deadline : undefined;
   }
 
   /** Reads what the mirror already has. Concurrent changes arrive as events. */
@@ -164,9 +216,10 @@ export class Contents<T> {
   }
 
   #applyEntry(key: string, path: string, znode: ZnodeData | undefined, notices: (() => void)[]): void {
-    const { listener, values } = this;
+    const { listener } = this;
+    const values = this.#values;
     if (isSame(this.revisions.get(key), znode?.stat)) return;
-    const [hadValue, previous] = [values.has(key), this.get(key)];
+    const [hadValue, previous] = [values.has(key), listener && this.storedValue(key)];
     if (znode === undefined) {
       if (this.unreadable.get(key)?.code === 'MARSHALLING_ERROR') this.unreadable.delete(key);
       this.revisions.delete(key);
@@ -175,9 +228,7 @@ export class Contents<T> {
       this.unreadable.delete(key);
       this.revisions.set(key, revisionOf(znode.stat));
       try {
-        const stored = decoded(this.#decoder, znode.data ?? new Uint8Array(), path);
-        if (isIndexed(key)) this.#index[key] = stored;
-        values.set(key, stored);
+        this.#store(key, decoded(this.#decoder, znode.data ?? new Uint8Array(), path));
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
         this.#remove(key);
@@ -186,12 +237,28 @@ export class Contents<T> {
       }
     }
     if (listener === undefined || !(hadValue || values.has(key))) return;
-    const change: MapChange<T> = { key, value: this.get(key), previous };
+    const change: MapChange<T> = { key, value: this.storedValue(key), previous };
     notices.push(() => listener.changed(change));
   }
 
+  #storedAt(key: string): T | Binary<T> | undefined {
+    const slot = this.#values.get(key);
+    return slot instanceof Expiring ? slot.stored : slot;
+  }
+
+  #store(key: string, stored: T | Binary<T>): void {
+    const deadline = this.deadlineOf(key) ?? Number.POSITIVE_INFINITY;
+    const slot = deadline === Number.POSITIVE_INFINITY ? stored : new Expiring(stored, deadline, this.time);
+    if (slot === stored) this.#deadlines.remove(key);
+    else this.#deadlines.add({ name: key, time: deadline });
+    this.#hasWrappers ||= slot !== stored;
+    if (isIndexed(key)) this.#index[key] = slot;
+    this.#values.set(key, slot);
+  }
+
   #remove(key: string): void {
-    this.values.delete(key);
+    this.#deadlines.remove(key);
+    this.#values.delete(key);
     delete this.#index[key];
   }
 
@@ -203,7 +270,7 @@ export class Contents<T> {
         throw new TypeError('the codec is asynchronous, which a map does not support');
       }
       const stored = immutable(value);
-      this.hasBinary ||= !Object.is(stored, value);
+      this.#hasWrappers ||= !Object.is(stored, value);
       return stored;
     },
   };
@@ -215,7 +282,9 @@ export class Contents<T> {
     else {
       const [, plus, digits = 'Infinity'] = /^(\+?)(\d+)$/.exec(znode.text()) ?? [];
       this.expiries.set(key, { ...revisionOf(znode.stat), deadline: Number(digits) + (plus ? znode.stat.mtime : 0) });
+      this.time.saw(znode.stat.mtime);
     }
+    if (this.#values.has(key)) this.#store(key, this.#storedAt(key) as T);
     this.listener?.expiryChanged(key, this.expiries.get(key));
   }
 }

@@ -50,6 +50,8 @@ function hashOf(key: string): number {
   return hash >>> 0;
 }
 
+export const counterIndexOf = (key: string): number => hashOf(key) % COUNTERS;
+
 export class Layout {
   readonly path: string;
   /** The parent of everything but the entries. */
@@ -81,7 +83,7 @@ export class Layout {
    * is recreated, so it cannot prove alone that the entry is unchanged.
    */
   counterOf(key: string): string {
-    return this.#counters + (hashOf(key) % COUNTERS);
+    return this.#counters + counterIndexOf(key);
   }
 
   /** The queue of the sessions that contend for one key or, without a key, with transactions. */

@@ -6,31 +6,25 @@ import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { GuardedEmitter } from '../../session/listeners.ts';
+import { bound } from '../../util/detached.ts';
+import type { WriteOptions } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
 import { checkedOptions, warnOfIgnored } from '../options.ts';
-import { acceptWrite } from '../shutdown.ts';
-import { type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
-import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { repeatably } from '../repeatable.ts';
+import { bytesOf, type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
+import { withUnknownFields } from '../values/unknown-fields.ts';
+import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { listenerErrorsOf, warn, warnOfUnheard } from '../warnings.ts';
-import { Backlog } from './backlog.ts';
+import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
-import { readable } from './immutable.ts';
+import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';
 import { checkKey, Layout } from './layout.ts';
 import { Sweeper } from './sweeper.ts';
-import {
-  type Draft,
-  expiryOf,
-  type MapParts,
-  type MapTransaction,
-  type MapWriteOptions,
-  putOf,
-  versionOf,
-} from './transaction.ts';
-import { withUnknownFields } from './unknown-fields.ts';
-import { type Write, Writer } from './writer.ts';
+import { MAP_PARTS, type MapTransaction, type MapWriteOptions, requiredExpiry, Transaction } from './transaction.ts';
+import { Writer } from './writer.ts';
 
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
 export interface SharedMapOptions<T, Input = T> extends WaitOptions {
@@ -74,8 +68,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   readonly #mirror: TreeMirror;
   readonly #parts: MapParts<T, Input>;
   readonly #contents: Contents<T>;
-  readonly #writer: Writer<T, Input>;
-  readonly #backlog: Backlog;
+  readonly #writer: Writer;
   readonly #sweeper: Sweeper<T, Input>;
   readonly #subject: WaitSubject;
   readonly #closing = new AbortController();
@@ -94,20 +87,19 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const mirror = isNode
       ? new NodeMirror(from, this.path, clock)
       : new CopiedMirror(from, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits });
-    const contents = new Contents(mirror, layout, codec);
-    const parts = { layout, contents, codec };
-    const writer = new Writer(source, parts, clock, async ({ lastZxid }, signal) => {
-      if (!isNode) await mirror.reached(lastZxid, { signal });
+    const contents = new Contents(mirror, layout, codec, clock);
+    const catchUp = (session: Session, signal: AbortSignal): Promise<void> | undefined => {
+      if (!isNode) return mirror.reached(session.lastZxid, { signal }).then(contents.apply);
       // A node reports a change before its session does, but only while it serves.
-      else if (!mirror.isCurrent) await mirror.ready({ signal });
-      contents.apply();
-    });
+      if (!from.serving || closing.aborted) return mirror.ready({ signal }).then(contents.apply);
+      return void contents.apply();
+    };
+    const parts = { layout, contents, codec, source, catchUp, checkOpen: (): void => closing.throwIfAborted() };
+    MAP_PARTS.set(this, parts);
     this.#source = source;
     this.#mirror = mirror;
     this.#parts = parts;
     this.#contents = contents;
-    this.#writer = writer;
-    this.#backlog = new Backlog(this.path);
     this.#subject = {
       clock,
       get source() {
@@ -116,6 +108,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       path: this.path,
       interrupt: closing,
     };
+    const writer = new Writer(parts, this.#subject, isNode ? from.tree : undefined);
+    this.#writer = writer;
     const isCurrent = (): boolean => mirror.isCurrent;
     const failed = (error: unknown): void => {
       if (!this.emit('failed', error))
@@ -178,7 +172,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   // ---- reads ----
 
-  /** The value of a key. Undefined if there is none, or if the entry is {@link unreadable}. */
+  /** The value of a key. Undefined if there is none, if it has expired, or if the entry is {@link unreadable}. */
   get(key: string): T | undefined {
     return this.#contents.get(key);
   }
@@ -190,22 +184,22 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   /** The number of keys that have a value. */
   get size(): number {
-    return this.#contents.values.size;
+    return this.#contents.size;
   }
 
   /** The keys, in no particular order. As with a `Map`, an iteration that yields can see later changes. */
   keys(): ReturnType<Map<string, T>['keys']> {
-    return this.#contents.values.keys();
+    return this.#contents.keys();
   }
 
   /** The values, in the order of {@link keys}. */
   *values(): ReturnType<Map<string, T>['values']> {
-    for (const stored of this.#contents.values.values()) yield readable(stored);
+    for (const [, value] of this.#contents.entries()) yield value;
   }
 
   /** The keys with their values, in the order of {@link keys}. */
   *entries(): ReturnType<Map<string, T>['entries']> {
-    for (const [key, stored] of this.#contents.values) yield [key, readable(stored)];
+    yield* this.#contents.entries();
   }
 
   /** The same as {@link entries}. */
@@ -223,7 +217,14 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    * changes with every write.
    */
   versionOf(key: string): string | undefined {
-    return versionOf(this.#contents.revisions.get(key));
+    return this.#contents.hasExpired(key) ? undefined : versionOf(this.#contents.revisions.get(key));
+  }
+
+  /** The ms until a key expires: Infinity if it does not, and undefined if it has no value. */
+  ttlOf(key: string): number | undefined {
+    const contents = this.#contents;
+    const left = Math.ceil((contents.deadlineOf(key) ?? Number.POSITIVE_INFINITY) - Math.max(0, contents.time.now));
+    return left > 0 && contents.has(key) ? left : undefined;
   }
 
   /** The entries that the map omits, with the reason: MARSHALLING_ERROR or NO_AUTH. */
@@ -248,13 +249,25 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Creates or replaces an entry. A key is any string of up to 1024 UTF-16 code units. */
   async set(key: string, value: Input, options?: MapWriteOptions): Promise<void> {
     const put = putOf(this.#parts, key, value, options);
-    await this.#submit({ key, body: (draft) => draft.put(key, put) }, options, put.data?.length);
+    const keepsExpiry = options?.keepTtl === true;
+    const body = (attempt: Attempt): void => attempt.draftOf(this.#parts).set(key, put, keepsExpiry);
+    await this.#writer.submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, body }, options);
   }
 
   /** Deletes an entry, and resolves to whether it existed. Rejects with NOT_EMPTY if its znode has children. */
-  async delete(key: string, options?: WaitOptions): Promise<boolean> {
+  async delete(key: string, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
-    return this.#submit({ key, body: (draft) => draft.discard(key) }, options);
+    return this.#writer.submit(
+      { key, isBlind: true, body: (attempt) => attempt.draftOf(this.#parts).discard(key) },
+      options,
+    );
+  }
+
+  /** Makes a key expire `ttl` ms from now, or never with `Infinity`. Resolves to false if it does not exist. */
+  async expire(key: string, ttl: number, options?: WriteOptions): Promise<boolean> {
+    checkKey(key, this.path);
+    const expiry = requiredExpiry(ttl, this.path);
+    return this.#writer.submit({ key, body: (attempt) => attempt.draftOf(this.#parts).expire(key, expiry) }, options);
   }
 
   /**
@@ -265,12 +278,14 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const put = putOf(this.#parts, key, value, options);
     if (version !== undefined && typeof version !== 'string')
       throw badArgument(`the version must be a result of versionOf, not ${show(version)}`, this.path);
-    const body = (draft: Draft<T, Input>): boolean => {
+    const keepsExpiry = options?.keepTtl === true;
+    const body = (attempt: Attempt): boolean => {
+      const draft = attempt.draftOf(this.#parts);
       if (draft.versionOf(key) !== version) return false;
-      draft.put(key, put);
+      draft.set(key, put, keepsExpiry);
       return true;
     };
-    return this.#submit({ key, body }, options, put.data?.length);
+    return this.#writer.submit({ key, bytes: put.data.length, body }, options);
   }
 
   /**
@@ -293,35 +308,40 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   ): Promise<T | undefined> {
     checkKey(key, this.path);
     this.#checkFunction(change);
-    const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.ttl === undefined];
-    const body = (draft: Draft<T, Input>): T | undefined => {
+    const parts = this.#parts;
+    const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.keepTtl ?? options?.ttl === undefined];
+    const inContext = bound(change);
+    const body = (attempt: Attempt): T | undefined => {
+      const draft = attempt.draftOf(parts);
       const seen = draft.get(key);
-      const value = this.#synchronous(change(seen));
+      const value = this.#synchronous(repeatably(this.path, () => inContext(seen)));
       if (value === undefined) return void draft.delete(key);
-      const [{ codec }, path] = [this.#parts, this.#parts.layout.entryOf(key)];
-      const stored = roundTrip(codec, value, path);
-      const data = withUnknownFields(codec, () => this.#mirror.getData(path)?.data, seen, stored);
-      draft.put(key, { data, expiry: keepsExpiry ? this.#contents.deadlineOf(key)?.toString() : expiry });
+      const stored = roundTrip(parts.codec, value, parts.layout.entryOf(key));
+      const data = withUnknownFields(parts.codec, () => bytesOf(draft.entry(key)?.data ?? ''), seen, stored);
+      draft.set(key, { data, expiry }, keepsExpiry);
       return stored.value;
     };
-    return this.#submit({ key, queue: this.#parts.layout.queueOf(key), body }, options);
+    return this.#writer.submit({ key, body }, options);
   }
 
   /**
-   * Reads and writes several keys atomically, and resolves to what `body` returns. If it throws, nothing is written.
-   * `body` must be synchronous. It is called again if a key that it read has changed, so it should have no side
-   * effects.
+   * Atomically reads and writes keys of this and other maps, puts elements into queues and completes a delivery.
+   * Resolves to what `body` returns. If it throws, nothing is written. `body` must be synchronous. It is called again if
+   * a key that it read has changed, so it should have no side effects.
    */
-  async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WaitOptions): Promise<Result> {
+  async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WriteOptions): Promise<Result> {
     this.#checkFunction(body);
     warnOfIgnored('SharedMap.transaction', options, ['ttl'], 'pass it to tx.set');
-    const queue = this.#parts.layout.queueOf();
-    return this.#submit({ queue, body: (draft) => this.#synchronous(body(draft)) }, options);
+    const inContext = bound(body);
+    const run = (attempt: Attempt): Result =>
+      this.#synchronous(repeatably(this.path, () => Transaction.run(attempt, this.#parts, inContext)));
+    return this.#writer.submit({ key: undefined, body: run }, options);
   }
 
   /** Stops updating the map. Its last state remains readable. Pending and later writes reject with ABORTED. */
   async close(): Promise<void> {
     this.#closing.abort(new ZabError('ABORTED', `ABORTED: the map at ${this.path} was closed`, 'not-done', this.path));
+    this.#writer.close(this.#closing.signal.reason);
     this.#sweeper.plan();
     await this.#mirror.close();
   }
@@ -329,26 +349,6 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** The same as {@link close}. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-
-  async #submit<Result>(write: Write<T, Input, Result>, options: WaitOptions | undefined, bytes = 0): Promise<Result> {
-    const { signal, timeout } = checkedWait(options, this.path);
-    const place = this.#backlog.join(write.key, bytes);
-    let finished: (() => void) | undefined;
-    try {
-      finished = acceptWrite(this.#source());
-      // A wait is expensive, so a write that its caller cannot cancel gets one only when it runs.
-      const defersWait = place.admitted !== undefined && !signal && timeout === undefined;
-      if (defersWait) await place.admitted;
-      this.#closing.signal.throwIfAborted();
-      return await withWaitOptions(this.#subject, { signal, timeout }, async (wait) => {
-        if (place.admitted !== undefined && !defersWait) await until(wait.signal, place.admitted);
-        return this.#writer.submit(write, wait.signal);
-      });
-    } finally {
-      finished?.();
-      this.#backlog.leave(place);
-    }
   }
 
   #checkFunction(value: unknown): void {

@@ -4,16 +4,19 @@ import { NamedHeap } from '../../async/named-heap.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
 import { inSession } from '../in-session.ts';
 import { isUnknown, retried } from '../retry.ts';
 import { randomOf } from '../waits.ts';
+import type { Attempt } from './attempt.ts';
 import type { Expiry, Revision } from './contents.ts';
+import type { MapParts } from './draft.ts';
 import { hasChildrenError } from './errors.ts';
-import type { Draft, MapParts } from './transaction.ts';
+import { counterIndexOf } from './layout.ts';
 import type { Writer } from './writer.ts';
 
-/** The most keys that one transaction deletes. */
-const BATCH = 200;
+/** The most keys that are deleted at a time. */
+const BATCH = 1000;
 /** Maps wait a random time up to this after a deadline, in ms, so that usually only one of them writes. */
 const SPREAD = 250;
 /** The longest timer, in ms, because the wall clock can jump. */
@@ -34,10 +37,17 @@ type Now = Pick<Revision, 'mtime' | 'mzxid'>;
 const isDue = (expiry: Expiry | undefined, now: Now): boolean =>
   expiry !== undefined && expiry.deadline <= now.mtime && compareZxid(expiry.mzxid, now.mzxid) < 0;
 
+/** Any deletion conflicts with a group that has its counter. The groups share a transaction until that happens. */
+function byCounter(keys: readonly string[]): string[][] {
+  const groups = new Map<number, string[]>();
+  for (const key of keys) getOrAdd(groups, counterIndexOf(key), () => []).push(key);
+  return [...groups.values()];
+}
+
 export interface SweeperHost<T, Input> {
   readonly source: () => Session | KeptSession;
   readonly parts: MapParts<T, Input>;
-  readonly writer: Writer<T, Input>;
+  readonly writer: Writer;
   readonly clock: Clock;
   readonly closing: AbortSignal;
   isCurrent(): boolean;
@@ -111,7 +121,7 @@ export class Sweeper<T, Input> {
         const now = await this.#askLeader();
         for (let keys = this.#dueAt(now); keys.length > 0; keys = this.#dueAt(now)) {
           const deletable = keys.filter((key) => !this.#isBlocked(key, now));
-          if (deletable.length > 0) await this.#delete(deletable, now);
+          await Promise.all(byCounter(deletable).map((group) => this.#delete(group, now)));
         }
       }
     } catch (error) {
@@ -147,23 +157,26 @@ export class Sweeper<T, Input> {
     const { source, parts, clock, closing: signal } = this.#host;
     const touch = (session: Session) =>
       retried(session, signal, () => session.setData(parts.layout.internal, '', { signal }));
+    const sentAt = clock.now();
     const now = await inSession(source(), signal, touch, true);
     this.#offset = now.mtime - clock.wall();
+    parts.contents.time.set(now.mtime, sentAt);
     return now;
   }
 
   async #delete(keys: readonly string[], now: Now): Promise<void> {
-    const { parts, writer, closing } = this.#host;
-    const body = (draft: Draft<T, Input>): void => {
+    const { parts, writer } = this.#host;
+    const body = (attempt: Attempt): void => {
+      const draft = attempt.draftOf(parts);
       for (const key of keys) {
-        if (!isDue(parts.contents.expiries.get(key), now)) continue;
+        if (!isDue(parts.contents.expiries.get(key), now) || draft.isWritten(key)) continue;
         // Without a deadline, a client that did not know of the expiry has replaced or deleted the entry.
         if (parts.contents.deadlineOf(key) === undefined) draft.dropExpiry(key);
         else draft.delete(key);
       }
     };
     try {
-      await writer.submit({ body }, closing);
+      await writer.submit({ key: counterIndexOf(keys[0]), isBackground: true, body });
     } catch (error) {
       const codes = ['BAD_ARGUMENTS', 'NOT_EMPTY', 'NO_AUTH'];
       if (!(error instanceof ZabError) || !codes.includes(error.code)) throw error;

@@ -1,24 +1,30 @@
-import type { WaitOptions } from '../../api/kept-session.ts';
-import type { MultiOperation } from '../../api/operations.ts';
+import type { KeptSession } from '../../api/kept-session.ts';
+import type { Session } from '../../api/session.ts';
 import { badArgument, show } from '../../session/arguments.ts';
-import type { Incarnation } from '../exactly-once.ts';
-import { checkedOptions, refuseLookalikes } from '../options.ts';
-import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';
-import type { Contents, Revision } from './contents.ts';
-import { immutable, readable } from './immutable.ts';
-import { checkKey, type Layout } from './layout.ts';
+import { checkFence, type Fence, fenceOf, type WriteOptions } from '../fence.ts';
+import type { Delivery } from '../queues/delivery.ts';
+import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
+import { QUEUE_PARTS } from '../queues/transacted.ts';
+import type { Attempt } from './attempt.ts';
+import { type Draft, expiryOf, type MapParts, putOf } from './draft.ts';
+import { checkKey } from './layout.ts';
 
 /** Options of a write to a {@link SharedMap}. */
-export interface MapWriteOptions extends WaitOptions {
+export interface MapWriteOptions extends WriteOptions {
   /**
    * Deletes the key this many ms after the write, unless it is written again. `Infinity` means never.
    *
    * @default Infinity; `update` keeps the key's expiry
    */
   readonly ttl?: number;
+  /** Keeps the expiry of a key that exists, so that `ttl` applies only when the key is created. @default false */
+  readonly keepTtl?: boolean;
 }
 
-/** The argument of {@link SharedMap.transaction}. Reads see one consistent state and the transaction's own writes. */
+/**
+ * The argument of {@link SharedMap.transaction}. Reads see the transaction's own writes. The other recipes that it
+ * involves must use the same node or session.
+ */
 export interface MapTransaction<T, Input = T> {
   /** Throws MARSHALLING_ERROR if the entry cannot be decoded. */
   get(key: string): T | undefined;
@@ -26,184 +32,135 @@ export interface MapTransaction<T, Input = T> {
   has(key: string): boolean;
   /** As {@link SharedMap.versionOf}, before the transaction's own writes. */
   versionOf(key: string): string | undefined;
+  /** As {@link SharedMap.ttlOf}. */
+  ttlOf(key: string): number | undefined;
   /** Creates or replaces an entry. */
-  set(key: string, value: Input, options?: Pick<MapWriteOptions, 'ttl'>): void;
+  set(key: string, value: Input, options?: Pick<MapWriteOptions, 'ttl' | 'keepTtl'>): void;
+  /** As {@link SharedMap.expire}. */
+  expire(key: string, ttl: number): boolean;
   /** Deletes an entry, and returns whether it existed. */
   delete(key: string): boolean;
+  /** The same transaction, for the entries of another map. */
+  in<Other, OtherInput>(map: {
+    transaction(body: (tx: MapTransaction<Other, OtherInput>) => void): unknown;
+  }): MapTransaction<Other, OtherInput>;
+  /** Appends an element to a queue, unless its id is in use. If the queue is full, the transaction rejects with QUOTA_EXCEEDED. */
+  put<Element, ElementInput>(
+    queue: Queue<Element, ElementInput>,
+    element: [ElementInput][ElementInput extends unknown ? 0 : never],
+    options?: Partial<PutWithIdOptions>,
+  ): void;
+  /** Completes a delivery, as its `done` does. */
+  done(delivery: Delivery<unknown>): void;
 }
 
-/** The data of an entry, and that of its expiry znode if it has one. */
-export interface Put {
-  readonly data: Uint8Array | string;
-  readonly expiry: string | undefined;
-}
+export const MAP_PARTS = new WeakMap<object, MapParts<unknown, never>>();
 
-/** What the transactions of one map share. */
-export interface MapParts<T, Input> {
-  readonly layout: Layout;
-  readonly contents: Contents<T>;
-  readonly codec: Codec<T, Input>;
-}
-
-const LOOKALIKES = Object.freeze({ ttlMs: 'ttl', expiresIn: 'ttl', expires: 'ttl' } as const);
-
-export const versionOf = (revision: Revision | undefined): string | undefined => revision?.mzxid.toString(16);
-
-/** The data of the expiry znode for these options. Throws BAD_ARGUMENTS. */
-export function expiryOf(options: MapWriteOptions | undefined, path: string): string | undefined {
-  const checked = checkedOptions(options, path);
-  refuseLookalikes(checked, LOOKALIKES, path);
-  const { ttl = Number.POSITIVE_INFINITY } = checked;
-  if (ttl === Number.POSITIVE_INFINITY) return undefined;
-  if (!(typeof ttl === 'number' && ttl > 0))
-    throw badArgument(`the ttl must be a positive number of ms, not ${show(ttl)}`, path);
-  if (ttl > Number.MAX_SAFE_INTEGER)
-    throw badArgument(`a ttl of ${ttl} ms exceeds the limit of 2^53 - 1: pass Infinity for no expiry`, path);
-  return `+${Math.ceil(ttl)}`;
-}
-
-/** Encodes a value. Throws BAD_ARGUMENTS. */
-export function putOf<Input>(
-  { layout, codec }: MapParts<unknown, Input>,
-  key: string,
-  value: Input,
-  options: MapWriteOptions | undefined,
-): Put {
-  checkKey(key, layout.path);
-  const path = layout.entryOf(key);
-  return { expiry: expiryOf(options, path), data: encoded(codec, value, path) };
-}
-
-/** One attempt of a transaction. It must be filled and finished without yielding, so that it reads a single state. */
-export class Draft<T, Input> implements MapTransaction<T, Input> {
+/** A {@link MapTransaction}, which is valid until its function returns. */
+export class Transaction<T, Input> implements MapTransaction<T, Input> {
+  readonly #attempt: Attempt;
   readonly #parts: MapParts<T, Input>;
-  readonly #reads = new Map<string, Revision | undefined>();
-  /** Null deletes the key. */
-  readonly #writes = new Map<string, Put | null>();
-  /** Keys whose expiry znode no longer applies. */
-  readonly #obsolete: string[] = [];
-  #isFinished = false;
+  readonly #life: { isOver: boolean };
 
-  constructor(parts: MapParts<T, Input>) {
+  constructor(attempt: Attempt, parts: MapParts<T, Input>, life = { isOver: false }) {
+    this.#attempt = attempt;
     this.#parts = parts;
+    this.#life = life;
   }
 
-  /** Whether the map still shows what was read. */
-  get isValid(): boolean {
-    return [...this.#reads].every(([key, revision]) => this.#parts.contents.revisions.get(key) === revision);
-  }
-
-  /** The state that the reads depend on is gone if the internal znodes have been recreated. */
-  get incarnation(): Incarnation | undefined {
-    const { incarnation, zxid } = this.#parts.contents;
-    return this.#reads.size > 0 && incarnation !== undefined ? { czxid: incarnation, pzxid: zxid } : undefined;
+  static run<T, Input, Result>(
+    attempt: Attempt,
+    parts: MapParts<T, Input>,
+    body: (tx: MapTransaction<T, Input>) => Result,
+  ): Result {
+    const tx = new Transaction(attempt, parts);
+    try {
+      return body(tx);
+    } finally {
+      tx.#life.isOver = true;
+    }
   }
 
   get(key: string): T | undefined {
-    const { contents, codec, layout } = this.#parts;
-    const put = this.#written(key);
-    if (put === null) return undefined;
-    if (put !== undefined) return readable(immutable(decoded(codec, bytesOf(put.data), layout.entryOf(key))));
-    const error = this.#read(key) && contents.unreadable.get(key);
-    if (error) throw error;
-    return contents.get(key);
+    return this.#draftFor(key).get(key);
   }
 
   has(key: string): boolean {
-    const put = this.#written(key);
-    return put === undefined ? this.#read(key) !== undefined : put !== null;
+    return this.#draftFor(key).has(key);
   }
 
   versionOf(key: string): string | undefined {
-    this.#check(key);
-    return versionOf(this.#read(key));
+    return this.#draftFor(key).versionOf(key);
+  }
+
+  ttlOf(key: string): number | undefined {
+    return this.#draftFor(key).ttlOf(key);
   }
 
   set(key: string, value: Input, options?: MapWriteOptions): void {
-    this.put(key, putOf(this.#parts, key, value, options));
+    this.#draftFor(key).set(key, putOf(this.#parts, key, value, options), options?.keepTtl);
+  }
+
+  expire(key: string, ttl: number): boolean {
+    return this.#draftFor(key).expire(key, requiredExpiry(ttl, this.#parts.layout.path));
   }
 
   delete(key: string): boolean {
-    const existed = this.has(key);
-    this.put(key, null);
-    return existed;
+    return this.#draftFor(key).delete(key);
   }
 
-  /** Like `delete`, but a concurrent write of the key is no conflict. */
-  discard(key: string): boolean {
-    if (!this.#parts.contents.revisions.has(key)) return this.delete(key);
-    this.put(key, null);
-    return true;
+  in<Other, OtherInput>(map: object): MapTransaction<Other, OtherInput> {
+    const given = this.#partOf(MAP_PARTS.get(map), 'a SharedMap', map);
+    this.#checkSource(given.source(), given.layout.path);
+    given.checkOpen();
+    // Two drafts of one map would not see each other's writes.
+    const twin = [this.#parts, ...this.#attempt.drafts.keys()].find(({ layout }) => layout.path === given.layout.path);
+    if ((twin ?? given) !== given)
+      throw badArgument('a transaction can use only one SharedMap for each path', given.layout.path);
+    return new Transaction(this.#attempt, given as MapParts<Other, OtherInput>, this.#life);
   }
 
-  /** Writes without reading. */
-  put(key: string, put: Put | null): void {
-    this.#check(key);
-    this.#writes.set(key, put);
+  put(queue: object, element: unknown, options?: object): void {
+    const part = this.#partOf(QUEUE_PARTS.get(queue), 'a Queue', queue);
+    this.#checkSource(part.source, part.path);
+    this.#attempt.put(part, part.batchOf(element, options));
   }
 
-  /** Deletes the expiry znode of a key, provided that its entry is unchanged. */
-  dropExpiry(key: string): void {
-    this.#read(key);
-    this.#obsolete.push(key);
+  done(delivery: Delivery<unknown>): void {
+    const fence = this.#partOf(
+      typeof delivery?.done === 'function' ? fenceOf(delivery) : undefined,
+      'a delivery',
+      delivery,
+    ) as Fence;
+    checkFence(fence, this.#attempt.session);
+    this.#attempt.complete(delivery);
   }
 
-  /** Ends the attempt. Returns the operations of its transaction, or none if it would change nothing. */
-  finish(): readonly MultiOperation[] {
-    this.#isFinished = true;
-    const { layout, contents } = this.#parts;
-    const checks: MultiOperation[] = [];
-    const changes = this.#obsolete.flatMap((key) => this.#expiryOperations(key, undefined));
-    /** The counters that the transaction uses, and whether it increments them. */
-    const counters = new Map<string, boolean>();
-    for (const key of new Set([...this.#reads.keys(), ...this.#writes.keys()])) {
-      const [path, counter] = [layout.entryOf(key), layout.counterOf(key)];
-      const [revision, put] = [contents.revisions.get(key), this.#writes.get(key)];
-      const version = this.#reads.has(key) ? revision?.version : undefined;
-      if (revision === undefined) {
-        if (put) changes.push({ type: 'create', path, data: put.data });
-        // ZooKeeper has no other way to check that a znode does not exist.
-        else checks.push({ type: 'create', path }, { type: 'delete', path });
-      } else {
-        if (put) changes.push({ type: 'setData', path, data: put.data, version });
-        else if (put === null) changes.push({ type: 'delete', path, version });
-        else checks.push({ type: 'check', path, version });
-        if (put === null) counters.set(counter, true);
-        else if (version !== undefined && !counters.has(counter)) counters.set(counter, false);
-      }
-      if (put !== undefined) changes.push(...this.#expiryOperations(key, put?.expiry));
-    }
-    if (changes.length === 0) return [];
-    for (const [path, isIncremented] of counters) {
-      const version = contents.counters.get(path);
-      if (version === undefined) checks.push({ type: 'create', path });
-      else if (this.#reads.size > 0) checks.push({ type: 'check', path, version });
-      if (isIncremented) changes.push({ type: 'setData', path, data: null });
-    }
-    return [...checks, ...changes];
+  #draftFor(key: string): Draft<T, Input> {
+    this.#checkAlive();
+    checkKey(key, this.#parts.layout.path);
+    return this.#attempt.draftOf(this.#parts);
   }
 
-  #expiryOperations(key: string, data: string | undefined): MultiOperation[] {
-    const path = this.#parts.layout.expiryOf(key);
-    const exists = this.#parts.contents.expiries.has(key);
-    if (data === undefined) return exists ? [{ type: 'delete', path }] : [];
-    return [{ type: exists ? 'setData' : 'create', path, data }];
+  #partOf<Part>(part: Part | undefined, expected: string, given: unknown): Part {
+    this.#checkAlive();
+    if (part === undefined) throw badArgument(`expected ${expected}, not ${show(given)}`, this.#parts.layout.path);
+    return part;
   }
 
-  #check(key: string): void {
-    const { path } = this.#parts.layout;
-    if (this.#isFinished) throw badArgument('the transaction has ended: use it only until its function returns', path);
-    checkKey(key, path);
+  #checkAlive(): void {
+    if (this.#life.isOver)
+      throw badArgument('the transaction has ended: use it only until its function returns', this.#parts.layout.path);
   }
 
-  #written(key: string): Put | null | undefined {
-    this.#check(key);
-    return this.#writes.get(key);
-  }
-
-  #read(key: string): Revision | undefined {
-    const revision = this.#parts.contents.revisions.get(key);
-    this.#reads.set(key, revision);
-    return revision;
+  /** Another session could have other rights, another chroot or another ensemble. */
+  #checkSource(source: Session | KeptSession, path: string): void {
+    const { session } = this.#attempt;
+    if (source !== this.#parts.source() && ('current' in source ? source.current : source) !== session)
+      throw badArgument('all recipes in a transaction must use the same node or session', path);
   }
 }
+
+/** Like {@link expiryOf}, for an argument. */
+export const requiredExpiry = (ttl: number, path: string): string | undefined =>
+  expiryOf({ ttl: ttl ?? Number.NaN }, path);

@@ -1,138 +1,265 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import type { TreeReader } from '../../api/tree.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { MultiError } from '../../session/results.ts';
 import { CONFLICT, compareAndSet } from '../compare-and-set.ts';
-import { ExactlyOnce, type Incarnation } from '../exactly-once.ts';
-import { inSession } from '../in-session.ts';
+import { type Conditions, ExactlyOnce, type Incarnation } from '../exactly-once.ts';
+import { guardError, guardsOf, type WriteOptions } from '../fence.ts';
+import { createParent } from '../parents.ts';
+import type { Delivery } from '../queues/delivery.ts';
+import { notDone } from '../queues/generation.ts';
+import { type PreparedPuts, preparePuts } from '../queues/transacted.ts';
 import { hasCode, retried } from '../retry.ts';
+import type { WaitSubject } from '../waits.ts';
+import { Batcher, type Target } from '../writes/batcher.ts';
+import type { Round } from '../writes/round.ts';
+import { type Key, WriteCall } from '../writes/write-call.ts';
+import { Attempt, type Outcome } from './attempt.ts';
+import type { MapParts } from './draft.ts';
 import { explained } from './errors.ts';
-import { Draft, type MapParts } from './transaction.ts';
+
+/** A transaction takes no further call beyond about this many bytes. */
+const SHARED_BYTES = 128 * 1024;
 
 /** One call that changes a map. */
-export interface Write<T, Input, Result> {
+export interface Write<Result> {
   /** Undefined for a transaction. */
-  readonly key?: string;
-  /** Where the call waits for its turn after a conflict. Without it, the call is retried immediately. */
-  readonly queue?: string;
-  /** Fills an attempt. */
-  readonly body: (draft: Draft<T, Input>) => Result;
+  readonly key: Key;
+  /** Whether it normally reads nothing. */
+  readonly isBlind?: boolean;
+  readonly bytes?: number;
+  /** Set if a shutdown need not wait for it. */
+  readonly isBackground?: boolean;
+  readonly body: (attempt: Attempt) => Result;
 }
 
-/** Resolves when the map shows everything that `session` has seen. */
-export type CatchUp = (session: Session, signal: AbortSignal) => Promise<void>;
+class MapCall extends WriteCall {
+  /** That of the current attempt. */
+  outcome: Outcome | undefined;
 
-interface Attempt<Result> {
-  readonly operations: readonly MultiOperation[];
+  constructor(
+    readonly write: Write<unknown>,
+    subject: WaitSubject,
+    options: WriteOptions | undefined,
+  ) {
+    super(subject, options, write.key, write.isBlind === true, write.bytes);
+  }
+
+  settle(): void {
+    const outcome = this.outcome as Outcome;
+    // What the function has thrown is no failure to show the write.
+    if (this.stage === 'applied') this.stage = 'sent';
+    if ('error' in outcome) this.reject(outcome.error);
+    else this.resolve(outcome.value);
+  }
+}
+
+/** An attempt with its calls, and the operations on its maps. None if it changes nothing. */
+interface Prepared {
+  readonly attempt: Attempt;
+  readonly calls: readonly MapCall[];
+  readonly operations: readonly MultiOperation[] | undefined;
   readonly incarnation: Incarnation | undefined;
-  readonly isValid: () => boolean;
-  /** Returns what the body returned, or throws what it threw. */
-  readonly result: () => Result;
 }
 
 /** Applies writes exactly once. Each is prepared from the local state, with checks that fail if that is outdated. */
-export class Writer<T, Input> {
-  readonly #source: () => Session | KeptSession;
-  readonly #parts: MapParts<T, Input>;
-  readonly #clock: Clock;
-  readonly #catchUp: CatchUp;
+export class Writer implements Target<MapCall> {
+  readonly path: string;
+  readonly clock: Clock;
+  readonly #parts: MapParts<unknown, never>;
+  readonly #subject: WaitSubject;
+  readonly #tree: TreeReader | undefined;
+  readonly #batcher = new Batcher<MapCall>(this);
 
-  constructor(source: () => Session | KeptSession, parts: MapParts<T, Input>, clock: Clock, catchUp: CatchUp) {
-    this.#source = source;
+  /** `tree` is that of the map's node, if it has one. */
+  constructor(parts: MapParts<unknown, never>, subject: WaitSubject, tree: TreeReader | undefined) {
+    this.path = parts.layout.path;
+    this.clock = subject.clock;
     this.#parts = parts;
-    this.#clock = clock;
-    this.#catchUp = catchUp;
+    this.#subject = subject;
+    this.#tree = tree;
   }
 
-  /** Resolves when the map shows everything that was committed before the call. */
-  async sync(session: Session, signal: AbortSignal): Promise<void> {
-    await retried(session, signal, () => session.sync(this.#parts.layout.path, { signal }));
-    await this.#catchUp(session, signal);
+  /** Resolves when the map shows the write. Throws for invalid options, and if it is not accepted. */
+  submit<Result>(write: Write<Result>, options?: WriteOptions): Promise<Result> {
+    const call = new MapCall(write, this.#subject, options);
+    this.#parts.checkOpen();
+    this.#batcher.submit(call, write.isBackground);
+    return call.result as Promise<Result>;
   }
 
-  /** Resolves when the map shows the write. */
-  async submit<Result>(write: Write<T, Input, Result>, signal: AbortSignal): Promise<Result> {
-    const [session, attempt] = await inSession(
-      this.#source(),
-      signal,
-      async (current) => [current, await this.#commit(current, write, signal)] as const,
-    ).catch((error: unknown) => {
-      throw explained(error, this.#parts.layout, write.key);
-    });
-    if (attempt.operations.length === 0) return attempt.result();
-    try {
-      await this.#catchUp(session, signal);
-    } catch (cause) {
-      if (!(cause instanceof ZabError)) throw cause;
-      // `not-done` would invite a retry.
-      const { path } = this.#parts.layout;
-      const message = `${cause.code} ${path}: the write was applied, but this map does not show it yet`;
-      throw new ZabError(cause.code, message, 'unknown', path, { cause });
-    }
-    return attempt.result();
+  close(reason: unknown): void {
+    this.#batcher.cancelAll(reason);
   }
 
-  async #commit<Result>(
-    session: Session,
-    { queue, body }: Write<T, Input, Result>,
-    signal: AbortSignal,
-  ): Promise<Attempt<Result>> {
-    const write = async (): Promise<Attempt<Result> | typeof CONFLICT> => {
-      let attempt = this.#attempt(body);
-      // No transaction will verify what it has read.
-      if (attempt.operations.length === 0) {
-        await this.sync(session, signal);
-        if (attempt.isValid()) return attempt;
-        attempt = this.#attempt(body);
-      }
-      return attempt.operations.length === 0 || (await this.#send(session, attempt, signal)) ? attempt : CONFLICT;
+  /** Resolves when the maps show everything that was committed before the call. */
+  async sync(session: Session, signal: AbortSignal, attempt?: Attempt): Promise<void> {
+    await retried(session, signal, () => session.sync(this.path, { signal }));
+    await this.#catchUp(session, signal, attempt);
+  }
+
+  // ---- as the target of its batcher ----
+
+  source(): Session | KeptSession {
+    return this.#parts.source();
+  }
+
+  isShareable(key: Key): boolean {
+    return key !== undefined;
+  }
+
+  explain(error: unknown, { key }: MapCall): unknown {
+    return explained(error, this.#parts.layout, typeof key === 'string' ? key : undefined);
+  }
+
+  async write(session: Session, round: Round<MapCall>): Promise<void> {
+    const { signal } = round;
+    if (round.isOptimistic) return this.#writeOptimistically(session, round);
+    const [{ key }] = round.lanes;
+    const write = async (): Promise<undefined | typeof CONFLICT> => {
+      if (await this.#commit(session, round)) return undefined;
+      this.#batcher.noteContention(key);
+      return CONFLICT;
     };
-    if (queue !== undefined)
-      return compareAndSet(session, { queue, signal, read: () => this.#catchUp(session, signal), write });
-    for (;;) {
-      const attempt = await write();
-      if (attempt !== CONFLICT) return attempt;
-      await this.sync(session, signal);
-    }
+    const read = async (): Promise<void> => this.#catchUp(session, signal);
+    if (!round.isBlind) await compareAndSet(session, { queue: this.#queueOf(key), signal, read, write });
+    else while ((await write()) === CONFLICT) await this.sync(session, signal);
   }
 
-  #attempt<Result>(body: (draft: Draft<T, Input>) => Result): Attempt<Result> {
-    const draft = new Draft(this.#parts);
-    const isValid = (): boolean => draft.isValid;
-    try {
-      const result = body(draft);
-      return { operations: draft.finish(), incarnation: draft.incarnation, isValid, result: () => result };
-    } catch (error) {
-      draft.finish();
-      const result = (): never => {
-        throw error;
-      };
-      return { operations: [], incarnation: undefined, isValid, result };
+  async #writeOptimistically(session: Session, round: Round<MapCall>): Promise<void> {
+    const { signal } = round;
+    if (!round.isBlind) {
+      // Without this, a session that always wins would starve those that wait for their turn.
+      const queues = round.lanes.map(({ key }) => this.#queueOf(key));
+      const tree = this.#tree;
+      const exists = (queue: string) =>
+        retried(session, signal, () => session.exists(queue, { signal })).catch(() => null);
+      const stats =
+        tree === undefined ? await Promise.all(queues.map(exists)) : queues.map((queue) => tree.exists(queue));
+      this.#batcher.separate(
+        round,
+        round.lanes.filter((_, i) => stats[i]?.numChildren),
+      );
+      await this.#catchUp(session, signal);
     }
+    if (await this.#commit(session, round)) return;
+    await this.sync(session, signal);
+    this.#batcher.conflicted(round);
+  }
+
+  #queueOf(key: Key): string {
+    return this.#parts.layout.queueOf(key?.toString());
+  }
+
+  async #catchUp(session: Session, signal: AbortSignal, attempt?: Attempt): Promise<void> {
+    await this.#parts.catchUp(session, signal);
+    for (const parts of attempt?.drafts.keys() ?? []) if (parts !== this.#parts) await parts.catchUp(session, signal);
+  }
+
+  /** Settles the calls of one transaction. Resolves to false on a conflict. */
+  async #commit(session: Session, round: Round<MapCall>): Promise<boolean> {
+    const { signal } = round;
+    let prepared = this.#prepare(session, round);
+    if (prepared.calls.length === 0) return true;
+    // No transaction will verify what it has read.
+    if (prepared.operations === undefined) {
+      await this.sync(session, signal, prepared.attempt);
+      if (![...prepared.attempt.drafts.values()].every(({ isValid }) => isValid)) {
+        prepared = this.#prepare(session, round);
+        // Copies of several maps are not at the same zxid.
+        if (prepared.operations === undefined && prepared.attempt.drafts.size > 1) return false;
+      }
+    }
+    if (prepared.operations !== undefined) {
+      if (!(await this.#send(prepared, round))) {
+        round.retract();
+        // The caller brings only this map up to date.
+        if (prepared.attempt.drafts.size > 1) await this.sync(session, signal, prepared.attempt);
+        return false;
+      }
+      round.applied();
+      await this.#catchUp(session, signal, prepared.attempt);
+    }
+    for (const call of prepared.calls) call.settle();
+    return true;
+  }
+
+  #prepare(session: Session, round: Round<MapCall>): Prepared {
+    const attempt = new Attempt(session);
+    const calls: MapCall[] = [];
+    let stalled: MapCall | undefined;
+    for (const call of round.select(session)) {
+      if (attempt.bytes > SHARED_BYTES || attempt.delivery !== undefined) break;
+      if (call.isOver || (stalled !== undefined && call.key === stalled.key)) continue;
+      call.outcome = attempt.run(call.write.body);
+      if (call.outcome === undefined) stalled = call;
+      else calls.push(call);
+    }
+    const finished = [...attempt.drafts.values()].map((draft) => draft.finish());
+    const hasChanges =
+      attempt.puts.size > 0 || attempt.delivery !== undefined || finished.some(({ changes }) => changes.length > 0);
+    const operations = hasChanges ? finished.flatMap(({ checks, changes }) => [...checks, ...changes]) : undefined;
+    return { attempt, calls, operations, incarnation: attempt.drafts.get(this.#parts)?.incarnation };
   }
 
   /** Resolves to false on a conflict. */
-  async #send(session: Session, { operations, incarnation }: Attempt<unknown>, signal: AbortSignal): Promise<boolean> {
+  async #send({ attempt, calls, operations = [], incarnation }: Prepared, round: Round<MapCall>): Promise<boolean> {
+    const { session, drafts, delivery } = attempt;
+    const { signal } = round;
+    // A function can have aborted a call that precedes it.
+    if (calls.some(({ isOver }) => isOver)) return false;
+    const conditions = round.enlist(calls);
+    const puts: PreparedPuts[] = [];
+    // This map's marker creates its own.
+    for (const { layout, contents } of drafts.keys())
+      if (contents.incarnation === undefined && (layout !== this.#parts.layout || delivery !== undefined))
+        await createParent(session, layout.internal, signal).catch(notDone);
+    for (const [queue, batches] of attempt.puts)
+      puts.push(await preparePuts(queue, batches, session, signal).catch(notDone));
+    const all = puts.length === 0 ? operations : [...operations, ...puts.flatMap((part) => part.operations)];
     try {
-      await ExactlyOnce.of(session, this.#parts.layout.internal, this.#clock).multi(operations, signal, incarnation);
+      if (delivery !== undefined) await complete(delivery, all, conditions, signal);
+      else
+        await ExactlyOnce.of(session, this.#parts.layout.internal, this.clock)
+          .under(conditions)
+          .multi(all, signal, incarnation);
       return true;
     } catch (error) {
       if (!(error instanceof ZabError) || error.outcome !== 'not-done') throw error;
+      round.unsent();
+      if (error instanceof MultiError)
+        for (const part of puts) if (await part.repair(error).catch(notDone)) return false;
       if (error.code === 'BAD_VERSION') return false;
       if (!(error instanceof MultiError) || (error.code !== 'NO_NODE' && error.code !== 'NODE_EXISTS')) throw error;
       // The map omits a znode that the session may not read, so that conflict would recur forever.
-      if (error.code === 'NODE_EXISTS') await this.#checkReadable(session, error.path!, signal);
+      if (error.code === 'NODE_EXISTS') await checkReadable(session, error.path!, signal).catch(notDone);
       return false;
     }
   }
+}
 
-  async #checkReadable(session: Session, path: string, signal: AbortSignal): Promise<void> {
-    try {
-      await retried(session, signal, () => session.getData(path, { signal }));
-    } catch (error) {
-      if (!hasCode(error, 'NO_NODE')) throw error;
-    }
+/** The queue applies it exactly once, and keeps the element if it fails. */
+async function complete(
+  delivery: Delivery<unknown>,
+  operations: readonly MultiOperation[],
+  { fences = [], sending }: Conditions,
+  signal: AbortSignal,
+): Promise<void> {
+  const guards = guardsOf(fences);
+  signal.throwIfAborted();
+  sending?.();
+  await delivery.done([...guards, ...operations]).catch((error: unknown) => {
+    throw error instanceof MultiError ? (guardError(error.results.slice(0, guards.length)) ?? error) : error;
+  });
+}
+
+async function checkReadable(session: Session, path: string, signal: AbortSignal): Promise<void> {
+  try {
+    await retried(session, signal, () => session.getData(path, { signal }));
+  } catch (error) {
+    if (!hasCode(error, 'NO_NODE')) throw error;
   }
 }

@@ -1,8 +1,12 @@
 import type { MultiOperation } from '../../api/operations.ts';
+import type { ZabError } from '../../model/errors.ts';
 import { childPath } from '../own-znode.ts';
+import { retried } from '../retry.ts';
 import type { QueueContext } from './context.ts';
+import { createQueueParent } from './generation.ts';
+import { isLinkConflict, repairLinks } from './id-upkeep.ts';
 import { type CallerId, type FreeId, link } from './ids.ts';
-import { delayedPrefix, entryPrefix } from './layout.ts';
+import { delayedPrefix, entryPrefix, explained } from './layout.ts';
 import { numbered, reserveNumbers } from './numbers.ts';
 
 /** The elements of one call. */
@@ -71,3 +75,35 @@ export function creates(context: QueueContext, batch: Batch & FreeId, { next }: 
     ...(id === undefined ? [] : [...cleanup, ...link(context.parents, id, numbered(prefix, first))]),
   ];
 }
+
+/** The queue's free capacity at a version of `entries`. An unbounded queue has no version. */
+export interface Capacity {
+  readonly free: number;
+  readonly version?: number;
+}
+
+export async function capacityOf(context: QueueContext, limit: number, signal: AbortSignal): Promise<Capacity> {
+  const { session, parents } = context;
+  for (;;) {
+    // An element that moves between the two parents meanwhile is counted twice, or changes the version.
+    const [before, later, now] = await retried(session, signal, () =>
+      Promise.all([parents.entries, parents.delayed, parents.entries].map((path) => session.exists(path, { signal }))),
+    );
+    const length = (later?.numChildren ?? 0) + (now?.numChildren ?? 0);
+    if (before !== null) return { free: limit - length, version: before.version };
+    await createQueueParent(context, parents.entries, signal);
+  }
+}
+
+/** Removes the cause for which a transaction with puts was refused. Resolves to false if it cannot. */
+export async function repairAfterPut(context: QueueContext, error: ZabError, signal: AbortSignal): Promise<boolean> {
+  const { entries, delayed } = context.parents;
+  if (isLinkConflict(context, error)) await repairLinks(context, error, signal);
+  else if (error.code === 'NO_NODE')
+    await createQueueParent(context, error.path?.startsWith(delayed) ? delayed : entries, signal);
+  else return false;
+  return true;
+}
+
+export const explainedPut = ({ parents }: QueueContext, error: ZabError): unknown =>
+  explained(explained(error, childPath(parents.entries, 'entry-')), childPath(parents.delayed, 'due-'));

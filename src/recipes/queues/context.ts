@@ -1,6 +1,7 @@
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { ExactlyOnce } from '../exactly-once.ts';
+import type { Fence } from '../fence.ts';
 import type { QueueParents } from './layout.ts';
 
 /** What a session needs to operate on a queue. */
@@ -8,8 +9,10 @@ export interface QueueContext {
   readonly session: Session;
   readonly parents: QueueParents;
   readonly clock: Clock;
+  /** That of the call, if it has one. */
+  readonly fence?: Fence;
 }
 
 /** A session's transactions on a queue. Each is applied exactly once, even if its reply is lost. */
-export const transactions = ({ session, parents, clock }: QueueContext): ExactlyOnce =>
-  ExactlyOnce.of(session, parents.marks, clock);
+export const transactions = ({ session, parents, clock, fence }: QueueContext): ExactlyOnce =>
+  ExactlyOnce.of(session, parents.marks, clock).under({ fences: fence && [fence] });

@@ -5,6 +5,7 @@ import { copyOfOperation } from '../../session/copies.ts';
 import { observerOf } from '../activity.ts';
 import { checkedDelay } from '../attempts.ts';
 import { awaitCleanup } from '../cleanup.ts';
+import { registerFence } from '../fence.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import type { Hold } from '../locks/hold.ts';
@@ -90,6 +91,11 @@ export class ElementDelivery<T> implements Delivery<T> {
     const { context, takenPath, lost } = claim;
     this.value = value;
     this.token = fencingToken(claim.token);
+    registerFence(this.token, {
+      paths: [takenPath],
+      session: context.session,
+      isOver: () => this.#isOver || lost.aborted,
+    });
     this.#claim = claim;
     this.#setAside = setAside;
     this.#stop = stop;

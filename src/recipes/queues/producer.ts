@@ -5,15 +5,21 @@ import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
-import { childPath } from '../own-znode.ts';
-import { retried } from '../retry.ts';
+import type { Fence } from '../fence.ts';
 import { connected } from '../waits.ts';
-import { type Batch, bytesOf, creates, reserveFor } from './batches.ts';
+import {
+  type Batch,
+  bytesOf,
+  type Capacity,
+  capacityOf,
+  creates,
+  explainedPut,
+  repairAfterPut,
+  reserveFor,
+} from './batches.ts';
 import { type QueueContext, transactions } from './context.ts';
-import { createQueueParent } from './generation.ts';
-import { isLinkConflict, repairLinks, sweepIdsIfDue } from './id-upkeep.ts';
+import { isLinkConflict, sweepIdsIfDue } from './id-upkeep.ts';
 import { findId, isFree } from './ids.ts';
-import { explained } from './layout.ts';
 import { retryInQueue } from './retry-in-queue.ts';
 
 /** `ignored`: the id is in use. `full`: the elements do not fit, and the call is non-blocking. */
@@ -30,6 +36,7 @@ const SHARED_BYTES = 64 * 1024;
 
 /** A call that has not settled. */
 interface Put extends Batch {
+  readonly fence: Fence | undefined;
   readonly bytes: number;
   readonly resolve: (result: PutResult) => void;
   readonly reject: (error: unknown) => void;
@@ -39,12 +46,6 @@ interface Put extends Batch {
   lookup?: Promise<void>;
   /** What the last lookup found left of an earlier element with its id. */
   cleanup: readonly MultiOperation[];
-}
-
-/** The queue's free capacity at a version of `entries`. An unbounded queue has no version. */
-interface Capacity {
-  readonly free: number;
-  readonly version?: number;
 }
 
 /** The producers that have calls, by their terms and queue. */
@@ -75,8 +76,8 @@ export class Producer {
     const all = getOrAdd(producers, context.session, () => new Map<string, Producer>());
     const key = keyOf(context, terms);
     const running = all.get(key);
-    const producer = running ?? new Producer(context, terms);
-    const stored = producer.#add(batch, signal);
+    const producer = running ?? new Producer({ ...context, fence: undefined }, terms);
+    const stored = producer.#add(batch, context.fence, signal);
     if (running === undefined) {
       all.set(key, producer);
       producer.#run(() => all.delete(key));
@@ -93,7 +94,7 @@ export class Producer {
     return producer === undefined ? false : producer.#isFull;
   }
 
-  #add(batch: Batch, signal: AbortSignal): Promise<PutResult> {
+  #add(batch: Batch, fence: Fence | undefined, signal: AbortSignal): Promise<PutResult> {
     const bytes = bytesOf(this.#context, batch);
     return new Promise<PutResult>((resolve, reject) => {
       const listener = { aborted: (): void => this.#abort(put, signal) };
@@ -107,6 +108,7 @@ export class Producer {
         };
       const put: Put = {
         ...batch,
+        fence,
         bytes,
         resolve: settle(resolve),
         reject: settle(reject),
@@ -198,7 +200,7 @@ export class Producer {
     await compareAndSet(session, {
       queue: queueUnder(parents.marks),
       signal,
-      read: () => this.#count(signal),
+      read: () => capacityOf(this.#context, this.#terms.limit, signal),
       write: (capacity) => {
         this.#isFull = this.#terms.waits && capacity.free < (this.#first?.elements.length ?? 0);
         return this.#isFull ? Promise.resolve() : this.#store(capacity, signal);
@@ -211,22 +213,6 @@ export class Producer {
     this.#lookUp(first);
     await this.#awaitLookups(signal);
     return this.#first === first ? undefined : true;
-  }
-
-  async #count(signal: AbortSignal): Promise<Capacity> {
-    const { session, parents } = this.#context;
-    const { limit } = this.#terms;
-    for (;;) {
-      // An element that moves between the two parents meanwhile is counted twice, or changes the version.
-      const [before, later, now] = await retried(session, signal, () =>
-        Promise.all(
-          [parents.entries, parents.delayed, parents.entries].map((path) => session.exists(path, { signal })),
-        ),
-      );
-      const length = (later?.numChildren ?? 0) + (now?.numChildren ?? 0);
-      if (before !== null) return { free: limit - length, version: before.version };
-      await createQueueParent(this.#context, parents.entries, signal);
-    }
   }
 
   /** The first calls that fit into the free capacity and into one transaction. */
@@ -268,7 +254,8 @@ export class Producer {
       // Each producer with a limit bumps the version, so no other one can have used the capacity.
       if (reservation.version !== undefined)
         operations.unshift({ type: 'setData', path: entries, data: null, version: reservation.version });
-      await transactions(this.#context).multi(operations, signal);
+      const fences = [...sent].flatMap(({ fence }) => fence ?? []);
+      await transactions(this.#context).under({ fences }).multi(operations, signal);
       for (const put of sent) put.resolve('stored');
       this.#lookUpAgain(puts);
     } catch (error) {
@@ -291,13 +278,9 @@ export class Producer {
 
   /** Repairs the cause of a failure, or rejects the call that is at fault. */
   async #refused(error: ZabError, puts: readonly Put[], signal: AbortSignal): Promise<void> {
-    const { entries, delayed } = this.#context.parents;
-    const directory = error.path?.startsWith(delayed) ? delayed : entries;
-    if (isLinkConflict(this.#context, error)) {
-      await repairLinks(this.#context, error, signal);
-      this.#lookUpAgain(puts);
-    } else if (error.code === 'NO_NODE') await createQueueParent(this.#context, directory, signal);
-    else if (puts.length > 1) for (const put of puts) put.isAlone = true;
-    else puts[0].reject(explained(error, childPath(directory, puts[0].delay === 0 ? 'entry-' : 'due-')));
+    if (await repairAfterPut(this.#context, error, signal)) {
+      if (isLinkConflict(this.#context, error)) this.#lookUpAgain(puts);
+    } else if (puts.length > 1) for (const put of puts) put.isAlone = true;
+    else puts[0].reject(explainedPut(this.#context, error));
   }
 }

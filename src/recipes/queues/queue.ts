@@ -8,6 +8,7 @@ import { badArgument, checkedPath, isTooLarge, show } from '../../session/argume
 import { copyOfData } from '../../session/copies.ts';
 import { GuardedEmitter } from '../../session/listeners.ts';
 import { checkedDelay } from '../attempts.ts';
+import { checkFence, fenceOf, type WriteOptions } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { mayHold } from '../lease.ts';
 import { namesIn } from '../locks/contenders.ts';
@@ -18,6 +19,7 @@ import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { type Codec, checkedCodec, decoded, encoded, isMalformed, type SchemaCodec } from '../values/codecs.ts';
 import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { listenerErrorsOf, warn, warnOfUnheard } from '../warnings.ts';
+import type { Batch } from './batches.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
 import type { QueueContext } from './context.ts';
@@ -39,6 +41,7 @@ import { parentsOf, type QueueParents } from './layout.ts';
 import { Producer, type PutResult } from './producer.ts';
 import { Rejections } from './rejections.ts';
 import { removeElement } from './removal.ts';
+import { QUEUE_PARTS } from './transacted.ts';
 import { type Decoding, Worker, type WorkerHost, type WorkOptions } from './worker.ts';
 
 /** For a call that a shutdown finishes. */
@@ -173,27 +176,37 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     this.#clock = clock;
     this.#rejections = new Rejections({ source, path: this.#path, codec, clock, timeout });
     this.#consumer = new Consumer(copyOfData(label), this.#rejections);
+    QUEUE_PARTS.set(this, {
+      source,
+      path: this.#path,
+      limit,
+      batchOf: (element, given) => this.#batchOf([element as Input], given),
+      contextIn: async (session, signal) => {
+        if (!this.#isChecked) await until(signal, this.#check(session));
+        return { session, parents: this.#parents, clock };
+      },
+    });
   }
 
   /** Appends an element unless its id is in use, and resolves to whether it did. Waits while the queue is full. */
-  put(element: Input, options: PutWithIdOptions & WaitOptions): Promise<boolean>;
+  put(element: Input, options: PutWithIdOptions & WriteOptions): Promise<boolean>;
   /** Appends an element. Waits while the queue is full. */
-  put(element: Input, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<void>;
-  async put(element: Input, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<unknown> {
+  put(element: Input, options?: Partial<PutWithIdOptions> & WriteOptions): Promise<void>;
+  async put(element: Input, options?: Partial<PutWithIdOptions> & WriteOptions): Promise<unknown> {
     const id = options?.id;
     const result = await this.#put([element], options, true);
     return id === undefined ? undefined : result === 'stored';
   }
 
   /** Appends all elements in one transaction, in order. Waits until all of them fit. */
-  async putAll(elements: readonly Input[], options?: PutOptions & WaitOptions): Promise<void> {
-    const { priority, delay, signal, timeout } = checkedWait(options, this.#path);
+  async putAll(elements: readonly Input[], options?: PutOptions & WriteOptions): Promise<void> {
+    const { priority, delay, signal, timeout, fence } = checkedWait(options, this.#path);
     warnOfIgnored('putAll', options, ['id', 'ids', 'keepId'], 'call put for each element');
-    await this.#put(elements, { priority, delay, signal, timeout }, true);
+    await this.#put(elements, { priority, delay, signal, timeout, fence }, true);
   }
 
   /** Appends an element unless the queue is full. Resolves to true if it was stored, or if its id is in use. */
-  async tryPut(element: Input, options?: Partial<PutWithIdOptions> & WaitOptions): Promise<boolean> {
+  async tryPut(element: Input, options?: Partial<PutWithIdOptions> & WriteOptions): Promise<boolean> {
     // Without a limit nothing waits, and all puts keep their order.
     return (await this.#put([element], options, this.#limit === Number.POSITIVE_INFINITY)) !== 'full';
   }
@@ -202,7 +215,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
    * Removes the element that was put with this `id`, and frees the id. Resolves to false if there is no such element,
    * or if a consumer has claimed it.
    */
-  async remove(id: string, options?: WaitOptions): Promise<boolean> {
+  async remove(id: string, options?: WriteOptions): Promise<boolean> {
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
     return this.#work(
       options,
@@ -301,19 +314,19 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   }
 
   /** Re-enqueues a dead letter and resets its attempt count. Resolves to false if it no longer exists. */
-  async retry(id: string, options?: WaitOptions): Promise<boolean> {
+  async retry(id: string, options?: WriteOptions): Promise<boolean> {
     const entry = checkedId(id, this.#path);
     return this.#work(options, (context, signal) => retryDeadLetter(context, entry, signal), WRITE);
   }
 
   /** Deletes a dead letter. Resolves to false if it no longer exists. */
-  async discard(id: string, options?: WaitOptions): Promise<boolean> {
+  async discard(id: string, options?: WriteOptions): Promise<boolean> {
     const entry = checkedId(id, this.#path);
     return this.#work(options, (context, signal) => discardDeadLetter(context, entry, signal), WRITE);
   }
 
   /** Re-enqueues all dead letters and resets their attempt counts. Resolves to their number. */
-  restore(options?: WaitOptions): Promise<number> {
+  restore(options?: WriteOptions): Promise<number> {
     return this.#work(options, retryDeadLetters, WRITE);
   }
 
@@ -329,11 +342,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     });
   }
 
-  async #put(
-    elements: readonly Input[],
-    options: (Partial<PutWithIdOptions> & WaitOptions) | undefined,
-    waits: boolean,
-  ): Promise<PutResult> {
+  /** Throws BAD_ARGUMENTS. */
+  #batchOf(elements: readonly Input[], options: (Partial<PutWithIdOptions> & WriteOptions) | undefined): Batch {
     const { priority = 100, delay = 0, id, keepId } = checkedWait(options, this.#path);
     warnOfIgnored('put', options, ['jobId', 'callerId'], 'it is called id');
     if (id !== undefined && typeof id !== 'string')
@@ -345,12 +355,21 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     }
     if (elements.length > this.#limit)
       throw badArgument(`${elements.length} elements exceed the limit of ${this.#limit}`, this.#path);
-    const batch = {
+    return {
       elements: elements.map((element) => encoded(this.#codec, element, this.#path)),
       priority,
       delay: checkedDelay(delay),
       id: id === undefined ? undefined : { id, keep: checkedDelay(keepId ?? 0, 'keepId') },
     };
+  }
+
+  async #put(
+    elements: readonly Input[],
+    options: (Partial<PutWithIdOptions> & WriteOptions) | undefined,
+    waits: boolean,
+  ): Promise<PutResult> {
+    const batch = this.#batchOf(elements, options);
+    const { id } = batch;
     if (elements.length === 0) return 'stored';
     const terms = { limit: this.#limit, waits };
     let where: QueueContext | undefined;
@@ -358,7 +377,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       where && Producer.isFull(where, terms) ? `the queue is full at its limit of ${this.#limit}` : undefined;
     const put = (context: QueueContext, signal: AbortSignal): Promise<PutResult> => {
       const store = (): Promise<PutResult> => Producer.put((where = context), terms, batch, signal);
-      return id === undefined ? store() : inCallOrder(context, { id, isRemoval: false }, signal, store);
+      return id === undefined ? store() : inCallOrder(context, { id: id.id, isRemoval: false }, signal, store);
     };
     return this.#work(options, put, { ...WRITE, cause });
   }
@@ -447,10 +466,11 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /** A take `isIdempotent`: its claims end with the session, and it moves a due element only if that is still there. */
   #work<R>(
-    options: WaitOptions | undefined,
+    options: WriteOptions | undefined,
     work: (context: QueueContext, signal: AbortSignal) => Promise<R>,
     { isIdempotent, ...subject }: Partial<WaitSubject> & { readonly isIdempotent?: boolean } = {},
   ): Promise<R> {
+    const fence = subject.isWrite ? fenceOf(options?.fence, this.#path) : undefined;
     return withWaitOptions(
       { clock: this.#clock, source: this.#source, path: this.#path, ...subject },
       options,
@@ -460,7 +480,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
           signal,
           async (session) => {
             if (!this.#isChecked) await until(signal, this.#check(session));
-            return work({ session, parents: this.#parents, clock: this.#clock }, signal);
+            if (fence !== undefined) checkFence(fence, session);
+            return work({ session, parents: this.#parents, clock: this.#clock, fence }, signal);
           },
           isIdempotent,
         ),

@@ -2,6 +2,8 @@ import { anySignal, until } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { observerOf } from '../activity.ts';
 import { timeLimit } from '../attempts.ts';
+import { type Fence, fenceOf, registerFence } from '../fence.ts';
+import { fencingToken } from '../fencing-token.ts';
 import type { Term } from '../locks/election.ts';
 
 /** One run of a scheduled job. */
@@ -33,9 +35,13 @@ export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, att
   const signal = either?.signal ?? term.signal;
   // A job that returns after an abort has either finished or given up. It cannot have given up without a signal.
   let hasSignal = false;
+  // An attempt that has timed out must not write beside the next one, although the term goes on.
+  let isOver = false;
+  const [token, ofTerm] = [fencingToken(term.token), fenceOf(term) as Fence];
+  registerFence(token, { ...ofTerm, isOver: () => isOver || ofTerm.isOver() });
   const occurrence: Occurrence = {
     due,
-    token: term.token,
+    token,
     get signal(): AbortSignal {
       hasSignal = true;
       return signal;
@@ -52,6 +58,7 @@ export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, att
   } catch (error) {
     if (!signal.aborted) return { status: 'failed', error };
   } finally {
+    isOver = true;
     ended?.();
     limit?.clear();
     either?.unsubscribe();

@@ -2,11 +2,12 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import type { WriteOptions } from '../fence.ts';
 import { checkedOptions } from '../options.ts';
 import { clockOf } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { SharedValue } from './shared-value.ts';
-import { submitUpdate } from './updates.ts';
+import { submitChange } from './updates.ts';
 import { ValueZnode } from './value-znode.ts';
 
 /** Options of {@link Counter}. */
@@ -44,8 +45,8 @@ export class Counter {
   }
 
   /** Adds `amount`, which can be negative, and resolves to the new value. */
-  async add(amount = 1, options?: WaitOptions): Promise<number> {
+  async add(amount = 1, options?: WriteOptions): Promise<number> {
     if (!Number.isFinite(amount)) throw badArgument(`the amount must be a number, not ${show(amount)}`);
-    return submitUpdate(this.#source, this.#znode, (value) => value + amount, options, false);
+    return submitChange(this.#source, this.#znode, (value) => value + amount, options) as Promise<number>;
   }
 }

@@ -1,84 +1,80 @@
 import type { Octets } from '../../util/bytes.ts';
+import type { WriteOptions } from '../fence.ts';
+import { repeatably } from '../repeatable.ts';
+import type { WaitSubject } from '../waits.ts';
+import { WriteCall } from '../writes/write-call.ts';
 import { isThenable, type Stored } from './codecs.ts';
 import { type Data, octetsOf, type ValueZnode } from './value-znode.ts';
 
 /** Computes a new value from the current one. */
 export type Updater<T, Input> = (value: T) => Input | PromiseLike<Input>;
 
-/** The new value; undefined if the update failed or was aborted. */
+/** What a call does to a value. With a `version`, the data is written only if the value still has that. */
+export type Change<T, Input> = Updater<T, Input> | { readonly data: Uint8Array | string; readonly version?: number };
+
+/** The new data and the result of the call; undefined if it has failed or was aborted. */
 export type UpdateResult = Stored<unknown> | undefined;
 
 /** The result, or the pending result of an async function. */
 export type UpdateOutcome = UpdateResult | { readonly later: Promise<UpdateResult> };
 
-/** One call of `update`. The calls in a batch can have different codecs, so only data passes between them. */
-export class PendingUpdate {
+/** One write of a value. The calls in a batch can have different codecs, so only data passes between them. */
+export class PendingUpdate extends WriteCall {
   readonly znode: ValueZnode<unknown>;
-  readonly resolve: (value: unknown) => void;
-  readonly reject: (error: unknown) => void;
-  /** Whether a transaction that includes it is in flight. */
-  isSent = false;
-  /** Whether it needs a transaction of its own, because a batch that included it was refused. */
-  isAlone = false;
-  /** Whether the call has settled. */
-  isOver = false;
+  readonly change: Change<unknown, unknown>;
   /** Whether its function has returned a promise that is pending. */
   isPending = false;
   /** The longest time that its function was pending, in ms. */
   took = 0;
-  readonly #updater: Updater<unknown, unknown>;
-  /** Runs a task in the async context of the caller. */
-  #enter: ((task: () => void) => void) | undefined;
+  readonly #isBehindFunction: () => boolean;
   /** The last result of an async function, and the data from which it was computed. */
   #known: { readonly from: Octets | null; readonly result: Stored<unknown> } | undefined;
 
   constructor(
-    updater: Updater<unknown, unknown>,
     znode: ValueZnode<unknown>,
-    resolve: (value: unknown) => void,
-    reject: (error: unknown) => void,
+    change: Change<unknown, unknown>,
+    subject: WaitSubject,
+    options: WriteOptions | undefined,
+    isBehindFunction: () => boolean,
   ) {
-    this.#updater = updater;
+    const isBlind = typeof change !== 'function';
+    super(subject, options, undefined, isBlind, isBlind ? change.data.length : 0);
     this.znode = znode;
-    this.resolve = resolve;
-    this.reject = reject;
+    this.change = change;
+    this.isAlone = this.version !== undefined;
+    this.#isBehindFunction = isBehindFunction;
   }
 
-  /**
-   * Makes later calls of the function run in the current async context. A promise reaction runs in the context in which
-   * it was registered, regardless of who resolves the promise.
-   */
-  captureContext(): void {
-    new Promise<() => void>((resolve) => {
-      this.#enter = resolve;
-    }).then((task) => {
-      this.captureContext();
-      task();
-    });
+  get version(): number | undefined {
+    return typeof this.change === 'function' ? undefined : this.change.version;
+  }
+
+  protected override cause(): string | undefined {
+    if (!this.isPending) return this.#isBehindFunction() ? 'waiting for the function of another update' : undefined;
+    return this.took > 0
+      ? 'the value kept changing before the update function returned'
+      : 'the update function has not returned';
   }
 
   /** Calls the function. An error rejects the update. */
-  apply(current: Data): UpdateOutcome | Promise<UpdateOutcome> {
-    const enter = this.#enter;
-    if (enter === undefined) return this.#call(current);
-    return new Promise((resolve) => enter(() => resolve(this.#call(current))));
-  }
-
-  #call(data: Data): UpdateOutcome {
+  apply(data: Data): UpdateOutcome {
+    const { change, znode } = this;
     if (this.isOver) return undefined;
+    if (typeof change !== 'function') return { data: change.data, value: true };
     if (this.#known !== undefined && this.#known.from === keyOf(data)) return this.#known.result;
     try {
-      const next = this.#updater(this.znode.decode(data));
-      return isThenable(next) ? { later: this.#await(keyOf(data), next) } : this.znode.store(next);
+      const seen = znode.decode(data);
+      const next = repeatably(znode.path, () => change(seen));
+      return isThenable(next) ? { later: this.#await(data, seen, next) } : znode.updated(data, seen, next);
     } catch (error) {
       return void this.reject(error);
     }
   }
 
-  async #await(from: Octets | null, next: PromiseLike<unknown>): Promise<UpdateResult> {
+  async #await(data: Data, seen: unknown, next: PromiseLike<unknown>): Promise<UpdateResult> {
     this.isPending = true;
     try {
-      this.#known = { from, result: this.znode.store(await next) };
+      this.#known = { from: keyOf(data), result: this.znode.updated(data, seen, await next) };
       return this.#known.result;
     } catch (error) {
       return void this.reject(error);

@@ -2,12 +2,14 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import { bound } from '../../util/detached.ts';
+import type { WriteOptions } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import type { Codec, SchemaCodec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
-import { submitUpdate } from './updates.ts';
+import { submitChange } from './updates.ts';
 import { ValueZnode, type Versioned } from './value-znode.ts';
 
 /** Options of {@link SharedValue}. */
@@ -65,12 +67,12 @@ export class SharedValue<T, Input = T> {
   }
 
   /** Sets the value unconditionally. */
-  async set(value: Input, options?: WaitOptions): Promise<void> {
+  async set(value: Input, options?: WriteOptions): Promise<void> {
     await this.#write(value, undefined, options);
   }
 
   /** Compare-and-set: sets the value if it still has this version, and otherwise resolves to false. */
-  trySet(value: Input, version: number, options?: WaitOptions): Promise<boolean> {
+  trySet(value: Input, version: number, options?: WriteOptions): Promise<boolean> {
     if (!Number.isInteger(version) || version < -1)
       throw badArgument(`the version must be an integer of at least -1, not ${show(version)}`);
     return this.#write(value, version, options);
@@ -79,11 +81,11 @@ export class SharedValue<T, Input = T> {
   /**
    * Atomically replaces the value with `change(value)`, and resolves to the result. `change` is called again after a
    * conflict with another client, so it should have no side effects and should not mutate its argument. It can be
-   * async.
+   * async. Fields that the schema strips are retained, except in arrays.
    */
-  async update(change: (value: T) => Input | PromiseLike<Input>, options?: WaitOptions): Promise<T> {
+  async update(change: (value: T) => Input | PromiseLike<Input>, options?: WriteOptions): Promise<T> {
     if (typeof change !== 'function') throw badArgument(`the change must be a function, not ${show(change)}`);
-    return submitUpdate(this.#source, this.#znode, change, options, true);
+    return submitChange(this.#source, this.#znode, bound(change), options) as Promise<T>;
   }
 
   /** Watches the value. Resolves after the first read; `options` apply only to that. */
@@ -91,10 +93,12 @@ export class SharedValue<T, Input = T> {
     return withWaitOptions(this.#subject, options, ({ signal }) => follow(this.#source, this.#znode, signal));
   }
 
-  async #write(value: Input, version: number | undefined, options: WaitOptions | undefined): Promise<boolean> {
-    const data = this.#znode.encode(value);
-    const write = (signal: AbortSignal) =>
-      inSession(this.#source, signal, (session) => this.#znode.write(session, data, version, signal));
-    return withWaitOptions({ ...this.#subject, isWrite: true }, options, ({ signal }) => write(signal));
+  async #write(value: Input, version: number | undefined, options: WriteOptions | undefined): Promise<boolean> {
+    return submitChange(
+      this.#source,
+      this.#znode,
+      { data: this.#znode.encode(value), version },
+      options,
+    ) as Promise<boolean>;
   }
 }

@@ -1,15 +1,14 @@
-import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { abortable } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
-import { inSession } from '../in-session.ts';
-import { isUnknown } from '../retry.ts';
-import { withWaitOptions } from '../waits.ts';
+import type { WriteOptions } from '../fence.ts';
+import { Batcher, type Target } from '../writes/batcher.ts';
+import type { Round } from '../writes/round.ts';
 import type { Stored } from './codecs.ts';
-import { PendingUpdate, type UpdateResult, type Updater } from './pending-update.ts';
+import { type Change, PendingUpdate, type UpdateResult } from './pending-update.ts';
 import { type Snapshot, snapshotOf, type ValueZnode } from './value-znode.ts';
 
 /** The value after a change. */
@@ -18,114 +17,87 @@ type Applied = readonly [change: PendingUpdate, result: Stored<unknown>];
 /** How long a batch waits for async functions, in ms. */
 const BATCH_TIMEOUT = 250;
 
-/** The paths that have updates in progress. All recipe objects of a session or kept session share them. */
+/** The paths that have writes in progress. All recipe objects of a session or kept session share them. */
 const running = new WeakMap<Session | KeptSession, Map<string, Updates>>();
 
-/** Resolves to the value after this update. Internal functions need no async context, which is faster. */
-export function submitUpdate<T, Input>(
+/** Resolves to the value after an update, and otherwise to whether the data was written. */
+export async function submitChange<T, Input>(
   source: Session | KeptSession,
   znode: ValueZnode<T, Input>,
-  updater: Updater<T, Input>,
-  options: WaitOptions | undefined,
-  needsContext: boolean,
-): Promise<T> {
+  change: Change<T, Input>,
+  options: WriteOptions | undefined,
+): Promise<unknown> {
   const { path, clock } = znode;
-  let change: PendingUpdate | undefined;
-  const cause = (): string | undefined => {
-    if (change?.isPending)
-      return change.took > 0
-        ? 'the value kept changing before the update function returned'
-        : 'the update function has not returned';
-    return running.get(source)?.get(path)?.isAwaiting ? 'waiting for the function of another update' : undefined;
-  };
-  return withWaitOptions({ clock, source, path, cause, isWrite: true }, options, async ({ signal }) => {
-    try {
-      return (await abortable<unknown>(signal, (resolve, reject) => {
-        const own = new PendingUpdate(updater as Updater<unknown, unknown>, znode, resolve, reject);
-        if (needsContext) own.captureContext();
-        change = own;
-        Updates.add(source, own);
-        return () => {
-          own.isOver = true;
-          running.get(source)?.get(path)?.forget(own);
-        };
-      })) as T;
-    } catch (error) {
-      if (!change?.isSent || !(error instanceof ZabError) || error.code !== 'ABORTED') throw error;
-      const message = `ABORTED ${path}: the update was sent and may still be applied`;
-      throw new ZabError('ABORTED', message, 'unknown', path, { cause: error.cause });
-    }
-  });
+  const paths = getOrAdd(running, source, () => new Map<string, Updates>());
+  const updates = paths.get(path) ?? new Updates(source, path, clock);
+  const call = new PendingUpdate(
+    znode,
+    change as Change<unknown, unknown>,
+    { clock, source, path },
+    options,
+    updates.isAwaiting,
+  );
+  updates.batcher.submit(call);
+  if (!call.isOver) paths.set(path, updates);
+  return call.result;
 }
 
 /**
- * Applies updates to a contended value. Updates that arrive during a write are applied in sequence and written as one
- * batch, so many cost as much as one.
+ * The writes of one value. Those of a batch are applied in sequence, and only the last result is stored.
  *
  * A batch proceeds without a slow async function. Its result joins a later batch if the value is unchanged. Otherwise
  * the function is called again, and that batch waits twice as long as the function took.
  */
-class Updates {
+class Updates implements Target<PendingUpdate> {
+  readonly batcher = new Batcher<PendingUpdate>(this);
   readonly #source: Session | KeptSession;
-  readonly #path: string;
-  readonly #clock: Clock;
-  readonly #waiting = new Set<PendingUpdate>();
-  /** Aborted when no call is waiting. */
-  #round = new AbortController();
-  /** The async function that the batch is waiting for, and a way to skip it. */
-  #awaited: { readonly change: PendingUpdate; readonly skip: () => void } | undefined;
+  #isAwaiting = false;
 
-  private constructor(source: Session | KeptSession, path: string, clock: Clock) {
+  constructor(
+    source: Session | KeptSession,
+    readonly path: string,
+    readonly clock: Clock,
+  ) {
     this.#source = source;
-    this.#path = path;
-    this.#clock = clock;
   }
 
-  static add(source: Session | KeptSession, change: PendingUpdate): void {
-    const { path, clock } = change.znode;
-    const paths = getOrAdd(running, source, () => new Map<string, Updates>());
-    const isNew = !paths.has(path);
-    const updates = getOrAdd(paths, path, () => new Updates(source, path, clock));
-    updates.#waiting.add(change);
-    if (isNew) updates.#run();
+  /** Whether the batch is waiting for an async function. */
+  readonly isAwaiting = (): boolean => this.#isAwaiting;
+
+  source(): Session | KeptSession {
+    return this.#source;
   }
 
-  get isAwaiting(): boolean {
-    return this.#awaited !== undefined;
+  isShareable(): boolean {
+    return false;
   }
 
-  forget(change: PendingUpdate): void {
-    if (this.#awaited?.change === change) this.#awaited.skip();
-    this.#waiting.delete(change);
-    if (this.#waiting.size === 0) this.#round.abort();
+  explain(error: unknown): unknown {
+    return error;
   }
 
-  async #run(): Promise<void> {
-    while (this.#waiting.size > 0) {
-      this.#round = new AbortController();
-      const { signal } = this.#round;
-      try {
-        await inSession(this.#source, signal, (session) =>
-          compareAndSet(session, {
-            queue: queueUnder(this.#path),
-            signal,
-            read: () => snapshotOf(session, this.#path, signal),
-            write: (found) => this.#write(session, found, signal),
-          }),
-        );
-      } catch (error) {
-        // All calls of this round were aborted. Those now waiting arrived later.
-        if (signal.aborted) continue;
-        // Updates that were not part of a lost transaction go into the next one.
-        for (const change of [...this.#waiting]) if (change.isSent || !isUnknown(error)) change.reject(error);
-      }
-    }
-    running.get(this.#source)?.delete(this.#path);
+  idle(): void {
+    const paths = running.get(this.#source);
+    if (paths?.get(this.path) === this) paths.delete(this.path);
   }
 
-  /** Applies and writes the updates that are waiting. */
-  async #write(session: Session, found: Snapshot, signal: AbortSignal): Promise<undefined | typeof CONFLICT> {
-    const applied = await this.#applyAll(found);
+  write(session: Session, round: Round<PendingUpdate>): Promise<unknown> {
+    const { signal } = round;
+    if (round.isBlind) return this.#send(session, round, undefined);
+    return compareAndSet(session, {
+      queue: queueUnder(this.path),
+      signal,
+      read: () => snapshotOf(session, this.path, signal),
+      write: (found) => this.#send(session, round, found),
+    });
+  }
+
+  async #send(
+    session: Session,
+    round: Round<PendingUpdate>,
+    found: Snapshot | undefined,
+  ): Promise<undefined | typeof CONFLICT> {
+    const applied = await this.#applyAll(round.select(session), found);
     // Later results include the update of a caller that has since aborted.
     const gap = applied.findIndex(([change]) => change.isOver);
     if (gap >= 0) applied.length = gap;
@@ -133,38 +105,25 @@ class Updates {
     if (last === undefined) return;
     // The first update was computed from its own initial value, if the znode is missing.
     const [[first]] = applied;
-    for (const [change] of applied) change.isSent = true;
-    try {
-      if (await first.znode.write(session, last[1].data, found, signal)) {
-        for (const [change, { value }] of applied) change.resolve(value);
-        return;
-      }
-    } catch (error) {
-      if (!(error instanceof ZabError) || error.outcome !== 'not-done') throw error;
-      for (const [change] of applied) change.isSent = false;
-      if (error.code !== 'BAD_ARGUMENTS' && error.code !== 'QUOTA_EXCEEDED') throw error;
-      // A value that is too large must fail only the update that produced it.
-      if (applied.length === 1) first.reject(error);
-      else for (const [change] of applied) change.isAlone = true;
+    const conditions = round.enlist(applied.map(([change]) => change));
+    if (await first.znode.write(session, last[1].data, first.version ?? found, round.signal, conditions)) {
+      round.applied();
+      for (const [change, { value }] of applied) change.resolve(value);
       return;
     }
-    for (const [change] of applied) change.isSent = false;
-    return CONFLICT;
+    round.retract();
+    return first.version === undefined ? CONFLICT : void first.resolve(false);
   }
 
   /** Skips updates that fail or are slow. */
-  async #applyAll({ data }: Snapshot): Promise<Applied[]> {
+  async #applyAll(changes: readonly PendingUpdate[], found: Snapshot | undefined): Promise<Applied[]> {
     const applied: Applied[] = [];
     let firstWait: number | undefined;
-    for (const change of [...this.#waiting]) {
-      if (applied.length > 0) {
-        if (change.isAlone || applied[0][0].isAlone) break;
-        if (firstWait !== undefined && this.#clock.now() - firstWait >= BATCH_TIMEOUT) break;
-      }
-      const outcome = change.apply(applied.length === 0 ? data : applied[applied.length - 1][1].data);
-      let result = outcome instanceof Promise ? await outcome : outcome;
+    for (const change of changes) {
+      if (applied.length > 0 && firstWait !== undefined && this.clock.now() - firstWait >= BATCH_TIMEOUT) break;
+      let result = change.apply(applied.at(-1)?.[1].data ?? found?.data ?? null);
       if (result !== undefined && 'later' in result) {
-        firstWait ??= this.#clock.now();
+        firstWait ??= this.clock.now();
         result = await this.#inTime(change, result.later);
       }
       if (result !== undefined) applied.push([change, result]);
@@ -177,24 +136,26 @@ class Updates {
    * when the function returns.
    */
   #inTime(change: PendingUpdate, later: Promise<UpdateResult>): Promise<UpdateResult> {
-    const clock = this.#clock;
+    const { clock, batcher } = this;
     const begun = clock.now();
     return abortable<UpdateResult>(undefined, (resolve) => {
+      let isSkipped = false;
       const skip = (): void => {
-        this.#waiting.delete(change);
+        isSkipped = true;
+        batcher.withdraw(change);
         resolve(undefined);
       };
       const timer = clock.setTimer(Math.max(BATCH_TIMEOUT, 2 * change.took), skip);
-      this.#awaited = { change, skip };
-      later.then((result) => {
+      this.#isAwaiting = true;
+      void later.then((result) => {
         change.took = Math.max(change.took, clock.now() - begun);
-        if (this.#waiting.has(change)) resolve(result);
-        else if (!change.isOver) Updates.add(this.#source, change);
+        if (!isSkipped) resolve(result);
+        else if (!change.isOver) batcher.requeue(change);
       });
-      if (change.isOver) skip();
+      change.result.catch(() => resolve(undefined));
       return () => {
         clock.clearTimer(timer);
-        this.#awaited = undefined;
+        this.#isAwaiting = false;
       };
     });
   }

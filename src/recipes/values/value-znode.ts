@@ -4,7 +4,7 @@ import { ZXID_NONE } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { type Octets, octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
-import { ExactlyOnce } from '../exactly-once.ts';
+import { type Conditions, ExactlyOnce } from '../exactly-once.ts';
 import { createParent } from '../parents.ts';
 import { hasCode, retried } from '../retry.ts';
 import {
@@ -17,6 +17,7 @@ import {
   roundTrip,
   type Stored,
 } from './codecs.ts';
+import { withUnknownFields } from './unknown-fields.ts';
 
 /** A value with its version. */
 export interface Versioned<T> {
@@ -83,9 +84,10 @@ export class ValueZnode<T, Input = T> {
     return encoded(this.#codec, value, this.path);
   }
 
-  /** Like `encode`, with the value that readers get. */
-  store(value: Input): Stored<T> {
-    return roundTrip(this.#codec, value, this.path);
+  /** Like `encode`, for an update of the `old` data, which was decoded as `seen`. It has the value that readers get. */
+  updated(old: Data, seen: T, value: Input): Stored<T> {
+    const stored = roundTrip(this.#codec, value, this.path);
+    return { ...stored, data: withUnknownFields(this.#codec, () => bytesOf(old ?? ''), seen, stored) };
   }
 
   /**
@@ -124,6 +126,7 @@ export class ValueZnode<T, Input = T> {
     data: Uint8Array | string,
     basis?: number | Snapshot,
     signal?: AbortSignal,
+    conditions: Conditions = {},
   ): Promise<boolean> {
     const version = typeof basis === 'object' ? basis.version : basis;
     const expected = version === MISSING ? 0 : version;
@@ -132,7 +135,7 @@ export class ValueZnode<T, Input = T> {
       snapshot = await this.create(session, signal);
       if (snapshot === undefined) return false;
     }
-    const once = ExactlyOnce.of(session, this.path, this.clock, this.#initialData);
+    const once = ExactlyOnce.of(session, this.path, this.clock, this.#initialData).under(conditions);
     try {
       await once.multi([{ type: 'setData', path: this.path, data, version: expected }], signal, snapshot);
       return true;

@@ -9,8 +9,9 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a lost answer does not tell whether the element is there',
     rule: 'lostAnswers',
     file: producer,
-    find: 'await transactions(this.#context).multi(operations, signal);',
-    replace: 'await retried(this.#context.session, signal, () => this.#context.session.multi(operations, { signal }));',
+    find: 'await transactions(this.#context).under({ fences }).multi(operations, signal);',
+    replace:
+      "const { session } = this.#context; await (await import('../retry.ts')).retried(session, signal, () => session.multi(operations, { signal }));",
     seeds: 10,
   },
   {
@@ -26,7 +27,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'queue: delayed elements do not count',
     why: 'the limit holds for all elements',
     rule: 'queue',
-    file: producer,
+    file: 'src/recipes/queues/batches.ts',
     find: '(later?.numChildren ?? 0) + ',
     replace: '',
     seeds: 10,

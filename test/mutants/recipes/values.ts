@@ -25,8 +25,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the change of another client since the read is lost',
     rule: 'counter',
     file: 'src/recipes/values/updates.ts',
-    find: 'last[1].data, found, signal',
-    replace: 'last[1].data, undefined, signal',
+    find: 'first.version ?? found, round.signal',
+    replace: 'first.version, round.signal',
     seeds: 5,
   },
   {
@@ -70,8 +70,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'every call of a request handler costs a transaction',
     rule: 'fairCounter',
     file: 'src/recipes/values/updates.ts',
-    find: 'for (const change of [...this.#waiting]) {',
-    replace: 'for (const change of [...this.#waiting].filter(({ znode }, _, all) => znode === all[0].znode)) {',
+    find: 'for (const change of changes) {',
+    replace: 'for (const change of changes.filter(({ znode }, _, all) => znode === all[0].znode)) {',
     seeds: 5,
   },
   {

@@ -23,6 +23,12 @@ const textOf = (entries: Iterable<readonly [string, Value]>): string =>
     .sort()
     .join(' ');
 
+/** A map hides an expired key before it is deleted. The rule `together` checks when it does. */
+function shownBy(map: SharedMap<Value>): (state: string) => boolean {
+  const shown = textOf(map);
+  return (state) => shown === state || shown === state.replace(/ ?lease=\S+/, '').trim();
+}
+
 /** The states that the entries have had, according to the committed history. */
 class History {
   readonly #states: string[] = [''];
@@ -73,9 +79,11 @@ class History {
 
   /** The index of the state that `map` shows, which must not be before the index `from` or the write `id`. */
   indexOf(map: SharedMap<Value>, from: number, id?: string): number {
-    const index = this.#states.indexOf(textOf(map), Math.max(from, this.#firstWith.get(id ?? '') ?? 0));
+    const isShown = shownBy(map);
+    const first = Math.max(from, this.#firstWith.get(id ?? '') ?? 0);
+    const index = this.#states.findIndex((state, i) => i >= first && isShown(state));
     if (index >= 0) return index;
-    const rule = !this.#states.includes(textOf(map)) ? 'TrueState' : id ? 'ReadYourWrites' : 'NeverBack';
+    const rule = !this.#states.some(isShown) ? 'TrueState' : id ? 'ReadYourWrites' : 'NeverBack';
     throw new Error(`${rule}: the map shows ${textOf(map)}`);
   }
 
@@ -112,7 +120,7 @@ function write(map: SharedMap<Value>, id: string, { chance }: Client): Promise<u
 }
 
 function open({ source, node, chance, clock }: Client): Promise<SharedMap<Value>> {
-  const session = chance.chance(0.5) ? source : atOldServers(source, withoutEventZxids);
+  const session = chance.chance(0.5) || node ? source : atOldServers(source, withoutEventZxids);
   return SharedMap.open(node && chance.chance(0.7) ? node : session, ROOT, { codec: json(), clock });
 }
 
@@ -124,6 +132,8 @@ async function use(map: SharedMap<Value>, history: History, client: Client, next
   map.on('listenerError', (error) => void broken.push(error));
   map.on('change', ({ key, value, previous }) => {
     index = history.indexOf(map, index);
+    // It can have expired before the map was opened.
+    if (key === LEASE && !replayed.has(key) && previous !== undefined) replayed.set(key, previous);
     if (replayed.get(key) !== previous) throw new Error(`CompleteEvents: ${key} was ${replayed.get(key)?.id}`);
     if (value === undefined) replayed.delete(key);
     else replayed.set(key, value);
@@ -141,8 +151,9 @@ async function use(map: SharedMap<Value>, history: History, client: Client, next
       if (error.outcome === 'not-done' && history.has(id)) throw new Error(`TrueOutcome: ${id}`, { cause: error });
       if (error.code === 'NODE_STOPPED') return;
     }
-    if (textOf(replayed) !== textOf(map)) throw new Error(`CompleteEvents: they add up to ${textOf(replayed)}`);
     if (broken.length > 0) throw broken[0];
+    if (!shownBy(map)(textOf(replayed)))
+      throw new Error(`CompleteEvents: they add up to ${textOf(replayed)}, not ${textOf(map)}`);
     history.check();
     await client.sleep(client.chance.between(1, 80));
   }

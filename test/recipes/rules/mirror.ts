@@ -94,11 +94,11 @@ export const mirror: Rule = (options) => {
   const begin = (sim: Simulation): Contender => {
     const history = new History(sim);
     if (sim.seed % 2 === 0) distanceClients(sim);
-    return async ({ source, clock, sleep, chance, label, turn }) => {
+    return async ({ source, node, clock, sleep, chance, label, turn }) => {
       const isWhole = chance.chance(0.8);
       const from = chance.chance(0.2)
         ? atOldServers(source)
-        : chance.chance(0.4)
+        : chance.chance(0.4) && node === undefined
           ? atOldServers(source, withoutEventZxids)
           : source;
       const copy = mirrorTree(from, ROOT, {

@@ -1,5 +1,5 @@
-import { bytesOf, type Codec, isCheckedJson, type Stored } from '../values/codecs.ts';
-import { fingerprint } from '../values/fingerprint.ts';
+import { bytesOf, type Codec, isCheckedJson, type Stored } from './codecs.ts';
+import { fingerprint } from './fingerprint.ts';
 
 /* Many schemas strip the fields that they do not know. An update must not lose those that a newer program wrote. */
 

@@ -1,0 +1,263 @@
+import type { KeptSession } from '../../api/kept-session.ts';
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import { badArgument, show } from '../../session/arguments.ts';
+import type { Incarnation } from '../exactly-once.ts';
+import { checkedOptions, refuseLookalikes } from '../options.ts';
+import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';
+import type { Contents, Revision } from './contents.ts';
+import { immutable, readable } from './immutable.ts';
+import { checkKey, type Layout } from './layout.ts';
+
+/** The data of an entry, and that of its expiry znode if it has one. */
+export interface Put {
+  readonly data: Uint8Array | string;
+  readonly expiry: string | undefined;
+}
+
+/** What the transactions of one map share. */
+export interface MapParts<T, Input> {
+  readonly layout: Layout;
+  readonly contents: Contents<T>;
+  readonly codec: Codec<T, Input>;
+  source(): Session | KeptSession;
+  /** Throws if the map was closed. */
+  checkOpen(): void;
+  /** Resolves when the map shows everything that `session` has seen. */
+  catchUp(session: Session, signal: AbortSignal): Promise<void> | undefined;
+}
+
+/** The options of a write that concern the key's expiry. */
+export interface Lifetime {
+  readonly ttl?: number;
+  readonly keepTtl?: boolean;
+}
+
+const LOOKALIKES = Object.freeze({ ttlMs: 'ttl', expiresIn: 'ttl', expires: 'ttl' } as const);
+
+export const versionOf = (revision: Revision | undefined): string | undefined => revision?.mzxid.toString(16);
+
+/** The data of the expiry znode for these options. Throws BAD_ARGUMENTS. */
+export function expiryOf(options: Lifetime | undefined, path: string): string | undefined {
+  if (options === undefined) return undefined;
+  const checked = checkedOptions(options, path);
+  refuseLookalikes(checked, LOOKALIKES, path);
+  const { ttl = Number.POSITIVE_INFINITY } = checked;
+  if (ttl === Number.POSITIVE_INFINITY) return undefined;
+  if (!(typeof ttl === 'number' && ttl > 0))
+    throw badArgument(`the ttl must be a positive number of ms, not ${show(ttl)}`, path);
+  if (ttl > Number.MAX_SAFE_INTEGER)
+    throw badArgument(`a ttl of ${ttl} ms exceeds the limit of 2^53 - 1: pass Infinity for no expiry`, path);
+  return `+${Math.ceil(ttl)}`;
+}
+
+/** Encodes a value. Throws BAD_ARGUMENTS. */
+export function putOf<Input>(
+  { layout, codec }: MapParts<unknown, Input>,
+  key: string,
+  value: Input,
+  options: Lifetime | undefined,
+): Put {
+  checkKey(key, layout.path);
+  const path = layout.entryOf(key);
+  return { expiry: expiryOf(options, path), data: encoded(codec, value, path) };
+}
+
+/** What the drafts of one attempt share. */
+export interface Journal {
+  /** Each takes back a write of the call that is running. */
+  undo: (() => void)[];
+  /** The estimated size of all writes. */
+  bytes: number;
+  /** Set if that call needs a version that an earlier one will only create, so that it must wait. */
+  isPremature: boolean;
+}
+
+/** The estimated size of an operation, apart from its path and its data. */
+const OPERATION_BYTES = 100;
+
+/**
+ * The reads and writes of one attempt in one map, made by one call after the other. It must be filled and finished
+ * without yielding, so that it reads a single state. A key whose deadline has passed counts as missing.
+ */
+export class Draft<T, Input> {
+  readonly parts: MapParts<T, Input>;
+  readonly #journal: Journal;
+  readonly #reads = new Map<string, Revision | undefined>();
+  /** Null deletes the key. */
+  readonly #writes = new Map<string, Put | null>();
+  /** The call that first wrote each key, by its list of undo steps. */
+  readonly #writers = new Map<string, Journal['undo']>();
+  /** Keys whose expiry znode no longer applies. */
+  readonly #obsolete: string[] = [];
+  /** The time at which all deadlines are judged. */
+  readonly #now: number;
+
+  constructor(parts: MapParts<T, Input>, journal: Journal) {
+    parts.contents.apply();
+    this.parts = parts;
+    this.#journal = journal;
+    this.#now = parts.contents.time.now;
+  }
+
+  /** Whether the map still shows what was read. */
+  get isValid(): boolean {
+    return [...this.#reads].every(([key, revision]) => this.parts.contents.revisions.get(key) === revision);
+  }
+
+  /** The state that the reads depend on is gone if the internal znodes have been recreated. */
+  get incarnation(): Incarnation | undefined {
+    const { incarnation, zxid } = this.parts.contents;
+    return this.#reads.size > 0 && incarnation !== undefined ? { czxid: incarnation, pzxid: zxid } : undefined;
+  }
+
+  get(key: string): T | undefined {
+    const { contents, codec, layout } = this.parts;
+    const put = this.#writes.get(key);
+    if (put === null) return undefined;
+    if (put !== undefined) return readable(immutable(decoded(codec, bytesOf(put.data), layout.entryOf(key))));
+    if (this.#read(key) === undefined) return undefined;
+    const error = contents.unreadable.get(key);
+    if (error) throw error;
+    return contents.storedValue(key);
+  }
+
+  has(key: string): boolean {
+    const put = this.#writes.get(key);
+    return put === undefined ? this.#read(key) !== undefined : put !== null;
+  }
+
+  /** Before the writes of the call that is running. */
+  versionOf(key: string): string | undefined {
+    const journal = this.#journal;
+    journal.isPremature ||= (this.#writers.get(key) ?? journal.undo) !== journal.undo;
+    return versionOf(this.#read(key));
+  }
+
+  /** The data and the expiry of a key that exists. */
+  entry(key: string): Put | undefined {
+    if (!this.has(key)) return undefined;
+    const { contents } = this.parts;
+    const deadline = contents.deadlineOf(key);
+    return (
+      this.#writes.get(key) ?? {
+        get data() {
+          return contents.dataOf(key);
+        },
+        expiry: deadline === Number.POSITIVE_INFINITY ? undefined : deadline?.toString(),
+      }
+    );
+  }
+
+  ttlOf(key: string): number | undefined {
+    const entry = this.entry(key);
+    if (entry?.expiry === undefined) return entry && Number.POSITIVE_INFINITY;
+    return entry.expiry.startsWith('+') ? Number(entry.expiry) : Math.ceil(Number(entry.expiry) - this.#now);
+  }
+
+  /** With `keepsExpiry`, an existing key keeps its own. Otherwise it writes without reading. */
+  set(key: string, put: Put, keepsExpiry = false): void {
+    const entry = keepsExpiry ? this.entry(key) : undefined;
+    this.#write(key, entry === undefined ? put : { data: put.data, expiry: entry.expiry });
+  }
+
+  /** An expiry applies only if its transaction has written the entry, so the same data is stored again. */
+  expire(key: string, expiry: string | undefined): boolean {
+    const entry = this.entry(key);
+    if (entry !== undefined) this.#write(key, { data: entry.data, expiry });
+    return entry !== undefined;
+  }
+
+  delete(key: string): boolean {
+    const existed = this.has(key);
+    // What an earlier call has created might meanwhile exist in the tree.
+    if (!this.parts.contents.revisions.has(key)) this.#read(key);
+    this.#write(key, null);
+    return existed;
+  }
+
+  /** Like `delete`, but a concurrent write of the key is no conflict. */
+  discard(key: string): boolean {
+    if (this.#writes.has(key) || this.#live(key) === undefined) return this.delete(key);
+    this.#write(key, null);
+    return true;
+  }
+
+  /** Deletes the expiry znode of a key, provided that its entry is unchanged. */
+  dropExpiry(key: string): void {
+    this.#read(key);
+    this.#obsolete.push(key);
+  }
+
+  isWritten(key: string): boolean {
+    return this.#writes.has(key);
+  }
+
+  /** The operations that verify the reads, and those that make the changes. */
+  finish(): { readonly checks: readonly MultiOperation[]; readonly changes: readonly MultiOperation[] } {
+    const { layout, contents } = this.parts;
+    const checks: MultiOperation[] = [];
+    const changes = this.#obsolete
+      .filter((key) => !this.#writes.has(key))
+      .flatMap((key) => this.#expiryOperations(key, undefined));
+    /** The counters that the transaction uses, and whether it increments them. */
+    const counters = new Map<string, boolean>();
+    for (const key of new Set([...this.#reads.keys(), ...this.#writes.keys()])) {
+      const [path, counter] = [layout.entryOf(key), layout.counterOf(key)];
+      const [revision, put] = [contents.revisions.get(key), this.#writes.get(key)];
+      const version = this.#reads.has(key) ? revision?.version : undefined;
+      if (revision === undefined) {
+        if (put) changes.push({ type: 'create', path, data: put.data });
+        // ZooKeeper has no other way to check that a znode does not exist.
+        else checks.push({ type: 'create', path }, { type: 'delete', path });
+      } else {
+        if (put) changes.push({ type: 'setData', path, data: put.data, version });
+        else if (put === null) changes.push({ type: 'delete', path, version });
+        else checks.push({ type: 'check', path, version });
+        if (put === null) counters.set(counter, true);
+        else if (version !== undefined && !counters.has(counter)) counters.set(counter, false);
+      }
+      if (put !== undefined) changes.push(...this.#expiryOperations(key, put?.expiry));
+    }
+    for (const [path, isIncremented] of counters) {
+      const version = contents.counters.get(path);
+      if (version === undefined) checks.push({ type: 'create', path });
+      else if (this.#reads.size > 0) checks.push({ type: 'check', path, version });
+      if (isIncremented) changes.push({ type: 'setData', path, data: null });
+    }
+    return { checks, changes };
+  }
+
+  #expiryOperations(key: string, data: string | undefined): MultiOperation[] {
+    const path = this.parts.layout.expiryOf(key);
+    const exists = this.parts.contents.expiries.has(key);
+    if (data === undefined) return exists ? [{ type: 'delete', path }] : [];
+    return [{ type: exists ? 'setData' : 'create', path, data }];
+  }
+
+  #write(key: string, put: Put | null): void {
+    const journal = this.#journal;
+    const before = this.#writes.get(key);
+    if (before === undefined) this.#writers.set(key, journal.undo);
+    journal.bytes +=
+      (put?.data.length ?? 0) -
+      (before?.data.length ?? 0) +
+      (before === undefined ? OPERATION_BYTES + 2 * key.length : 0);
+    this.#writes.set(key, put);
+    journal.undo.push(() =>
+      before === undefined ? this.#writes.delete(key) && this.#writers.delete(key) : this.#writes.set(key, before),
+    );
+  }
+
+  #read(key: string): Revision | undefined {
+    this.#reads.set(key, this.parts.contents.revisions.get(key));
+    return this.#live(key);
+  }
+
+  #live(key: string): Revision | undefined {
+    const { contents } = this.parts;
+    return (contents.deadlineOf(key) ?? Number.POSITIVE_INFINITY) <= this.#now
+      ? undefined
+      : contents.revisions.get(key);
+  }
+}

@@ -1,0 +1,148 @@
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../model/errors.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Conditions } from '../exactly-once.ts';
+import { checkFence } from '../fence.ts';
+import type { Key, WriteCall } from './write-call.ts';
+
+/** The most calls in one transaction. Their functions run without yielding. */
+const MAX_CALLS = 4096;
+
+/** The pending calls of one key, in order. */
+export class Lane<Call extends WriteCall> {
+  readonly calls = new Set<Call>();
+  /** The one that it takes part in. */
+  round: Round<Call> | undefined;
+
+  constructor(readonly key: Key) {}
+
+  get first(): Call | undefined {
+    return this.calls.values().next().value;
+  }
+}
+
+/** How long a transaction takes, in ms. One slow one, as during an election, does not count. */
+export class Latency {
+  #last = 0;
+  typical = 0;
+
+  add(ms: number): void {
+    this.typical = Math.min(this.#last, ms);
+    this.#last = ms;
+  }
+}
+
+/** The attempts to apply the first calls of some lanes in one transaction. */
+export class Round<Call extends WriteCall> {
+  /** Whether it takes only calls that depend on no read. */
+  readonly isBlind: boolean;
+  /** The calls in the transaction of the current attempt. */
+  members: readonly Call[] = [];
+  readonly #clock: Clock;
+  readonly #latency: Latency;
+  readonly #abort = new AbortController();
+  #sentAt: number | undefined;
+  #liveMembers = 0;
+  #enlisted = new Set<Call>();
+
+  /** `isOptimistic` says that it makes one attempt, without waiting for a turn. */
+  constructor(
+    public lanes: readonly Lane<Call>[],
+    readonly isOptimistic: boolean,
+    clock: Clock,
+    latency: Latency,
+  ) {
+    this.isBlind = lanes[0].first?.isBlind === true;
+    this.#clock = clock;
+    this.#latency = latency;
+  }
+
+  /** Aborted when no call is left that would need it. */
+  get signal(): AbortSignal {
+    return this.#abort.signal;
+  }
+
+  /** Begins an attempt, and returns the calls that it can take. Those of one key are in order. */
+  select(session: Session): Call[] {
+    this.retract();
+    const now = this.#clock.now();
+    const calls: Call[] = [];
+    for (const lane of this.lanes) {
+      const limit = calls.length + MAX_CALLS / this.lanes.length;
+      for (const call of lane.calls) {
+        if (calls[0]?.isAlone) return calls;
+        if (calls.length >= limit) break;
+        if ((this.isBlind && !call.isBlind) || (call.isAlone && calls.length > 0)) break;
+        // Under overload the oldest calls would time out in flight, one batch after the other, and none would succeed.
+        if (call.deadline - now < Math.min(2 * this.#latency.typical, now - call.startedAt)) lane.calls.delete(call);
+        else if (mayWrite(call, session)) calls.push(call);
+      }
+    }
+    return calls;
+  }
+
+  /** Makes `calls` the members, and returns what their transaction needs. */
+  enlist(calls: readonly Call[]): Conditions {
+    this.members = calls;
+    this.#enlisted = new Set(calls);
+    this.#liveMembers = calls.length;
+    return { fences: calls.flatMap(({ fence }) => fence ?? []), sending: this.sending };
+  }
+
+  readonly sending = (): void => {
+    this.#sentAt ??= this.#clock.now();
+    this.#advance('sent');
+  };
+
+  /** The transaction is applied. */
+  applied(): void {
+    this.#latency.add(this.#clock.now() - (this.#sentAt ?? this.#clock.now()));
+    this.#advance('applied');
+  }
+
+  /** The transaction is certainly not applied. */
+  unsent(): void {
+    this.#advance('waiting');
+    this.#sentAt = undefined;
+  }
+
+  /** The same, and its attempt is over. */
+  retract(): void {
+    this.unsent();
+    this.enlist([]);
+  }
+
+  /** A transaction that has a cancelled call is not sent any more. */
+  cancelled(call: Call): void {
+    const isPointless = this.#enlisted.has(call) && (--this.#liveMembers === 0 || this.#sentAt === undefined);
+    if (isPointless || this.lanes.every(({ calls }) => calls.size === 0)) this.#abort.abort();
+  }
+
+  /** Rejects the calls that an error concerns. A refusal of several is no fault of all, so each is then tried alone. */
+  fail(error: unknown, explain: (call: Call) => unknown): void {
+    const { members } = this;
+    const isRefusal =
+      error instanceof ZabError && error.outcome === 'not-done' && members.every(({ stage }) => stage !== 'applied');
+    if (isRefusal || this.signal.aborted) this.retract();
+    if (this.signal.aborted) return;
+    if (isRefusal && members.length > 1) for (const call of members) call.isAlone = true;
+    else
+      for (const call of members.length > 0 ? members : this.lanes.flatMap(({ calls }) => [...calls]))
+        call.reject(explain(call));
+  }
+
+  #advance(stage: Call['stage']): void {
+    for (const call of this.members) if (!call.isOver) call.stage = stage;
+  }
+}
+
+/** Rejects a call whose fence is known to have ended. */
+function mayWrite(call: WriteCall, session: Session): boolean {
+  try {
+    if (call.fence !== undefined) checkFence(call.fence, session);
+    return true;
+  } catch (error) {
+    call.reject(error);
+    return false;
+  }
+}
