@@ -17,7 +17,18 @@ export class Binary<T> {
   constructor(readonly copy: () => T) {}
 }
 
-/** Freezes a value deeply. */
+/**
+ * Whether an object is mere data. An instance of another class belongs to its library, which can keep caches in it and
+ * share what it refers to with the whole process.
+ */
+function isData(value: object): boolean {
+  const prototype: object | null = Object.getPrototypeOf(value);
+  // The second test also accepts the plain objects of another realm.
+  if (prototype === null || Object.getPrototypeOf(prototype) === null || Array.isArray(value)) return true;
+  return MUTATORS.some(([type]) => prototype === type.prototype);
+}
+
+/** Freezes the data in a value deeply. Instances of classes, and all that they refer to, stay untouched. */
 export function immutable<T>(value: T): T | Binary<T> {
   if (typeof value !== 'object' || value === null) return value;
   const copier = freeze(value, new Map());
@@ -28,12 +39,12 @@ export const readable = <T>(stored: T | Binary<T>): T => (stored instanceof Bina
 
 /** Returns a function that copies `value` if it contains binary data. The copy shares all other parts. */
 function freeze(value: unknown, visited: Map<object, Copier | undefined>): Copier | undefined {
-  // Matching writes to a regular expression's `lastIndex`.
-  if (typeof value !== 'object' || value === null || value instanceof RegExp) return undefined;
+  if (typeof value !== 'object' || value === null) return undefined;
   if (value instanceof ArrayBuffer) return () => value.slice(0);
   if (value instanceof DataView) return () => new DataView(value.buffer.slice(0), value.byteOffset, value.byteLength);
   // A Buffer's own `slice` does not copy.
   if (ArrayBuffer.isView(value)) return () => Uint8Array.prototype.slice.call(value);
+  if (!isData(value)) return undefined;
   if (visited.has(value)) return visited.get(value);
   visited.set(value, undefined);
   const copier = value instanceof Map || value instanceof Set ? ofCollection(value, visited) : ofObject(value, visited);
