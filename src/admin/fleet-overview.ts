@@ -40,7 +40,7 @@ export async function fleetOverview(host: ServiceHost, fleet: Surveyed, canMonit
   return { state: health, leaderId, targetVoters: null, failuresTolerated, instances, decisions };
 }
 
-async function askLeader({ node, clock }: ServiceHost, fleet: Surveyed): Promise<FleetHealth | Obstacle> {
+async function askLeader({ node, clock, isCutOff }: ServiceHost, fleet: Surveyed): Promise<FleetHealth | Obstacle> {
   if (!node.serving) return 'no quorum';
   if (fleet.verdict === null) return 'old leader';
   const answer = fleet.reports.inquire();
@@ -50,7 +50,7 @@ async function askLeader({ node, clock }: ServiceHost, fleet: Surveyed): Promise
   const deadline = clock.now() + fleet.patience;
   for (const pause = new Wakeup(clock); node.serving; await pause.wait(PERIOD)) {
     if (clock.now() > deadline) return 'no answer';
-    const health = fleet.isCutOff ? undefined : answer();
+    const health = isCutOff() ? undefined : answer();
     if (health !== undefined) return health;
   }
   return 'no quorum';

@@ -7,10 +7,10 @@ export function readiness(host: ServiceHost): Readiness {
   const { node, report } = host;
   const fleet = host.fleet();
   if (host.isStopping()) return 'shutting down';
+  if (node.serving && host.isCutOff()) return 'cut off';
   // Read-only clients must reach a static server that has no quorum.
   if (fleet === undefined) return report.mode === null ? 'not serving' : 'serving';
   if (!node.serving) return 'not serving';
-  if (fleet.isCutOff) return 'cut off';
   const isMember = node.members.servers.some(({ id }) => id === node.id);
   return isMember && !fleet.guidance.isHeldBack ? 'serving' : 'not admitted';
 }

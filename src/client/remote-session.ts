@@ -16,6 +16,7 @@ import {
 } from '../session/arguments.ts';
 import { BaseSession, DETACHED, type EndReason, TAKEN_OVER } from '../session/base-session.ts';
 import { Call, CallKind, type CallKindCode, nextCxid, overloaded } from '../session/calls.ts';
+import { INTERNALS } from '../session/internals.ts';
 import { logListenerErrors } from '../session/listeners.ts';
 import { clientAddresses, membersIn } from '../session/members.ts';
 import { WatchOwner } from '../session/watch-owner.ts';
@@ -263,6 +264,12 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   protected readConfigZnode(options: CallOptions | undefined): Promise<ZnodeData> {
     const request = (): ClientRequest => ({ op: Op.getData, path: CONFIG_PATH, watch: false });
     return this.#read('getConfig', CONFIG_PATH, options, request, replies.data);
+  }
+
+  /** The protocol does not tell a client how far its server is behind. */
+  protected override staleness(): number {
+    const connection = this.#connection;
+    return connection === null ? Number.POSITIVE_INFINITY : this[INTERNALS].clock.now() - connection.lastReceived;
   }
 
   /** An embargo begins only while no server has a leader, so one read per connection rules it out. */

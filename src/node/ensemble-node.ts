@@ -23,6 +23,7 @@ import { CallSettler } from '../session/call-settler.ts';
 import { abortError, Call, CallKind, lostError, nextCxid, notServing, stoppedError } from '../session/calls.ts';
 import { copyOfServers } from '../session/copies.ts';
 import { inSteps, withDeadline } from '../session/deadline.ts';
+import { INTERNALS, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
 import { LocalTree } from '../session/local-tree.ts';
 import { copyOfChange, copyOfOptions } from '../session/members.ts';
@@ -101,6 +102,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   /** The sequence of `shutdown()`, to which a layer above the node can add steps. */
   readonly shutdownSequence: Shutdown;
   readonly alarms: Alarms | undefined;
+  readonly [INTERNALS]: Partial<SessionInternals>;
   /** Called when the application changes the members. */
   reconfiguring: () => void = () => {};
   /** Called when a port has opened or moved. */
@@ -160,6 +162,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#watches = new Watches(this.#events);
     this.#nodeWatches = new WatchOwner(this.#watches, this.listenerFailed);
     this.#engine = engine(this.#hooks());
+    this[INTERNALS] = { contact: this.#engine.contact };
     this.#changes = new ChangeStreams({
       node: this,
       replica: this.#engine,
@@ -208,6 +211,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       logger: options.logger,
       clock: options.clock,
       fleet: () => this.#engine.surveyed,
+      isCutOff: () => this.#engine.contact?.isCutOff === true,
       isStopping: () => this.isStopping,
       listening: this.#listening,
       openSession: (ids, call) => this.#openSessionAs(ids, call),

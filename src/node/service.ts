@@ -28,6 +28,8 @@ export interface ServiceHost {
   readonly clock: Clock;
   /** Undefined unless the node is an instance of a fleet, and has its replica in this thread. */
   fleet(): Surveyed | undefined;
+  /** Whether this server's leader, or as the leader its quorum, has fallen silent. */
+  isCutOff(): boolean;
   /** Whether a stop or a shutdown has begun. */
   isStopping(): boolean;
   /** Reports the port that the service has opened. */

@@ -125,6 +125,19 @@ export const clockOf = (source: object): Clock => internalsOf(source ?? {}).cloc
 /** Like {@link clockOf}, for random numbers. */
 export const randomOf = (source: object): Random => internalsOf(source ?? {}).random ?? systemRandom();
 
+/** Whether the replica of a node or an in-process session has lost touch with its ensemble. */
+export const isCutOff = (source: object): boolean => internalsOf(source).contact?.isCutOff === true;
+
+/** Calls `listener` when {@link isCutOff} changes. Returns a function that removes the listener. */
+export function onContact(source: object, listener: () => void): () => void {
+  const listeners = internalsOf(source).contact?.listeners;
+  listeners?.add(listener);
+  return () => listeners?.delete(listener);
+}
+
+/** Whether a session's watches report changes now. */
+export const isLive = (session: Session | undefined): boolean => session?.state === 'connected' && !isCutOff(session);
+
 /** Whether `close()` was called. The state changes only when the reply arrives. */
 export const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;
 

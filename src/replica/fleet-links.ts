@@ -1,6 +1,5 @@
 import type Long from 'long';
 import { ZXID_NONE, zxidEquals } from '../model/zxid.ts';
-import { FORMS } from '../options/forms.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { Extension } from '../zab/extension.ts';
 import type { LearnerHandle } from '../zab/learner-handle.ts';
@@ -10,6 +9,7 @@ import type { Peer } from '../zab/peer.ts';
 import { isProgressPing } from '../zab/progress.ts';
 import { FleetReports } from './fleet-reports.ts';
 import { type Guidance, type InstanceReport, NO_VERDICT, type Verdict } from './guidance.ts';
+import { patienceOf } from './pings.ts';
 import {
   FAILURE_MEMORY,
   type LinkReport,
@@ -20,9 +20,6 @@ import {
   type Surveyed,
 } from './survey.ts';
 import { VoterContacts } from './voter-contacts.ts';
-
-/** How many ticks a ping or a write can stay unanswered. There are two pings per tick. */
-const PATIENCE = 1.5;
 
 export interface FleetLinksHost {
   /** The protocol's time. */
@@ -88,15 +85,12 @@ export class FleetLinks implements Surveyed {
     this.contacts = new VoterContacts(peer);
   }
 
-  /** A user who raises `leaderTimeout` expects longer pauses of every instance. */
   get patience(): number {
-    const { tickTime, leaderTimeout } = this.#peer.config;
-    return PATIENCE * tickTime + Math.max(0, leaderTimeout - FORMS.fleet.defaults.leaderTimeout);
+    return patienceOf(this.#peer);
   }
 
-  get isCutOff(): boolean {
-    if (this.#isLeader) return !this.#hearsQuorum();
-    return this.#leader !== undefined && this.#host.now() - this.#leader.pingedAt > this.patience;
+  get resumedAt(): number {
+    return this.#resumedAt;
   }
 
   get #isStalled(): boolean {
@@ -231,17 +225,6 @@ export class FleetLinks implements Surveyed {
 
   #isAlive({ pingedAt }: LinkState): boolean {
     return pingedAt > this.#resumedAt && this.#host.now() - pingedAt <= this.patience;
-  }
-
-  /** After a pause, a leader takes a while to step down although its followers have left. */
-  #hearsQuorum(): boolean {
-    const { quorum, id } = this.#peer.config;
-    let heard = quorum.bit(id);
-    for (const { link, phase, serverId } of this.#peer.learners.values()) {
-      const state = this.#links.get(link);
-      if (phase === 'active' && (state === undefined || this.#isAlive(state))) heard |= quorum.bit(serverId as number);
-    }
-    return quorum.isQuorum(heard);
   }
 
   #setVerdict(verdict: Verdict | null): void {

@@ -6,6 +6,7 @@ import type { ServerAddress } from '../seams/transport.ts';
 import type { Access } from '../session/access.ts';
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
+import type { Contact } from '../session/contact.ts';
 import type { SessionIds } from '../session/session-id.ts';
 import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
@@ -127,6 +128,7 @@ export interface ReplicaControl {
   readonly leaderId: number | undefined;
   readonly epoch: number;
   readonly serving: boolean;
+  readonly contact?: Contact;
   /** While it serves: whether the leader is known to keep its promise to a session. */
   readonly hasLeases?: boolean;
   /** Whether it already rejects requests, although `servingChanged` or `fatal` has yet to report that. */

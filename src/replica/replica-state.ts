@@ -48,6 +48,8 @@ import { weightOfTxn } from './write-weight.ts';
 /** The parts of the replica that its state uses. */
 export interface StateHost {
   now(): number;
+  /** While this server leads: the ensemble's time, in ms since 1970. */
+  time(): number;
   liveSessions(): readonly SessionTouch[];
   /** While this server leads, its learners. */
   learners(): ReadonlyMap<LinkToken, LearnerHandle>;
@@ -329,14 +331,7 @@ export class ReplicaState implements StateMachine {
   prepare(request: Request, zxid: Long, from: LinkToken | null): LogEntry {
     assert(this.#preparer !== null && this.#tracker !== null, 'proposal before the leader is established');
     const { sessionId, cxid, auth } = request;
-    const txn = this.#preparer.prepare(
-      sessionId,
-      cxid,
-      auth,
-      this.#checked(request, from),
-      zxid,
-      this.#options.clock.wall(),
-    );
+    const txn = this.#preparer.prepare(sessionId, cxid, auth, this.#checked(request, from), zxid, this.#host.time());
     const w = this.#writer;
     w.reset();
     encodeTxn(w, txn);
@@ -432,7 +427,7 @@ export class ReplicaState implements StateMachine {
       requests.push(own(EMBARGO_SESSION, { op: Op.closeSession }));
     }
     const isDeleted = (path: string): boolean => this.#preparer?.isDeleted(path) === true;
-    for (const path of this.#cleaner?.next(now, this.#options.clock.wall(), isDeleted) ?? []) {
+    for (const path of this.#cleaner?.next(now, this.#host.time(), isDeleted) ?? []) {
       requests.push(own(Long.UZERO, { op: Op.deleteContainer, path }));
     }
     return requests;

@@ -6,6 +6,7 @@ import type { Request, SnapshotSource, TxnHeader } from '../model/records.ts';
 import type { LogLevel } from '../seams/logger.ts';
 import type { Done } from '../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../seams/transport.ts';
+import type { Contact } from '../session/contact.ts';
 import { backupAge } from '../tree/backup-age.ts';
 import { footprintOf } from '../tree/footprint.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
@@ -16,7 +17,7 @@ import { UnbatchedWrites } from '../util/unbatched-writes.ts';
 import { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import { History } from '../zab/history.ts';
-import { type ElectionMessage, Packet, type QuorumMessage } from '../zab/messages.ts';
+import { type ElectionMessage, type LearnerInfoMessage, Packet, type QuorumMessage } from '../zab/messages.ts';
 import { type Action, Outbox } from '../zab/outbox.ts';
 import { Peer } from '../zab/peer.ts';
 import { Backpressure } from './backpressure.ts';
@@ -35,6 +36,7 @@ import { type LogBatchDone, type LogQuery, readBatch } from './log-batches.ts';
 import type { ResolvedOptions } from './options.ts';
 import { PackedEntries } from './packed-entries.ts';
 import { Persistence } from './persistence.ts';
+import { Pings } from './pings.ts';
 import { ProtocolTime } from './protocol-time.ts';
 import { ReleaseWait } from './release-wait.ts';
 import { Repair } from './repair.ts';
@@ -58,6 +60,9 @@ interface Published {
   epoch: number;
   serving: boolean;
 }
+
+const isLearnerInfo = (message: QuorumMessage): message is LearnerInfoMessage =>
+  message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO;
 
 /**
  * The protocol driver. It passes inputs (messages, durable writes, time, requests) to the protocol one at a time, and
@@ -90,6 +95,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   readonly #transport: TransportManager;
   readonly #releaseWait: ReleaseWait;
   readonly #integrity: Integrity;
+  readonly #pings: Pings;
   /** Only an instance of a fleet has it. */
   #fleet: FleetLinks | undefined;
   readonly #life = new ReplicaLifecycle();
@@ -120,6 +126,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#time = new ProtocolTime(options.clock, options.tickTime / 2, () => this.#tick());
     this.#state = new ReplicaState(options, ensemble, {
       now: () => this.#time.now(),
+      time: () => this.#pings.time.now(),
       liveSessions: () => hooks.liveSessions(),
       learners: () => this.#peer.learners,
       comparesTrees: () => hooks.comparesTrees(),
@@ -134,6 +141,12 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       options.election,
       options.random.below(0x7fffffff),
     );
+    this.#pings = new Pings(this.#peer, options.clock, {
+      now: () => Math.max(this.#peer.now, this.#time.now()),
+      resumedAt: () => this.#fleet?.resumedAt ?? Number.NEGATIVE_INFINITY,
+      pingSoon: deferOnce(options.clock, () => this.#step((peer) => peer.pingLearners())),
+      warn: (text) => this.#log('warn', text),
+    });
     this.#learnerMetrics = new LearnerMetrics(options, {
       learners: () => this.#peer.learners,
       memberIds: () => ensemble.servers.map(({ id }) => id),
@@ -192,6 +205,9 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   }
   get serving(): boolean {
     return this.#published.serving;
+  }
+  get contact(): Contact {
+    return this.#pings.contact;
   }
   get hasLeases(): boolean {
     return this.#peer.hasLeases;
@@ -453,11 +469,16 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   linkMessages(link: QuorumLink, batch: readonly QuorumMessage[]): void {
     if (!this.#enter()) return;
+    let wasPinged = false;
     try {
       for (let i = 0; i < batch.length; i++) {
         const message = batch[i];
         const { version } = this.#ensemble;
-        if (message.type === Packet.PING && this.#links.has(link)) this.#fleet?.received(link, message);
+        if (message.type === Packet.PING && this.#links.has(link)) {
+          wasPinged = true;
+          this.#pings.received(link, message);
+          this.#fleet?.received(link, message);
+        } else if (isLearnerInfo(message)) this.#pings.introduced(message);
         this.#backpressure.received(link, message);
         // If this message starts or stops serving, that must take effect before the next message. So must a
         // revalidation result, because the next message might close that session.
@@ -470,6 +491,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       return this.#fail(error);
     }
     this.#drain();
+    if (wasPinged) this.#pings.publish();
   }
 
   linkDrained(link: QuorumLink): void {
@@ -544,6 +566,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       if (this.serving)
         for (const request of this.#state.maintenanceRequests()) this.#backpressure.submitMaintenance(request);
     });
+    this.#pings.publish();
   }
 
   #checkDisk(): void {
@@ -630,15 +653,20 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     // The last of several messages to a link flushes the others too.
     for (let i = 0; i < sendLinks.length; i++) {
       const link = sendLinks[i] as QuorumLink;
-      const message = sendMessages[i];
-      const extended = message.type === Packet.PING && this.#links.has(link) && this.#fleet?.sending(link, message);
-      link.send(extended || message, isUnbatched && sendLinks[i + 1] !== link);
+      link.send(this.#extended(link, sendMessages[i]), isUnbatched && sendLinks[i + 1] !== link);
     }
     this.#learnerMetrics.sent();
     clearArray(sendLinks);
     clearArray(sendMessages);
     this.#durableSends.add(durableSends, isUnbatched);
     clearArray(durableSends);
+  }
+
+  #extended(link: QuorumLink, message: QuorumMessage): QuorumMessage {
+    if (isLearnerInfo(message) && this.#links.has(link)) return this.#pings.introducing(link, message);
+    if (message.type !== Packet.PING || !this.#links.has(link)) return message;
+    const ping = this.#pings.sending(link, message);
+    return this.#fleet?.sending(link, ping) ?? ping;
   }
 
   #apply(): void {
@@ -767,6 +795,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   #forget(link: QuorumLink): void {
     this.#links.delete(link);
+    this.#pings.forget(link);
     this.#fleet?.forget(link);
     this.#backpressure.forget(link);
     this.#streams.cancel(link);
@@ -814,6 +843,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   #beginServing(): void {
     const old = this.#state.publishIncoming();
+    this.#pings.beginServing();
     if (this.#peer.kind === 'leading')
       for (const request of this.#state.startLeading(this.#peer.identity)) this.#peer.request(request);
     // The founders of a fleet have adopted no configuration, and `members --force` needs a stored one.

@@ -59,8 +59,6 @@ export interface Surveyed {
   readonly verdict: Verdict | null;
   /** How long a ping or a write can stay unanswered, in ms. */
   readonly patience: number;
-  /** Whether this server's leader, or as the leader its quorum, has been silent for longer than that. */
-  readonly isCutOff: boolean;
   survey(): Survey;
   /** Has no effect unless this server leads. The learners get it with their next ping. */
   publish(verdict: Verdict): void;

@@ -25,6 +25,7 @@ import type { ZnodeData } from '../tree/znode-data.ts';
 import { type CallName, checkedKind, checkedPath, checkOptions } from './arguments.ts';
 import { CallSettler } from './call-settler.ts';
 import { abortError, type Call, CallKind, type CallKindCode, untilAborted } from './calls.ts';
+import type { Contact } from './contact.ts';
 import { copyOfData } from './copies.ts';
 import { inSteps, signalOf } from './deadline.ts';
 import type { Drain } from './drain.ts';
@@ -68,6 +69,7 @@ export interface BaseSessionOptions {
   readonly isInProcess: boolean;
   readonly transparentFailover: boolean;
   readonly drain?: Drain;
+  readonly contact?: Contact;
   readonly logger: Logger;
   /** Receives listener errors if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
@@ -118,6 +120,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       retainsCalls: options.transparentFailover,
       logger: options.logger === silent ? undefined : options.logger,
       lease: this.lease,
+      contact: options.contact,
+      staleness: () => this.staleness(),
       isEmbargoed: () => this.isEmbargoed(),
       withReserve: (call) => this.#withReserve(call),
       assuredTimeout: () => this.assuredTimeout,
@@ -128,6 +132,10 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   get state(): SessionState {
     return this.currentState;
+  }
+
+  protected staleness(): number {
+    return this.#options.contact?.staleness ?? Number.POSITIVE_INFINITY;
   }
 
   protected get assuredTimeout(): number {

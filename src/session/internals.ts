@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
+import type { Contact } from './contact.ts';
 import type { Drain } from './drain.ts';
 import type { LeaseTerms } from './lease-terms.ts';
 
@@ -19,6 +20,10 @@ export interface SessionInternals {
   /** Ends the recipes on this session when its node shuts down. A network session has none. */
   readonly drain?: Drain;
   readonly lease: LeaseTerms;
+  /** That of its replica. A node has one too, and a network session has none. */
+  readonly contact?: Contact;
+  /** The age of what the session reads and watches, in ms. */
+  staleness(): number;
   /** Whether new holds must wait for the holders from before a restore or a forced membership. */
   isEmbargoed(): boolean | Promise<boolean>;
   /** Undefined if the application has set none. */

@@ -37,6 +37,7 @@ export interface ServingMessage {
   readonly kind: 'serving';
   readonly generation: number;
   readonly hasLeases?: boolean;
+  readonly staleness?: number;
 }
 
 /** Messages from the replica to the application. */
@@ -58,7 +59,8 @@ export type ToApplication =
   | { readonly kind: 'taken'; readonly sessionId: Long }
   /** The response to `readBatch`. */
   | { readonly kind: 'batch'; readonly id: number; readonly error: ErrorRecord | null; readonly batch?: LogBatch }
-  | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>> }
+  | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>>; readonly staleness?: number }
+  | { readonly kind: 'cutOff'; readonly isCutOff: boolean }
   | { readonly kind: 'paused'; readonly ms: number }
   | { readonly kind: 'verdict'; readonly verdict: Verdict | null }
   | {

@@ -13,6 +13,7 @@ import type { ResolvedOptions } from '../replica/options.ts';
 import { RequestWindow } from '../replica/request-window.ts';
 import type { RestoreDone, SavedState } from '../replica/restore.ts';
 import { SizeRange } from '../replica/size-range.ts';
+import { Contact } from '../session/contact.ts';
 import { ExactSnapshot } from '../tree/exact-snapshot.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import { ZnodeTree } from '../tree/tree.ts';
@@ -51,6 +52,7 @@ export class RemoteReplica implements Engine, Guided {
   epoch = 0;
   serving = false;
   hasLeases = false;
+  readonly contact: Contact;
   tree = new ZnodeTree();
   servers: readonly ConfigServer[];
   readonly self: ConfigServer;
@@ -80,6 +82,10 @@ export class RemoteReplica implements Engine, Guided {
   /** `lapsing`: nothing has listened since the last metrics. A lock's watch comes and goes too often to report each. */
   #listening: 'yes' | 'lapsing' | 'no' = 'no';
   #metrics: Readonly<Record<string, number>> = {};
+  /** When the last metrics were acknowledged. The next ones are sent after that. */
+  #metricsReadAt = 0;
+  /** The messages that arrive now were sent after this time, however long this thread has left them unread. */
+  #sentAfter = 0;
   #guidance: Guidance | undefined;
   #capacity = Number.POSITIVE_INFINITY;
   #hasEnded = false;
@@ -89,6 +95,7 @@ export class RemoteReplica implements Engine, Guided {
     this.#options = options;
     this.#hooks = hooks;
     this.#parts = parts;
+    this.contact = new Contact(options.clock);
     this.servers = options.servers;
     this.self = options.self;
     this.#packets = new PacketOutput((bytes) =>
@@ -99,6 +106,7 @@ export class RemoteReplica implements Engine, Guided {
   // ---- Engine ----
 
   start(done: (error: Error | null) => void): void {
+    this.#sentAfter = this.#metricsReadAt = this.#options.clock.now();
     this.#link = this.#parts.open();
     const inbox = new Inbox(this.#options.clock);
     this.#link.listen(
@@ -204,7 +212,10 @@ export class RemoteReplica implements Engine, Guided {
         return this.#onPackets(message);
       case 'serving':
         this.hasLeases = message.hasLeases === true;
+        if (message.generation !== 0) this.#confirm(message.staleness);
         return this.#setGeneration(message.generation);
+      case 'cutOff':
+        return this.contact.setCutOff(message.isCutOff);
       case 'role':
         this.role = message.role;
         this.leaderId = message.leaderId;
@@ -235,6 +246,9 @@ export class RemoteReplica implements Engine, Guided {
         return this.#batchRead(message.id, message.error && errorOf(message.error), message.batch);
       case 'metrics':
         this.#metrics = message.metrics;
+        this.#sentAfter = this.#metricsReadAt;
+        this.#metricsReadAt = this.#options.clock.now();
+        if (this.serving) this.#confirm(message.staleness);
         return this.#link?.post({ kind: 'metricsRead' });
       case 'paused':
         return this.#hooks.paused?.(message.ms);
@@ -250,6 +264,10 @@ export class RemoteReplica implements Engine, Guided {
       case 'ended':
         return this.#ended(message.error === null ? null : errorOf(message.error));
     }
+  }
+
+  #confirm(staleness = Number.POSITIVE_INFINITY): void {
+    this.contact.confirm(this.#sentAfter - staleness);
   }
 
   #batchRead(id: number, error: Error | null, batch: LogBatch | undefined): void {

@@ -72,6 +72,8 @@ export class ReplicaHost {
     const newEngine = (hooks: ReplicaHooks): Engine => {
       this.#engine = engine(this.#feed.hooks(hooks));
       this.#engine.verdictChanged = () => this.#feed.notify({ kind: 'verdict', verdict: this.#engine.verdict ?? null });
+      const { contact } = this.#engine;
+      contact?.listeners.add(() => this.#feed.notify({ kind: 'cutOff', isCutOff: contact.isCutOff }));
       return this.#engine;
     };
     const newGuests = (host: HolderHost): GuestSessions => {
@@ -157,7 +159,7 @@ export class ReplicaHost {
     this.#checkForHang();
     if (!this.#areMetricsUnread) {
       this.#areMetricsUnread = true;
-      this.#feed.notify({ kind: 'metrics', metrics: this.#node.metrics() });
+      this.#feed.notify({ kind: 'metrics', metrics: this.#node.metrics(), staleness: this.#engine.contact?.staleness });
     }
     const { clock } = this.#options;
     const began = clock.now();

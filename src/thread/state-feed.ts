@@ -185,7 +185,8 @@ export class StateFeed {
   }
 
   #notifyServing(generation: number): void {
-    this.notify({ kind: 'serving', generation, hasLeases: this.#control().hasLeases });
+    const { hasLeases, contact } = this.#control();
+    this.notify({ kind: 'serving', generation, hasLeases, staleness: contact?.staleness });
     this.generation = generation;
   }
 

@@ -69,6 +69,14 @@ export interface Extension {
   /** Why the learner's history is not a prefix of the leader's. */
   readonly diverged?: string;
 
+  // With about two PINGs per tick:
+  /** From the leader: the ensemble's time, in ms since 1970. It asks for `clock`. */
+  readonly time?: number;
+  /** With `time`: how long ago a quorum last confirmed the leader, in ms. */
+  readonly age?: number;
+  /** From a learner, also with FOLLOWERINFO or OBSERVERINFO: its wall clock, in ms since 1970. */
+  readonly clock?: number;
+
   // With a PING in a fleet, whenever it has changed. From a learner:
   /** Whether the instance is shutting down. */
   readonly leaving?: boolean;

@@ -12,6 +12,7 @@ import { restoreMutants } from './of-restores.ts';
 import { sessionMutants } from './of-sessions.ts';
 import { storageMutants } from './of-storage.ts';
 import { synchronisationMutants } from './of-synchronisation.ts';
+import { timeMutants } from './of-time.ts';
 import { transferMutants } from './of-transfers.ts';
 import { transportMutants } from './of-transport.ts';
 import { treeMutants } from './of-tree.ts';
@@ -32,6 +33,7 @@ export const mutants: readonly Mutant[] = [
   ...transportMutants,
   ...restoreMutants,
   ...changeStreamMutants,
+  ...timeMutants,
   ...fleetMutants,
   ...recipeMutants,
 ].sort((a, b) => b.seeds - a.seeds);

@@ -13,7 +13,13 @@ const servers = [1, 2, 3].map((id) => ({ id, host: 'h', quorumPort: 10 + id, ele
 function begin(): ReplicaState {
   const seam = new Proxy({}, { get: () => () => 0 }) as never;
   const options = resolveOptions({ id: 1, servers, transport: seam, storage: seam, clock: seam, random: seam });
-  const host = { now: () => 0, liveSessions: () => [], learners: () => new Map(), comparesTrees: () => false };
+  const host = {
+    now: () => 0,
+    time: () => 0,
+    liveSessions: () => [],
+    learners: () => new Map(),
+    comparesTrees: () => false,
+  };
   return new ReplicaState(options, new EnsembleConfig(1, servers, makeZxid(1, 0)), host);
 }
 

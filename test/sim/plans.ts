@@ -39,6 +39,7 @@ import { restores } from './restores.ts';
 import { bitRot, diskFailures, doubleCrashes, fuzzySnapshots, movingLogs, snapshotSyncs } from './storage-plans.ts';
 import { resetThresholds, tinySizes } from './tiny-sizes.ts';
 import { historyFetches, slowTransfers } from './transfer-plans.ts';
+import { wrongClocks } from './wrong-clocks.ts';
 
 /** The plans that get none of the general seeds, because they have their own. */
 export const SEPARATE = {
@@ -47,6 +48,7 @@ export const SEPARATE = {
   departures,
   'fleet-liveness': fleetLiveness,
   'largest-fleet': largeFleet(200),
+  'wrong-clocks': wrongClocks,
 };
 
 /** Every plan by its name, for `npm run sim -- --plan NAME` and for the `plan` of a mutant. */

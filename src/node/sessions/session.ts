@@ -126,6 +126,7 @@ export class LocalSession extends BaseSession {
       transparentFailover,
       listenerFailed,
       drain,
+      contact: host.control.contact,
       logger,
     });
     this.#host = host;

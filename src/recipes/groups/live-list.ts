@@ -9,7 +9,7 @@ import { GuardedEmitter } from '../../session/listeners.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { checkSession } from '../options.ts';
 import { childPath } from '../own-znode.ts';
-import { clockOf, onState, withWaitOptions } from '../waits.ts';
+import { clockOf, isLive, onContact, onState, withWaitOptions } from '../waits.ts';
 import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
 import { ChildrenView } from './children-view.ts';
 import { inEachSession, isTooLong } from './each-session.ts';
@@ -75,9 +75,9 @@ export abstract class LiveList<Item extends { readonly id: string }>
     return this.#items;
   }
 
-  /** Whether the list is up to date. False before the first read and while the session is disconnected. */
+  /** Whether the list is up to date. False before the first read and while the session is suspended or cut off. */
   get isCurrent(): boolean {
-    return this.#isComplete && !this.#closing.signal.aborted && this.#session?.state === 'connected';
+    return this.#isComplete && !this.#closing.signal.aborted && isLive(this.#session);
   }
 
   /**
@@ -148,6 +148,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
     this.#session = session;
     this.#isComplete = false;
     const stop = onState(session, () => this.#waiters.changed());
+    const stopContact = onContact(session, () => this.#waiters.changed());
     try {
       return await new ChildrenView(session, this.folder, this.clock, {
         known: () => this.#entries.names(),
@@ -160,6 +161,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
       }).follow(this.#closing.signal);
     } finally {
       stop();
+      stopContact();
     }
   }
 

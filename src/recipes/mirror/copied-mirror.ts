@@ -4,10 +4,11 @@ import type { Session } from '../../api/session.ts';
 import { abortable, sleep } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { LongInput } from '../../model/zxid.ts';
+import { internalsOf } from '../../session/internals.ts';
 import { LocalTree } from '../../session/local-tree.ts';
 import { ReadyCalls } from '../../session/ready.ts';
 import { inSession } from '../in-session.ts';
-import { connected, onState, withWaitOptions } from '../waits.ts';
+import { connected, isCutOff, isLive, onContact, onState, withWaitOptions } from '../waits.ts';
 import { warnOfUnheard } from '../warnings.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 import { SubtreeTracker, type TrackerHost, type TrackerOptions } from './subtree-tracker.ts';
@@ -28,6 +29,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   #session: Session | null = null;
   #tracker: SubtreeTracker | null = null;
   #isCurrent = false;
+  /** The copy has every change that was committed before this time, by the monotonic clock. */
+  #completeAt = Number.NEGATIVE_INFINITY;
   /** Why the mirror has stopped. */
   #end: ZabError | null = null;
   /** The number of pending `reached` calls. */
@@ -45,6 +48,17 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
 
   get isCurrent(): boolean {
     return this.#isCurrent;
+  }
+
+  get staleness(): number {
+    if (this.#isCurrent && this.#tracker?.isComplete) this.#confirm();
+    return this.#options.clock.now() - this.#completeAt;
+  }
+
+  /** Nothing remains to be read, so the copy is as recent as its session. */
+  #confirm(): void {
+    const age = internalsOf(this.#session!).staleness?.() ?? Number.POSITIVE_INFINITY;
+    this.#completeAt = Math.max(this.#completeAt, this.#options.clock.now() - age);
   }
 
   override get nodeCount(): number {
@@ -82,14 +96,19 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   // ---- what the follower reports ----
 
   complete(): void {
+    this.#confirm();
     this.consistent(this.#session!.lastZxid);
+  }
+
+  outdating(): void {
+    if (this.#isCurrent) this.#confirm();
   }
 
   consistent(zxid: Long): void {
     const changes = this.#copy.apply(zxid);
     this.tree.advanced();
     this.#notify(changes);
-    this.#setCurrent(this.#session!.state === 'connected');
+    this.#setCurrent(isLive(this.#session!));
   }
 
   delayed(): void {
@@ -123,6 +142,11 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     const tracker = new SubtreeTracker(session, this.path, this.#copy, this, this.#options);
     this.#session = session;
     this.#tracker = tracker;
+    const stopContact = onContact(session, () => {
+      if (!isCutOff(session)) return tracker.confirm();
+      if (this.#isCurrent && tracker.isComplete) this.#confirm();
+      this.#setCurrent(false);
+    });
     try {
       for (;;) {
         await connected(session, signal);
@@ -131,6 +155,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
         this.#setCurrent(false);
       }
     } finally {
+      stopContact();
       tracker.stop();
       this.#setCurrent(false);
     }

@@ -43,8 +43,16 @@ export interface MirrorEvents {
 export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, AsyncDisposable {
   /** The root of the subtree. It need not exist. */
   readonly path: string;
-  /** Whether the mirror is up to date. While this is false, it serves the last state that it read. */
+  /**
+   * Whether the mirror is being kept up to date. While this is false, it serves the last state that it read. In a
+   * process with a replica it is false whenever `/readyz` reports that the replica is cut off.
+   */
   readonly isCurrent: boolean;
+  /**
+   * The mirror has every change that was committed more than this many ms ago. Infinity before its first read. Over
+   * `connect` it refers to the state of the session's server, which can itself be behind.
+   */
+  readonly staleness: number;
   /** @deprecated Use `isCurrent`. */
   readonly following: boolean;
   /** Resolves when the mirror is current, immediately if it already is. Until then a new mirror is empty. */
@@ -70,6 +78,7 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   }
 
   abstract readonly isCurrent: boolean;
+  abstract readonly staleness: number;
   abstract ready(options?: WaitOptions): Promise<void>;
   abstract close(): Promise<void>;
 

@@ -2,8 +2,10 @@ import type { WaitOptions } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { TreeReader } from '../../api/tree.ts';
 import type { WatchEvent } from '../../api/watches.ts';
+import { Waiters } from '../../async/waiters.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { withWaitOptions } from '../waits.ts';
+import { internalsOf } from '../../session/internals.ts';
+import { isCutOff, onContact, withWaitOptions } from '../waits.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 
 /** The mirror in a process that has a replica: the replica's own tree. */
@@ -12,7 +14,11 @@ export class NodeMirror extends MirrorView {
   readonly #node: EnsembleNode;
   readonly #clock: Clock;
   readonly #stopWatch: () => void;
+  readonly #stopContact: () => void;
+  readonly #waiters = new Waiters();
   #isClosed = false;
+  /** What the last event said. */
+  #wasCurrent: boolean;
 
   constructor(node: EnsembleNode, path: string, clock: Clock) {
     super(node, path);
@@ -20,30 +26,45 @@ export class NodeMirror extends MirrorView {
     this.#node = node;
     this.#clock = clock;
     this.#stopWatch = node.watch(this.path, this.#changed, { recursive: true });
-    node.on('serving', this.#serves);
+    this.#wasCurrent = this.isCurrent;
+    this.#stopContact = onContact(node, this.#report);
+    node.on('serving', this.#report);
   }
 
   get isCurrent(): boolean {
-    return this.#node.serving && !this.#isClosed;
+    return this.#node.serving && !isCutOff(this.#node) && !this.#isClosed;
+  }
+
+  get staleness(): number {
+    return internalsOf(this.#node).contact?.staleness ?? Number.POSITIVE_INFINITY;
   }
 
   ready(options?: WaitOptions): Promise<void> {
     const cause = (): string => 'the replica has no quorum';
     return withWaitOptions({ clock: this.#clock, path: this.path, cause }, options, async ({ signal }) => {
-      if (this.#isClosed) throw closed(this.path);
-      await this.#node.ready({ signal });
+      do {
+        if (this.#isClosed) throw closed(this.path);
+        await this.#node.ready({ signal });
+        if (isCutOff(this.#node))
+          await this.#waiters.when(() => this.#isClosed || !this.#node.serving || this.isCurrent, signal);
+      } while (!this.isCurrent);
     });
   }
 
   async close(): Promise<void> {
-    const wasCurrent = this.isCurrent;
     this.#isClosed = true;
     this.#stopWatch();
-    this.#node.off('serving', this.#serves);
-    if (wasCurrent) this.emitCurrent(false);
+    this.#node.off('serving', this.#report);
+    this.#stopContact();
+    this.#report();
   }
 
-  readonly #serves = (serving: boolean): void => this.emitCurrent(serving);
+  readonly #report = (): void => {
+    this.#waiters.changed();
+    if (this.isCurrent === this.#wasCurrent) return;
+    this.#wasCurrent = this.isCurrent;
+    this.emitCurrent(this.#wasCurrent);
+  };
 
   readonly #changed = ({ type, path }: WatchEvent): void => {
     if (type !== 'childrenChanged' && type !== 'overflow') this.emit('change', { type, path });

@@ -28,6 +28,8 @@ interface ReadReply {
 export interface TrackerHost {
   /** The copy has everything up to the session's `lastZxid`. */
   complete(): void;
+  /** The copy was complete until the event that is arriving. */
+  outdating(): void;
   /** The copy is the state at `zxid`, and later changes remain to be read. */
   consistent(zxid: Long): void;
   /** The copy has not been complete at any moment for `maxDelay`. */
@@ -126,6 +128,11 @@ export class SubtreeTracker {
     this.#setTimer(false);
   }
 
+  /** Whether nothing remains to be read. */
+  get isComplete(): boolean {
+    return this.#isActive && this.#timer === null && this.#cut === null && this.#outdated.isEmpty;
+  }
+
   /** Results in `complete` now if nothing remains to be read. */
   confirm(): void {
     if (this.#isActive) this.#checkComplete();
@@ -157,6 +164,7 @@ export class SubtreeTracker {
     const { type, path } = event;
     if (!this.#isActive) return;
     if (type === 'overflow') return this.#scan();
+    if (this.isComplete) this.#host.outdating();
     if (this.#options.omits?.(path)) return;
     if (this.#cut !== null) return this.#cut.add(event);
     if (path === this.#root) return this.#want(path, false);

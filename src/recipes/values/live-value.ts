@@ -7,6 +7,7 @@ import { GuardedEmitter } from '../../session/listeners.ts';
 import { ChangeDetector } from '../change-detector.ts';
 import { inSession } from '../in-session.ts';
 import { hasCode } from '../retry.ts';
+import { isLive } from '../waits.ts';
 import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
 
@@ -28,7 +29,7 @@ export interface LiveValueEvents<T> {
 /** A value that a watch keeps up to date until `close()`. */
 export interface LiveValue<T> extends EventEmitter<LiveValueEvents<T>>, AsyncDisposable {
   readonly current: Versioned<T>;
-  /** Whether `current` is being kept up to date: a session is connected and has read the value. */
+  /** Whether `current` is being kept up to date: a session has read it, and is neither suspended nor cut off. */
   readonly isCurrent: boolean;
   /** @deprecated Use `!isCurrent`. */
   readonly isStale: boolean;
@@ -87,7 +88,7 @@ class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements Live
   }
 
   get isCurrent(): boolean {
-    return !this.#closing.signal.aborted && this.#session?.state === 'connected';
+    return !this.#closing.signal.aborted && isLive(this.#session);
   }
 
   get isStale(): boolean {

@@ -53,13 +53,13 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 90,
   },
   {
-    name: "schedule: the ensemble's clock always wins",
-    why: 'its leader may be the machine whose clock is wrong',
+    name: 'schedule: the own clock always wins',
+    why: 'the elected process may be on the machine whose clock is wrong',
     rule: 'wrongClock',
     file: 'src/recipes/shares/clock-poll.ts',
-    find: 'if (votes.length < 2) return 0;',
-    replace: 'if (votes.length < 9) return 0;',
-    seeds: 20,
+    find: 'correction: isRight ? 0 : earliest - wall,',
+    replace: 'correction: 0,',
+    seeds: 30,
   },
   {
     name: 'schedule: skipped due times are not recorded',
