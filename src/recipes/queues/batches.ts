@@ -3,6 +3,7 @@ import type { ZabError } from '../../model/errors.ts';
 import { childPath } from '../own-znode.ts';
 import { retried } from '../retry.ts';
 import type { QueueContext } from './context.ts';
+import { ensembleTime, learnTime } from './ensemble-time.ts';
 import { createQueueParent } from './generation.ts';
 import { isLinkConflict, repairLinks } from './id-upkeep.ts';
 import { type CallerId, type FreeId, link } from './ids.ts';
@@ -42,7 +43,7 @@ export function bytesOf({ parents }: QueueContext, { elements, id }: Batch): num
 const directoryOf = ({ parents }: QueueContext, { delay }: Batch): string =>
   delay === 0 ? parents.entries : parents.delayed;
 
-/** If any element has an id, reserves the numbers of all, so that they keep their order. */
+/** Prepares {@link creates}. If any element has an id, reserves the numbers of all, so that they keep their order. */
 export async function reserveFor(
   context: QueueContext,
   batches: readonly Batch[],
@@ -51,6 +52,7 @@ export async function reserveFor(
 ): Promise<Reservation> {
   const { entries } = context.parents;
   const next = new Map<string, number>();
+  if (batches.some(({ delay }) => delay > 0)) await learnTime(context, signal);
   if (batches.every(({ id }) => id === undefined)) return { next, version };
   for (const directory of new Set(batches.map((batch) => directoryOf(context, batch)))) {
     const own = batches.filter((batch) => directoryOf(context, batch) === directory);
@@ -64,7 +66,7 @@ export async function reserveFor(
 export function creates(context: QueueContext, batch: Batch & FreeId, { next }: Reservation): MultiOperation[] {
   const { elements, priority, delay, id, cleanup } = batch;
   const directory = directoryOf(context, batch);
-  const name = delay === 0 ? entryPrefix(priority) : delayedPrefix(context.clock.wall(), delay, priority);
+  const name = delay === 0 ? entryPrefix(priority) : delayedPrefix(ensembleTime(context, 'most'), delay, priority);
   const prefix = childPath(directory, name);
   const first = next.get(directory);
   if (first === undefined)

@@ -11,6 +11,7 @@ import { hasCode, retried, sentOnce } from '../retry.ts';
 import { isOver, isUnusable, onEnd, sessionEndedError } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { type QueueContext, transactions } from './context.ts';
+import { ensembleTime, learnTime } from './ensemble-time.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
 import { createQueueParent, endGenerations, generationPath, notDone } from './generation.ts';
 import { isLinkConflict, withLink } from './id-upkeep.ts';
@@ -129,9 +130,14 @@ export class Claim {
   }
 
   /** Makes the element available again after `delay` ms, after the others of its priority. */
-  delay(delay: number, attempts: number): Promise<void> {
-    const { parents, clock } = this.context;
-    const path = childPath(parents.delayed, delayedPrefix(clock.wall(), delay, this.entry.priority, attempts));
+  async delay(delay: number, attempts: number): Promise<void> {
+    const { parents } = this.context;
+    this.lost.throwIfAborted();
+    await learnTime(this.context);
+    const path = childPath(
+      parents.delayed,
+      delayedPrefix(ensembleTime(this.context, 'most'), delay, this.entry.priority, attempts),
+    );
     return this.#moveTo(path, (id) => arrival(this.context, { from: this.path, data: this.data, id }, path));
   }
 

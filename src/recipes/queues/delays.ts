@@ -3,6 +3,7 @@ import { ZabError } from '../../model/errors.ts';
 import { childPath } from '../own-znode.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
+import { ensembleTime, learnTime } from './ensemble-time.ts';
 import { byTurn, type ElementName, entryOf } from './layout.ts';
 import { enqueue } from './moves.ts';
 
@@ -19,14 +20,14 @@ interface Delayed extends ElementName {
 }
 
 /**
- * Makes delayed elements available when they are due by this process's clock, or when it has seen them for the length
+ * Makes delayed elements available when they are due by the ensemble's time, or when this process has seen them for the length
  * of their delay. So a wrong clock cannot delay an element forever.
  */
 export class Delays {
   readonly listing: ChildCache;
   readonly #context: QueueContext;
   readonly #waiting = new NamedHeap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a, b));
-  /** The monotonic clock minus the wall clock. */
+  /** The monotonic clock minus the ensemble's time. */
   #offset: number;
   /** Whether `entries` rejected an element because its sequence counter is exhausted. */
   #isBlocked = false;
@@ -34,7 +35,7 @@ export class Delays {
   constructor(context: QueueContext) {
     const { clock, parents } = context;
     this.#context = context;
-    this.#offset = clock.now() - clock.wall();
+    this.#offset = clock.now() - ensembleTime(context, 'least');
     this.listing = new ChildCache(context, parents.delayed, {
       added: (name) => {
         const entry = entryOf(name);
@@ -54,9 +55,11 @@ export class Delays {
   /** Moves listed elements that are due to `entries`. Resolves to whether there were any. */
   async release(signal: AbortSignal): Promise<boolean> {
     const { clock, parents } = this.#context;
+    if (this.#waiting.top !== undefined) await learnTime(this.#context, signal);
     const now = clock.now();
-    if (Math.abs(now - clock.wall() - this.#offset) > TICK) {
-      this.#offset = now - clock.wall();
+    const offset = now - ensembleTime(this.#context, 'least');
+    if (Math.abs(offset - this.#offset) > TICK) {
+      this.#offset = offset;
       for (const entry of this.#waiting.all()) this.#schedule(entry, entry.seenAt);
     }
     const due = this.#waiting.first(MAX_BATCH, ({ readyAt }) => readyAt <= now);

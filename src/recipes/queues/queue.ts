@@ -75,7 +75,7 @@ export interface QueueOptions<T, Input = T> {
 export interface PutOptions {
   /** From 0 (highest) to 999. @default 100 */
   readonly priority?: number;
-  /** Delays delivery by this many ms, as measured by the consumers' clocks. @default 0 */
+  /** Delays delivery by this many ms, by the ensemble's time. @default 0 */
   readonly delay?: number;
 }
 

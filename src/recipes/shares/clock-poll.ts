@@ -6,6 +6,7 @@ import type { Stat } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { CLOCK_SETTLING, CLOCK_TOLERANCE } from '../../util/clock-skew.ts';
 import { ChangeDetector } from '../change-detector.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { inSession } from '../in-session.ts';
@@ -14,8 +15,6 @@ import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove, uniqueId } from '../own-znode.ts';
 import { hasCode, retried } from '../retry.ts';
 
-/** A clock within this distance of the agreed time counts as correct, in ms. */
-const TOLERANCE = 1000;
 /** How long a poll waits for the votes of other processes, in ms. */
 const VOTE_TIMEOUT = 1000;
 const FIRST_PAUSE = 10;
@@ -42,6 +41,8 @@ export class ClockPoll {
   readonly #parent: string;
   readonly #clock: Clock;
   #agreement: Agreement | undefined;
+  /** Whether the last poll was the first to find this correction. */
+  #isSettling = false;
 
   constructor(source: Session | KeptSession, parent: string, clock: Clock) {
     this.#source = source;
@@ -64,11 +65,16 @@ export class ClockPoll {
     const parent = await retried(session, signal, () => session.exists(this.#parent, { signal }));
     const isValid = ({ at, wall, pzxid }: Agreement): boolean => {
       const age = clock.now() - at;
-      return parent?.pzxid.equals(pzxid) === true && age < maxAge && Math.abs(clock.wall() - wall - age) < TOLERANCE;
+      if (this.#isSettling && age >= CLOCK_SETTLING) return false;
+      return (
+        parent?.pzxid.equals(pzxid) === true && age < maxAge && Math.abs(clock.wall() - wall - age) < CLOCK_TOLERANCE
+      );
     };
     if (this.#agreement !== undefined && isValid(this.#agreement)) return clock.wall() + this.#agreement.correction;
+    const before = this.#agreement?.correction ?? 0;
     this.#agreement = await this.#poll(session, signal);
     const { at, wall, correction } = this.#agreement;
+    this.#isSettling = correction !== 0 && Math.abs(correction - before) > CLOCK_TOLERANCE;
     return wall + correction + Math.floor(clock.now() - at);
   }
 
@@ -92,7 +98,7 @@ export class ClockPoll {
     const [at, wall] = [clock.now(), clock.wall()];
     // The poll was committed between its request and its reply.
     const earliest = Number(poll.mtime) + median(await this.#votes(session, poll, signal));
-    const isRight = wall >= earliest - TOLERANCE && wall <= earliest + (at - sentAt) + TOLERANCE;
+    const isRight = wall >= earliest - CLOCK_TOLERANCE && wall <= earliest + (at - sentAt) + CLOCK_TOLERANCE;
     return { at, wall, correction: isRight ? 0 : earliest - wall, pzxid: poll.pzxid };
   }
 
