@@ -52,14 +52,14 @@ export interface ChangesOptions {
    *
    * @default none: the stream starts with a copy
    */
-  readonly since?: LongInput | null;
+  readonly since?: LongInput | null | undefined;
   /**
    * If this replica does not have the transactions that come next, the stream continues with a new copy instead of
    * throwing EXPIRED_HISTORY.
    *
    * @default false
    */
-  readonly copyIfLost?: boolean;
+  readonly copyIfLost?: boolean | undefined;
   /** Ends the stream when it aborts. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }

@@ -5,9 +5,9 @@ import type { Session } from './session.ts';
 /** Cancellation and timeout of a recipe's call. A wait that is aborted or times out undoes everything it started. */
 export interface WaitOptions {
   /** Makes the wait reject with ABORTED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** Makes the wait reject with OPERATION_TIMEOUT after this many ms. @default no timeout */
-  readonly timeout?: number;
+  readonly timeout?: number | undefined;
 }
 
 /** Events of a {@link KeptSession}. */

@@ -126,7 +126,7 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    * Resolves within `timeout` ms (by default 5000), also without a quorum or if a job ignores its signal. The last
    * quarter of it, at most one second, is reserved for closing and stopping. Further calls join the first one.
    */
-  shutdown(options?: { readonly timeout?: number }): Promise<void>;
+  shutdown(options?: { readonly timeout?: number | undefined }): Promise<void>;
   /**
    * Waits until this replica has applied every transaction that was committed before the call, and resolves with the
    * zxid reached. A quorum confirms the leader first, so a read after it is linearizable. Rejects with CONNECTION_LOSS

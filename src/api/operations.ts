@@ -32,11 +32,11 @@ export type CreateMode =
 /** Options for creating a znode. */
 export interface CreateOptions {
   /** The type of the znode. @default 'persistent' */
-  readonly mode?: CreateMode;
+  readonly mode?: CreateMode | undefined;
   /** The ACL of the znode. It is not inherited by children. @default the session's {@link SessionOptions.defaultAcl} */
-  readonly acl?: readonly Acl[];
+  readonly acl?: readonly Acl[] | undefined;
   /** The time to live in ms, from 1 to 2^40-1. Required with a TTL mode, and not allowed with any other. */
-  readonly ttl?: number;
+  readonly ttl?: number | undefined;
 }
 
 /** Options that every call accepts. */
@@ -45,14 +45,14 @@ export interface CallOptions {
    * Cancels the call, which then rejects with ABORTED. A write that was already sent might still be applied: the
    * error's `outcome` is then `'unknown'`.
    */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * Makes the call reject with OPERATION_TIMEOUT after this many ms, including any wait for a leader or a session. As
    * with `signal`, the error's `outcome` is `'unknown'` if a write was already sent.
    *
    * @default no timeout
    */
-  readonly timeout?: number;
+  readonly timeout?: number | undefined;
 }
 
 /** Options of a conditional write. */
@@ -63,13 +63,13 @@ export interface VersionOptions extends CallOptions {
    *
    * @default -1
    */
-  readonly version?: number;
+  readonly version?: number | undefined;
 }
 
 /** Options of `exists`, `getData` and `getChildren`. */
 export interface ReadOptions extends CallOptions {
   /** Sets a one-shot watch, which is called on the next change to what was read. */
-  readonly watch?: Watcher;
+  readonly watch?: Watcher | undefined;
 }
 
 /**
@@ -77,10 +77,10 @@ export interface ReadOptions extends CallOptions {
  * has the given version.
  */
 export type MultiOperation =
-  | ({ readonly type: 'create'; readonly path: string; readonly data?: DataInput } & CreateOptions)
-  | { readonly type: 'delete'; readonly path: string; readonly version?: number }
-  | { readonly type: 'setData'; readonly path: string; readonly data: DataInput; readonly version?: number }
-  | { readonly type: 'check'; readonly path: string; readonly version?: number };
+  | ({ readonly type: 'create'; readonly path: string; readonly data?: DataInput | undefined } & CreateOptions)
+  | { readonly type: 'delete'; readonly path: string; readonly version?: number | undefined }
+  | { readonly type: 'setData'; readonly path: string; readonly data: DataInput; readonly version?: number | undefined }
+  | { readonly type: 'check'; readonly path: string; readonly version?: number | undefined };
 
 /**
  * The result of one operation of a {@link Session.multi}. For a create, `path` includes the sequence number, and

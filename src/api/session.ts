@@ -52,16 +52,16 @@ export interface SessionOptions {
    *
    * @default 10 ticks in process, 10000 over the network
    */
-  readonly timeout?: number;
+  readonly timeout?: number | undefined;
   /** Resumes an existing session instead of creating one. Rejects with SESSION_EXPIRED if it no longer exists. */
-  readonly resume?: SavedSession;
+  readonly resume?: SavedSession | undefined;
   /**
    * The ACL of every znode that the session creates without an explicit one, including parent znodes and the znodes of
    * recipes and procedures. Servers do not store it, so pass it again with `resume`.
    *
    * @default world:anyone with all permissions
    */
-  readonly defaultAcl?: readonly Acl[];
+  readonly defaultAcl?: readonly Acl[] | undefined;
   /**
    * Hides leader failovers from the caller. While the replica has no leader, calls wait instead of rejecting, and so
    * does `openSession`. Calls in flight are resolved from the new leader's history or resent, exactly once and in
@@ -69,9 +69,9 @@ export interface SessionOptions {
    *
    * @default false; true on a node that was created with `discover`, or as a single server
    */
-  readonly transparentFailover?: boolean;
+  readonly transparentFailover?: boolean | undefined;
   /** Cancels opening the session, with ABORTED. It has no effect once the session is open. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The events of a {@link Session}, with their arguments. */

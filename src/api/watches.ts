@@ -21,11 +21,11 @@ export interface WatchOptions {
    *
    * @default false
    */
-  readonly recursive?: boolean;
+  readonly recursive?: boolean | undefined;
   /** Removes the watch when it aborts. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** How many events an async iterator buffers for a slow consumer before it reports `overflow`. @default 10000 */
-  readonly capacity?: number;
+  readonly capacity?: number | undefined;
 }
 
 /**

@@ -46,7 +46,7 @@ export interface BackupOptions extends ArchiveOptions {
    * The point in time to back up.
    * @default the latest
    */
-  readonly moment?: Moment;
+  readonly moment?: Moment | undefined;
 }
 
 /**

@@ -26,14 +26,14 @@ export interface ArchiveOptions {
    * The directory of the transaction log, if it is not in the data directory.
    * @default the one that the data directory was last used with
    */
-  readonly dataLogDir?: string;
+  readonly dataLogDir?: string | undefined;
   /** Aborts the operation with ABORTED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   readonly fs: FileSystem;
-  readonly gunzip?: NewGunzip;
+  readonly gunzip?: NewGunzip | undefined;
   readonly clock: Clock;
   /** The last transaction of the server that uses the files, taken while it was serving and before this call. */
-  readonly applied?: Long;
+  readonly applied?: Long | undefined;
 }
 
 /** The files of a data directory. They are only read, so a server can be using them. */

@@ -19,7 +19,7 @@ import { streamResults } from './run-steps.ts';
 
 export interface HistoryOptions extends ArchiveOptions {
   /** Includes all znodes below the path. @default false */
-  readonly recursive?: boolean;
+  readonly recursive?: boolean | undefined;
 }
 
 /**

@@ -37,31 +37,31 @@ export interface ConnectOptions extends SessionOptions {
   /** The source of random numbers. */
   readonly random: Random;
   /** Receives log lines about connections and session expiry. @default no logging */
-  readonly logger?: Logger | ObjectLogger;
+  readonly logger?: Logger | ObjectLogger | undefined;
   /**
    * Credentials to authenticate with on every connection, such as `{ scheme: 'digest', credential: 'user:password' }`.
    * `addAuth` can add more later.
    */
-  readonly auth?: readonly Credential[];
+  readonly auth?: readonly Credential[] | undefined;
   /**
    * Authenticates with SASL (DIGEST-MD5) on every connection, before any request is sent. If a server rejects it, the
    * session ends with AUTH_FAILED.
    */
-  readonly sasl?: SaslLogin;
+  readonly sasl?: SaslLogin | undefined;
   /**
    * A `clientSecret` of the servers. It admits the client and encrypts its connections, and a server that lacks it is
    * never used. White space around it is ignored. It cannot be combined with `tls`.
    *
    * @default none
    */
-  readonly secret?: string;
+  readonly secret?: string | undefined;
   /**
    * Accepts a server without a quorum if no other is available. Such a server serves reads from its own state, which
    * can be stale. The client keeps looking for a server with a quorum and moves the session there.
    *
    * @default false
    */
-  readonly readOnly?: boolean;
+  readonly readOnly?: boolean | undefined;
   /**
    * Tracks reconfigurations: the client also tries servers that were added later, and tries removed ones only if no
    * other responds. The members must have client addresses in the ensemble's configuration, and the client must be able
@@ -69,15 +69,15 @@ export interface ConnectOptions extends SessionOptions {
    *
    * @default false
    */
-  readonly followMembers?: boolean;
+  readonly followMembers?: boolean | undefined;
   /** How long `connect` tries to open the session before it rejects, in ms. Infinity means no limit. @default 30000 */
-  readonly openTimeout?: number;
+  readonly openTimeout?: number | undefined;
   /**
    * How long to wait for one server before trying the next, in ms.
    *
    * @default a third of the session timeout divided by the number of servers, at least 1000
    */
-  readonly connectTimeout?: number;
+  readonly connectTimeout?: number | undefined;
   /**
    * The exponential backoff between passes over the server list while every server refuses, in ms. The delay doubles
    * from
@@ -85,13 +85,13 @@ export interface ConnectOptions extends SessionOptions {
    *
    * @default min 50, max 1000
    */
-  readonly backoff?: { readonly min?: number; readonly max?: number };
+  readonly backoff?: { readonly min?: number | undefined; readonly max?: number | undefined } | undefined;
   /** The maximum request size, in bytes. It must not exceed the servers' `jute.maxbuffer`. @default 1048575 */
-  readonly maxRequestBytes?: number;
+  readonly maxRequestBytes?: number | undefined;
   /** The maximum reply size, in bytes. A larger reply fails its call with MARSHALLING_ERROR. @default 16777216 */
-  readonly maxReplyBytes?: number;
+  readonly maxReplyBytes?: number | undefined;
   /** Backpressure: the maximum number of calls in flight. Further calls reject with OVERLOADED. @default 100000 */
-  readonly maxOutstanding?: number;
+  readonly maxOutstanding?: number | undefined;
 }
 
 export interface ResolvedConnectOptions extends ConnectString {

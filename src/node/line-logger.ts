@@ -12,15 +12,15 @@ const LEVEL_LABELS: Readonly<Record<LogLevel, string>> = {
 /** Options of {@link lineLogger}. */
 export interface LineLoggerOptions {
   /** The minimum level to write. @default 'info' */
-  readonly level?: LogLevel;
+  readonly level?: LogLevel | undefined;
   /** `text` for human-readable lines, `json` for one object per line. @default 'text' */
-  readonly format?: 'text' | 'json';
+  readonly format?: 'text' | 'json' | undefined;
   /**
    * Receives each line, without a line terminator.
    *
    * @default `console.log`, and `console.error` for `warn` and `error`
    */
-  readonly write?: (line: string, level: LogLevel) => void;
+  readonly write?: ((line: string, level: LogLevel) => void) | undefined;
 }
 
 /** Creates a {@link Logger} that writes lines with time, level, message and fields. Control characters are escaped. */

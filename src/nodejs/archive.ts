@@ -25,14 +25,14 @@ import { meteredFileSystem } from './disk/metered-file-system.ts';
 /** Options of {@link openAt} and {@link restore}. */
 export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> {
   /** Called as the work proceeds, with the numbers of bytes that were read and written so far. */
-  readonly onProgress?: (read: number, written: number) => void;
+  readonly onProgress?: ((read: number, written: number) => void) | undefined;
   /**
    * The mode of the files that {@link backup} and {@link restore} create, such as `0o640`. New directories get the
    * matching mode. The umask does not apply. No effect on Windows.
    *
    * @default `0o600`
    */
-  readonly fileMode?: number;
+  readonly fileMode?: number | undefined;
 }
 
 /**

@@ -15,13 +15,13 @@ import { nodeSockets } from './net/sockets.ts';
 /** Options of {@link connect}. */
 export interface ConnectOptions extends Omit<PortableConnectOptions, 'sockets' | 'clock' | 'random'> {
   /** Connects over TLS. `{}` trusts the public CAs bundled with Node.js. @default no TLS */
-  readonly tls?: Renewable<TlsClientOptions>;
+  readonly tls?: Renewable<TlsClientOptions> | undefined;
   /** The sockets to connect with. @default `nodeSockets({ connectTls: tls })` */
-  readonly sockets?: Sockets;
+  readonly sockets?: Sockets | undefined;
   /** The source of time and timers. @default `systemClock()` */
-  readonly clock?: PortableConnectOptions['clock'];
+  readonly clock?: PortableConnectOptions['clock'] | undefined;
   /** The source of random numbers. @default `systemRandom()` */
-  readonly random?: PortableConnectOptions['random'];
+  readonly random?: PortableConnectOptions['random'] | undefined;
 }
 
 /**

@@ -17,14 +17,14 @@ export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gu
    *
    * @default the file system of Node.js
    */
-  readonly fs?: PortableFileOptions['fs'];
+  readonly fs?: PortableFileOptions['fs'] | undefined;
   /**
    * The mode of new files in the data directories, such as `0o640` for a backup agent in their group. New directories
    * get the matching mode. The umask does not apply. No effect on Windows.
    *
    * @default `0o600`; in a directory that already has data, the mode of its newest file
    */
-  readonly fileMode?: number;
+  readonly fileMode?: number | undefined;
 }
 
 /**

@@ -16,11 +16,11 @@ export interface FleetOptions
     | readonly string[]
     | (() => string | readonly string[] | Promise<string | readonly string[]>);
   /** The name of the application. Instances with different names refuse each other. @default 'default' */
-  readonly name?: string;
+  readonly name?: string | undefined;
   /**
    * How many instances vote. Three tolerate one failure, and five tolerate two. The others are observers. @default 3
    */
-  readonly voters?: number;
+  readonly voters?: number | undefined;
   /**
    * Encrypts and authenticates all connections between the instances. Generate it with `openssl rand -hex 32`. In a
    * list, the first is used and up to 8 are accepted, for a rotation; later entries that are undefined or empty are
@@ -28,14 +28,14 @@ export interface FleetOptions
    *
    * @default none, which lets any process that reaches the ports join, and causes a warning
    */
-  readonly secret?: string | readonly (string | undefined)[];
+  readonly secret?: string | readonly (string | undefined)[] | undefined;
   /**
    * Admits instances of release 0.3.0, which do not encrypt, even after all members have encrypted. It is the first
    * step of a rollback; an upgrade does not need it.
    *
    * @default false
    */
-  readonly allowPlaintext?: boolean;
+  readonly allowPlaintext?: boolean | undefined;
   /**
    * Holds the id of this instance and its data, so it is needed with `storage` too. Every instance needs a directory of
    * its own.
@@ -46,35 +46,37 @@ export interface FleetOptions
    *
    * @default the discovered address that leads to this instance, or else the source address that other instances see
    */
-  readonly host?: string;
+  readonly host?: string | undefined;
   /**
    * The discovery port. The next two ports are the quorum port and the election port. It is also the port of discovered
    * addresses that have none.
    *
    * @default the port in `discover`, or 2880
    */
-  readonly port?: number;
+  readonly port?: number | undefined;
   /**
    * The availability zone or rack of this instance. Votes are spread over zones first, and then over machines.
    *
    * @default none
    */
-  readonly zone?: string;
+  readonly zone?: string | undefined;
   /** How long a member can be down before it is replaced or removed, in ms. @default 5000 */
-  readonly replaceAfter?: number;
+  readonly replaceAfter?: number | undefined;
   /** Makes the fleet take backups, each on one of its instances. @default none */
-  readonly backups?: {
-    /** A directory that exists and that all instances share, or a store such as a bucket. */
-    readonly to: string | BackupStore;
-    /** The interval, in ms. @default 3600000 */
-    readonly every?: number;
-    /** How many backups of this ensemble to retain. @default 24 */
-    readonly keep?: number;
-    /** Whether instances that are all empty found their ensemble from the newest good backup. @default false */
-    readonly restore?: boolean;
-  };
+  readonly backups?:
+    | {
+        /** A directory that exists and that all instances share, or a store such as a bucket. */
+        readonly to: string | BackupStore;
+        /** The interval, in ms. @default 3600000 */
+        readonly every?: number | undefined;
+        /** How many backups of this ensemble to retain. @default 24 */
+        readonly keep?: number | undefined;
+        /** Whether instances that are all empty found their ensemble from the newest good backup. @default false */
+        readonly restore?: boolean | undefined;
+      }
+    | undefined;
   /** Cancels the start and stops the server. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**

@@ -19,41 +19,41 @@ export interface EnsembleNodeOptions
    * The ZooKeeper data directory, which holds the transaction log, the snapshots and the epochs. Required unless
    * `storage` is set. A relative path is resolved when the node is created.
    */
-  readonly dataDir?: string;
+  readonly dataDir?: string | undefined;
   /**
    * A separate directory for the transaction log, ideally on a dedicated device.
    *
    * @default `dataDir`
    */
-  readonly dataLogDir?: string;
+  readonly dataLogDir?: string | undefined;
   /**
    * The mode of new files in the data directories, such as `0o640` for a backup agent in their group. New directories
    * get the matching mode. The umask does not apply. No effect on Windows.
    *
    * @default `0o600`; in a directory that already has data, the mode of its newest file
    */
-  readonly fileMode?: number;
+  readonly fileMode?: number | undefined;
   /**
    * The address of the quorum and election ports: `::` for all addresses, `0.0.0.0` for all IPv4 addresses.
    *
    * @default the host of this server in `servers`
    */
-  readonly listenHost?: string;
+  readonly listenHost?: string | undefined;
   /**
    * Connects this server to the other members. With a custom transport, `listenHost` and the options for TLS and SASL
    * between servers have no effect and cause a warning.
    *
    * @default `tcpTransport`; for a standalone server, a transport that opens no port
    */
-  readonly transport?: PortableNodeOptions['transport'];
+  readonly transport?: PortableNodeOptions['transport'] | undefined;
   /** Stores the transaction log, the snapshots and the epochs. @default `fileStorage({ dataDir, dataLogDir })` */
-  readonly storage?: PortableNodeOptions['storage'];
+  readonly storage?: PortableNodeOptions['storage'] | undefined;
   /** The source of time and timers. @default `systemClock()` */
-  readonly clock?: PortableNodeOptions['clock'];
+  readonly clock?: PortableNodeOptions['clock'] | undefined;
   /** The source of random numbers. @default `systemRandom()` */
-  readonly random?: PortableNodeOptions['random'];
+  readonly random?: PortableNodeOptions['random'] | undefined;
   /** The sockets for the client port. @default `nodeSockets()` */
-  readonly sockets?: PortableNodeOptions['sockets'];
+  readonly sockets?: PortableNodeOptions['sockets'] | undefined;
   /**
    * Runs the replica in a worker thread, so that its protocol, disk and ports keep working while the application blocks
    * its event loop. `{ module }` also names a module, by its URL or absolute path, that exports the options that
@@ -61,18 +61,18 @@ export interface EnsembleNodeOptions
    *
    * @default false
    */
-  readonly thread?: boolean | ThreadOptions;
+  readonly thread?: boolean | ThreadOptions | undefined;
   /**
    * The hash for ids of the scheme `digest`, by its Java name, such as `SHA-256`. Must be the same on every server. Ids
    * in existing ACLs match only under the hash that produced them.
    *
    * @default 'SHA1'
    */
-  readonly digestAlg?: string | PortableNodeOptions['digestAlg'];
+  readonly digestAlg?: string | PortableNodeOptions['digestAlg'] | undefined;
   /** Opens the admin HTTP port, with the admin page, health checks and ZooKeeper's admin commands. @default no port */
-  readonly admin?: AdminOptions;
+  readonly admin?: AdminOptions | undefined;
   /** Opens an HTTP port with metrics for Prometheus, and the probes `/readyz` and `/livez`. @default no port */
-  readonly prometheus?: PrometheusOptions;
+  readonly prometheus?: PrometheusOptions | undefined;
 }
 
 /** @deprecated Use {@link EnsembleNodeOptions}. */

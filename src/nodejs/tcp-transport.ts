@@ -24,7 +24,7 @@ export interface TcpTransportOptions
    *
    * @default `nodeSockets({ lookup })`
    */
-  readonly sockets?: Sockets;
+  readonly sockets?: Sockets | undefined;
 }
 
 /**

@@ -29,9 +29,9 @@ export interface KeepOptions {
    *
    * @default 50 to 5000
    */
-  readonly backoff?: { readonly min?: number; readonly max?: number };
+  readonly backoff?: { readonly min?: number | undefined; readonly max?: number | undefined } | undefined;
   /** The clock of the backoff, and the default of recipes. @default the clock of the latest session */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /** The session that a recipe should use now. */

@@ -6,12 +6,12 @@ export interface QuorumTlsOptions extends TlsServerOptions {
    * Verifies the name in the certificate of a server that this one connects to. Returning an error rejects it.
    * @default the check of Node.js
    */
-  checkServerIdentity?: TlsClientOptions['checkServerIdentity'];
+  checkServerIdentity?: TlsClientOptions['checkServerIdentity'] | undefined;
   /**
    * A name that the certificates of all servers have. It replaces the host in the check of a server that this one
    * connects to, and is also accepted from a server that connects. Use it if the servers have no stable host names.
    */
-  readonly servername?: string;
+  readonly servername?: string | undefined;
 }
 
 /** Password authentication (SASL) between the servers of an ensemble. */
@@ -24,17 +24,17 @@ export interface QuorumSaslOptions {
    * The passwords of the servers that are allowed to connect to this one, by user name.
    * @default this server's own
    */
-  readonly users?: Readonly<Record<string, string>>;
+  readonly users?: Readonly<Record<string, string>> | undefined;
   /**
    * Whether it authenticates on outgoing connections.
    * @default true
    */
-  readonly learnerRequireSasl?: boolean;
+  readonly learnerRequireSasl?: boolean | undefined;
   /**
    * Whether it rejects servers that do not authenticate.
    * @default `learnerRequireSasl`
    */
-  readonly serverRequireSasl?: boolean;
+  readonly serverRequireSasl?: boolean | undefined;
 }
 
 /** How the servers of an ensemble secure their connections. The names follow ZooKeeper's configuration keys. */
@@ -43,19 +43,19 @@ export interface QuorumSecurity {
    * The key, certificate and CAs for mutual TLS between servers: `{ key, cert, ca }` or `{ pfx, passphrase, ca }`. A
    * function is called for each new connection, so certificates can be rotated.
    */
-  readonly quorumTls?: Renewable<QuorumTlsOptions>;
+  readonly quorumTls?: Renewable<QuorumTlsOptions> | undefined;
   /**
    * Whether this server uses TLS for outgoing connections.
    * @default true with `quorumTls`
    */
-  readonly sslQuorum?: boolean;
+  readonly sslQuorum?: boolean | undefined;
   /**
    * Whether it accepts both TLS and plaintext connections, so that a running ensemble can migrate from one to the
    * other.
    *
    * @default false
    */
-  readonly portUnification?: boolean;
+  readonly portUnification?: boolean | undefined;
   /** Servers authenticate to each other with a password, with or without TLS. */
-  readonly quorumSasl?: QuorumSaslOptions;
+  readonly quorumSasl?: QuorumSaslOptions | undefined;
 }

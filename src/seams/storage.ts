@@ -14,7 +14,7 @@ export interface Recovered {
   /** The zxid of the snapshot that the recovery started from; zero if there was none. */
   readonly snapshotZxid: Long;
   /** When that snapshot was written, in ms since 1970, if the store knows. It is used only for monitoring. */
-  readonly snapshotTime?: number;
+  readonly snapshotTime?: number | undefined;
   /**
    * The two epochs of Zab. 0 for an empty store. They must be durable: a server that forgets a
    * promised epoch can follow two leaders (ZOOKEEPER-335, ZOOKEEPER-3608).
@@ -25,18 +25,18 @@ export interface Recovered {
    * How many log files the recovery had to read, if that is costly: after many restarts, a snapshot saves the next one
    * from reading them.
    */
-  readonly logFiles?: number;
+  readonly logFiles?: number | undefined;
   /** The text stored by {@link Storage.keepIdentity}; undefined if there is none. */
-  readonly identity?: string;
+  readonly identity?: string | undefined;
   /** A zxid in this history that was passed to {@link Storage.markCommitted}, or an earlier one. */
-  readonly committed?: Long;
+  readonly committed?: Long | undefined;
   /**
    * `wait`: the history was quarantined, so the server must not vote. This is durable, and lasts until
    * the next `installSnapshot` or `setCurrentEpoch`, even if entries are appended before.
    * `vote`: the operator allows the server to vote without a history. This overrides `wait`.
    * Otherwise it is undefined.
    */
-  readonly whenEmpty?: 'wait' | 'vote';
+  readonly whenEmpty?: 'wait' | 'vote' | undefined;
 }
 
 /**
@@ -72,9 +72,9 @@ export interface StorageOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Receives the duration of each durable log write, in ms. */
-  readonly flushed?: (ms: number) => void;
+  readonly flushed?: ((ms: number) => void) | undefined;
   /** Whether the store can {@link Storage.purge} by itself when space is short, down to one snapshot. */
-  readonly mayPurge?: boolean;
+  readonly mayPurge?: boolean | undefined;
 }
 
 /**

@@ -11,28 +11,28 @@ type Pem = string | Uint8Array;
 /** Keys and settings for both sides of a TLS connection. The names follow `node:tls`. */
 export interface TlsOptions {
   /** The certificate to present, with the chain that leads to its CA, in PEM. */
-  readonly cert?: Pem;
+  readonly cert?: Pem | undefined;
   /** The private key of `cert`, in PEM. */
-  readonly key?: Pem;
+  readonly key?: Pem | undefined;
   /**
    * The key and certificates in one PKCS12 file, instead of `cert` and `key`. The CAs in it are not trusted: see `ca`.
    */
-  readonly pfx?: Uint8Array;
+  readonly pfx?: Uint8Array | undefined;
   /** The passphrase of `key` or `pfx`. */
-  readonly passphrase?: string;
+  readonly passphrase?: string | undefined;
   /**
    * The only trusted certificates, in PEM: root CAs, intermediate CAs, or individual peers' certificates. Without it,
    * the connecting side trusts the public CAs.
    */
-  readonly ca?: Pem | readonly Pem[];
+  readonly ca?: Pem | readonly Pem[] | undefined;
   /** Certificate revocation lists, in PEM: one from each CA up to the root, which must be in `ca`. */
-  readonly crl?: Pem | readonly Pem[];
+  readonly crl?: Pem | readonly Pem[] | undefined;
   /** OpenSSL cipher names, separated by colons. */
-  readonly ciphers?: string;
+  readonly ciphers?: string | undefined;
   /** @default 'TLSv1.2' */
-  readonly minVersion?: 'TLSv1.2' | 'TLSv1.3';
+  readonly minVersion?: 'TLSv1.2' | 'TLSv1.3' | undefined;
   /** @default 'TLSv1.3' */
-  readonly maxVersion?: 'TLSv1.2' | 'TLSv1.3';
+  readonly maxVersion?: 'TLSv1.2' | 'TLSv1.3' | undefined;
 }
 
 /** TLS options for the connecting side. */
@@ -41,7 +41,7 @@ export interface TlsClientOptions extends TlsOptions {
    * The name that the server's certificate must have.
    * @default the host being connected to
    */
-  readonly servername?: string;
+  readonly servername?: string | undefined;
   /**
    * Verifies the name in the server's certificate; returning an error rejects it.
    * @default the check of Node.js
@@ -51,7 +51,7 @@ export interface TlsClientOptions extends TlsOptions {
    * If false, every certificate is accepted, which gives no protection against a man in the middle.
    * @default true
    */
-  readonly rejectUnauthorized?: boolean;
+  readonly rejectUnauthorized?: boolean | undefined;
 }
 
 /** TLS options for the listening side. */
@@ -62,7 +62,7 @@ export interface TlsServerOptions extends TlsOptions {
    *
    * @default 'need'
    */
-  readonly clientAuth?: 'need' | 'want' | 'none';
+  readonly clientAuth?: 'need' | 'want' | 'none' | undefined;
   /** Verifies a client's certificate against its source address; returning an error rejects it. */
   checkClientIdentity?(address: string, certificate: ShownCertificate): Error | undefined;
 }
@@ -79,10 +79,10 @@ export interface ClientSecurity {
    * Certificates and settings for clients that connect over TLS: on `secureClientPort`, on `clientPort` with
    * `clientPortUnification`, or on both.
    */
-  readonly clientTls?: Renewable<TlsServerOptions>;
+  readonly clientTls?: Renewable<TlsServerOptions> | undefined;
   /**
    * `clientPort` also serves TLS clients, which it detects by their first bytes.
    * @default false
    */
-  readonly clientPortUnification?: boolean;
+  readonly clientPortUnification?: boolean | undefined;
 }

@@ -109,15 +109,15 @@ export interface TransportOptions {
    * This lets a server that is joining, or has been removed, find the ensemble.
    * @default false
    */
-  readonly acceptsOthers?: boolean;
+  readonly acceptsOthers?: boolean | undefined;
   /**
    * How many times it tries to listen on a port that is in use, or under a name that does not resolve yet. The attempts
    * are one second apart, and 0 means no limit.
    * @default 3
    */
-  readonly electionPortBindRetry?: number;
+  readonly electionPortBindRetry?: number | undefined;
   /** Aborts an `open` that is waiting for a port or a name. `done` is then called promptly. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * The largest packet data that is accepted from a learner, in bytes; for a request, that is its body plus 16. A
    * larger packet closes the link, with `closed` on both sides, after the messages before it were delivered. A leader's

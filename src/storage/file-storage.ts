@@ -13,28 +13,28 @@ export interface FileStorageOptions {
    * The directory of the transaction log, like ZooKeeper's `dataLogDir`. Best placed on a dedicated device.
    * @default dataDir
    */
-  readonly dataLogDir?: string;
+  readonly dataLogDir?: string | undefined;
   /**
    * The maximum number of bytes by which a log file is preallocated. 0 disables preallocation.
    * @default 67108864 (64 MiB, as in ZooKeeper)
    */
-  readonly preAllocSize?: number;
+  readonly preAllocSize?: number | undefined;
   /**
    * A new log file is started when the current one reaches this many bytes.
    * @default 67108864
    */
-  readonly logSizeLimit?: number;
+  readonly logSizeLimit?: number | undefined;
   /**
    * If false, nothing is synced to disk, and "durable" only means handed to the operating system. The data survives a
    * process crash but not a machine crash, so an ensemble can lose acknowledged writes. For tests, and for data that
    * can be restored from elsewhere.
    * @default true
    */
-  readonly fsync?: boolean;
+  readonly fsync?: boolean | undefined;
   /** The file system that holds the directories. */
   readonly fs: FileSystem;
   /** Decompresses gzip snapshots. Without it, such a snapshot is skipped like a corrupt one. */
-  readonly gunzip?: NewGunzip;
+  readonly gunzip?: NewGunzip | undefined;
 }
 
 /**

@@ -22,11 +22,11 @@ export interface ClientOptions extends Omit<ConnectOptions, 'sockets' | 'clock' 
    * Ids of the servers to connect to, or one name for them: `ensemble` has the addresses of all,
    * and `SimNetwork.alias` adds names. @default all
    */
-  readonly servers?: readonly number[] | string;
+  readonly servers?: readonly number[] | string | undefined;
   /** A prefix for all paths of the session, such as `/app`. This znode must exist. @default none */
-  readonly chroot?: string;
+  readonly chroot?: string | undefined;
   /** Observes what the session sends and receives. */
-  readonly wire?: WireProbe;
+  readonly wire?: WireProbe | undefined;
 }
 
 /** What a program in the process of a client can use. */
@@ -48,7 +48,7 @@ export interface ClientSetup {
   readonly chance: Chance;
   readonly servers: readonly number[];
   /** What a session connects to by default. @default `servers` */
-  readonly ensemble?: string;
+  readonly ensemble?: string | undefined;
   /** Turns server ids or a name into a connect string. */
   readonly addresses: (servers: readonly number[] | string) => string;
   readonly serverAt: (host: string) => number;
@@ -106,7 +106,7 @@ export class SimClient {
   }
 
   /** Kills the process, like kill -9. With `power` its machine also goes down and stops responding. */
-  crash(options: { power?: boolean } = {}): void {
+  crash(options: { power?: boolean | undefined } = {}): void {
     const { machine } = this;
     if (!machine.up) return;
     const how = options.power ? 'power' : 'process';

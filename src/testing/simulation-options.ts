@@ -28,7 +28,7 @@ export interface SharedOptions
     PortableNodeOptions,
     'id' | 'servers' | 'configVersion' | 'transport' | 'storage' | 'clock' | 'random' | 'logger' | 'sockets'
   > {
-  readonly configVersion?: Long;
+  readonly configVersion?: Long | undefined;
 }
 
 /** A server of a simulated ensemble. */
@@ -44,53 +44,56 @@ export interface SimulationOptions {
    *
    * @default false, which means static members
    */
-  readonly fleet?: boolean | { readonly voters?: number; readonly replaceAfter?: number };
+  readonly fleet?:
+    | boolean
+    | { readonly voters?: number | undefined; readonly replaceAfter?: number | undefined }
+    | undefined;
   /** The number of participants, or of a fleet's instances, or a list of all servers. @default 3 */
-  readonly servers?: number | readonly SimulatedServer[];
+  readonly servers?: number | readonly SimulatedServer[] | undefined;
   /** The number of observers, added after the participants. @default 0 */
-  readonly observers?: number;
+  readonly observers?: number | undefined;
   /**
    * Options of every node. @default those of `createEnsembleNode`, with `digest: true` and
    * `clientPort: 2181`; `clientPort: undefined` turns the port off
    */
-  readonly ensemble?: SharedOptions;
+  readonly ensemble?: SharedOptions | undefined;
   /** The minimum and maximum network latency between two servers. @default [0.1, 2] */
-  readonly latency?: readonly [number, number];
+  readonly latency?: readonly [number, number] | undefined;
   /** The minimum and maximum latency of a disk sync. @default [0.05, 1] */
-  readonly diskLatency?: readonly [number, number];
+  readonly diskLatency?: readonly [number, number] | undefined;
   /**
    * The longest pause after every few znodes while a snapshot is read from the tree. Transactions
    * are applied during the pauses, as in a snapshot of a large tree. @default 0, which means no
    * pauses
    */
-  readonly snapshotPause?: number;
+  readonly snapshotPause?: number | undefined;
   /**
    * The longest pause after every few transactions that a synchronisation sends or applies. Other events interleave, as
    * for a server that is far behind.
    *
    * @default 0, which means no pauses
    */
-  readonly syncPause?: number;
+  readonly syncPause?: number | undefined;
   /**
    * Gives every replica its own simulated thread, with this minimum and maximum message latency to the application's
    * thread.
    *
    * @default they share a thread
    */
-  readonly threadLatency?: readonly [number, number];
+  readonly threadLatency?: readonly [number, number] | undefined;
   /** Sizes of the log files, bytes. @default 65536 each */
-  readonly preAllocSize?: number;
-  readonly logSizeLimit?: number;
+  readonly preAllocSize?: number | undefined;
+  readonly logSizeLimit?: number | undefined;
   /**
    * Creates the transport of a process each time it starts. @default `tcpTransport` over simulated
    * TCP
    */
-  readonly transport?: (parts: ProcessParts) => Transport;
+  readonly transport?: ((parts: ProcessParts) => Transport) | undefined;
   /**
    * Creates the storage of a process each time it starts. After a crash it must hold what it had
    * made durable, as a real one does. @default `fileStorage` on the simulated disk
    */
-  readonly storage?: (parts: ProcessParts) => Storage;
+  readonly storage?: ((parts: ProcessParts) => Storage) | undefined;
   /**
    * Makes the timers, `Date`, `performance.now`, `Math.random` and `crypto.randomUUID` of a simulated process its own:
    * they pause, drift and die with it, and follow the seed. Other code is unaffected, and `close()` restores the
@@ -98,11 +101,11 @@ export interface SimulationOptions {
    *
    * @default false
    */
-  readonly simulateGlobals?: boolean;
+  readonly simulateGlobals?: boolean | undefined;
   /** How many trace lines are retained, and as many detail lines. @default 1000 */
-  readonly story?: number;
+  readonly story?: number | undefined;
   /** The run fails after this many events, as a guard against endless runs. @default 20000000 */
-  readonly maxEvents?: number;
+  readonly maxEvents?: number | undefined;
 }
 
 /**
@@ -124,7 +127,7 @@ export interface ProcessParts {
 /** Options of {@link Simulation.partition}. */
 export interface PartitionOptions {
   /** Holds back only what the first group sends to the second. @default false */
-  readonly oneWay?: boolean;
+  readonly oneWay?: boolean | undefined;
 }
 
 const FLEET_RULE = fields({ voters: checkedOnUse, replaceAfter: checkedOnUse });

@@ -477,7 +477,7 @@ export class Simulation implements Disposable {
    * Kills the process, like kill -9. With `power` its machine also goes down and loses unsynced data, except what
    * `remains`, which is random by default.
    */
-  crash(id: number, options: { power?: boolean; remains?: Remains } = {}): void {
+  crash(id: number, options: { power?: boolean | undefined; remains?: Remains | undefined } = {}): void {
     const client = this.#clientAt(id);
     if (client !== undefined) return client.crash(options);
     const server = this.#server(id);
@@ -491,7 +491,7 @@ export class Simulation implements Disposable {
    * Stops the node cleanly, and then its process. With `node: true` the process stays up, and
    * {@link restart} starts a new node in it.
    */
-  async stop(id: number, options: { node?: boolean } = {}): Promise<void> {
+  async stop(id: number, options: { node?: boolean | undefined } = {}): Promise<void> {
     const server = this.#server(id);
     if (server.state !== 'down') await this.#end(server, () => server.stop());
     if (!options.node) this.crash(id);
@@ -501,7 +501,7 @@ export class Simulation implements Disposable {
    * Does what an application does on SIGTERM: awaits `node.shutdown(options)` and exits. A paused process begins when it
    * wakes. Rejects with {@link ProcessDied} if the process is killed first.
    */
-  async shutdown(id: number, options: { timeout?: number } = {}): Promise<void> {
+  async shutdown(id: number, options: { timeout?: number | undefined } = {}): Promise<void> {
     const server = this.#present(id);
     if (server.state !== 'down') {
       tell(this.kernel, id, 'process', 'gets SIGTERM');
@@ -518,7 +518,7 @@ export class Simulation implements Disposable {
    * Restarts a server or a client. A server keeps its disk. Has no effect if it is up. If the node failed with an
    * error, its process is replaced too, unless `node` is true: a new node then starts in the same process.
    */
-  restart(id: number, options: { node?: boolean } = {}): void {
+  restart(id: number, options: { node?: boolean | undefined } = {}): void {
     const client = this.#clientAt(id);
     if (client !== undefined) return client.restart();
     const server = this.#present(id);

@@ -7,14 +7,14 @@ export interface ThreadOptions {
    * A module for the thread to load, as a URL or an absolute path. Its named exports become options of the replica. Use
    * it for `procedures`, `authProviders` and any other option that contains functions.
    */
-  readonly module?: string | { readonly href: string };
+  readonly module?: string | { readonly href: string } | undefined;
   /**
    * If the application's event loop is blocked for this many ms, the replica stops keeping its sessions alive. Each
    * session then expires after its own timeout, which releases its locks.
    *
    * @default no limit
    */
-  readonly hangTimeout?: number;
+  readonly hangTimeout?: number | undefined;
 }
 
 /** Objects with methods, which a structured clone would lose. */

@@ -22,12 +22,12 @@ export interface CutOptions {
    * Blocks only the messages from the first server to the second. Implies `stall`, because a network that loses one
    * direction does not close connections.
    */
-  readonly oneWay?: boolean;
+  readonly oneWay?: boolean | undefined;
   /**
    * Keeps links open and delays their messages until {@link MemoryNetwork.heal}, as in a real partition. Otherwise
    * links break immediately on both sides.
    */
-  readonly stall?: boolean;
+  readonly stall?: boolean | undefined;
 }
 
 type BlockMode = 'break' | 'stall';

@@ -30,9 +30,9 @@ export interface QuorumAuth {
   /** The credentials for outgoing connections. Null if this server does not authenticate. */
   readonly login: SaslLogin | null;
   /** Replaces `login` for a connection to one particular server. */
-  readonly loginTo?: (server: number) => SaslLogin;
+  readonly loginTo?: ((server: number) => SaslLogin) | undefined;
   /** The likely cause of a rejection, if it is not the usual one. */
-  readonly rejection?: string;
+  readonly rejection?: string | undefined;
   /** The users that can connect to this server. */
   readonly users: AcceptedPasswords;
   /** Whether incoming connections must authenticate. */

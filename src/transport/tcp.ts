@@ -34,13 +34,13 @@ export interface TcpTransportOptions {
    *
    * @default the host of this server in `servers`
    */
-  readonly listenHost?: string;
+  readonly listenHost?: string | undefined;
   /** The implementation of TCP connections. */
   readonly sockets: Sockets;
   /** SASL authentication between servers. Disabled if omitted. */
-  readonly logins?: QuorumAuth | null;
+  readonly logins?: QuorumAuth | null | undefined;
   /** Called with the membership when the transport opens, and after each change. */
-  readonly setMembers?: (members: readonly ServerAddress[]) => void;
+  readonly setMembers?: ((members: readonly ServerAddress[]) => void) | undefined;
 }
 
 /** The options with which a replica opens a TCP transport. */

@@ -22,23 +22,23 @@ export interface ZooCfgOptions
     QuorumSecurity,
     ClientSecurity {
   /** A configuration file never sets it. */
-  readonly procedures?: Readonly<Record<string, Procedure>>;
+  readonly procedures?: Readonly<Record<string, Procedure>> | undefined;
   /** The configuration version, from the suffix of the dynamic file name. */
-  readonly configVersion?: Long;
+  readonly configVersion?: Long | undefined;
   /** From `DigestAuthenticationProvider.digestAlg`. */
-  readonly digestAlg?: string;
+  readonly digestAlg?: string | undefined;
   /** The data directory. */
   readonly dataDir: string;
   /** A separate directory for the transaction log. */
-  readonly dataLogDir?: string;
+  readonly dataLogDir?: string | undefined;
   /** The mode of new files. */
-  readonly fileMode?: number;
+  readonly fileMode?: number | undefined;
   /** The address of the quorum and election ports: `::` with `quorumListenOnAllIPs=true`. */
-  readonly listenHost?: string;
+  readonly listenHost?: string | undefined;
   /** From the `admin.*` keys, if the admin server is enabled. */
-  readonly admin?: AdminOptions;
+  readonly admin?: AdminOptions | undefined;
   /** From the `metricsProvider.*` keys, if the Prometheus provider is selected. */
-  readonly prometheus?: PrometheusOptions;
+  readonly prometheus?: PrometheusOptions | undefined;
 }
 
 /** The location and password of a key store or trust store. */

@@ -33,7 +33,11 @@ function compile(blocks: readonly string[]): string[] {
   const { readFile, fileExists } = host;
   host.readFile = (name) => files.get(name) ?? readFile(name);
   host.fileExists = (name) => files.has(name) || fileExists(name);
-  const program = ts.createProgram([...files.keys()], { ...options, noUnusedLocals: false }, host);
+  const program = ts.createProgram(
+    [...files.keys()],
+    { ...options, noUnusedLocals: false, exactOptionalPropertyTypes: true },
+    host,
+  );
   return [...files].flatMap(([name, block]) => {
     const source = program.getSourceFile(name);
     const diagnostics = [...program.getSyntacticDiagnostics(source), ...program.getSemanticDiagnostics(source)];
@@ -133,6 +137,11 @@ test('every error code is in docs/reference/errors.md', () => {
 describe('these checks can fail', () => {
   test('on code', () => {
     expect(compile(["await session.create(42);\nimport { nothing } from 'zab-ensemble';"]).length).toBe(2);
+  });
+
+  test('on an undefined that a type does not accept, unlike the options of this library', () => {
+    expect(compile(['export const own: { n?: number } = { n: undefined };'])).toHaveLength(1);
+    expect(compile(['await node.openSession({ timeout: undefined, signal: undefined });'])).toEqual([]);
   });
 
   test('on links and files', () => {

@@ -81,9 +81,9 @@ export interface JoinSettings {
    *
    * @default a random id, which is stored in `dataDir` for later starts; without `dataDir`, one derived from `self`
    */
-  readonly id?: number;
+  readonly id?: number | undefined;
   /** Cancels the join and stops the server. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface JoiningNodeOptions extends Omit<PortableNodeOptions, DiscoveredOptions>, JoinSettings {

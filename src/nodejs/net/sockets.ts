@@ -48,13 +48,13 @@ const BACKLOG = 4096;
 /** Options of `nodeSockets`. */
 export interface NodeSocketsOptions {
   /** Resolves host names. It has the signature of `dns.lookup`. @default dns.lookup */
-  readonly lookup?: LookupFunction;
+  readonly lookup?: LookupFunction | undefined;
   /** Uses TLS with these options for outgoing connections. @default no TLS */
-  readonly connectTls?: Renewable<TlsClientOptions>;
+  readonly connectTls?: Renewable<TlsClientOptions> | undefined;
   /** Uses TLS with these options for incoming connections. @default no TLS */
-  readonly listenTls?: Renewable<TlsServerOptions>;
+  readonly listenTls?: Renewable<TlsServerOptions> | undefined;
   /** Whether ports with `listenTls` also accept plaintext connections. @default false */
-  readonly portUnification?: boolean;
+  readonly portUnification?: boolean | undefined;
 }
 
 /**

@@ -19,7 +19,7 @@ export interface SetBarrierOptions extends WriteOptions {
    *
    * @default false
    */
-  readonly ephemeral?: boolean;
+  readonly ephemeral?: boolean | undefined;
 }
 
 /**

@@ -8,7 +8,7 @@ import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 /** Options of all barriers. */
 export interface BarrierOptions {
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 type Work<T> = (session: Session, signal: AbortSignal) => Promise<T>;

@@ -19,7 +19,7 @@ export interface CountOptions extends WriteOptions {
    *
    * @default a unique name for each call
    */
-  readonly name?: string;
+  readonly name?: string | undefined;
 }
 
 /** The attempts of one countdown. */

@@ -15,7 +15,7 @@ import { BarrierCalls, type BarrierOptions } from './calls.ts';
 /** Options of {@link DoubleBarrier}. */
 export interface DoubleBarrierOptions extends BarrierOptions {
   /** The data of this member's znode, which other clients can read. @default '' */
-  readonly label?: DataInput;
+  readonly label?: DataInput | undefined;
 }
 
 /** One member's participation in a round, from entering the barrier to leaving it. */

@@ -42,7 +42,7 @@ export interface RegistrationEvents {
 /** Options of {@link Registration}. */
 export interface RegistrationOptions {
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 const codeOf = (reason: unknown): ErrorCode | undefined => (reason instanceof ZabError ? reason.code : undefined);

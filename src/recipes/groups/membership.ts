@@ -10,9 +10,9 @@ import { type GroupLayout, memberLayoutOf } from './member-layouts.ts';
 /** Options of {@link Membership}. */
 export interface MembershipOptions extends RegistrationOptions {
   /** Data that the other members can read. Not supported in the layout `kazoo`. @default '' */
-  readonly data?: DataInput;
+  readonly data?: DataInput | undefined;
   /** @default 'curator' */
-  readonly layout?: GroupLayout;
+  readonly layout?: GroupLayout | undefined;
 }
 
 /**

@@ -7,15 +7,15 @@ export type ServiceType = 'DYNAMIC' | 'STATIC' | 'PERMANENT' | 'DYNAMIC_SEQUENTI
 
 /** What an instance publishes about itself. */
 export interface ServiceDetails<Payload = unknown> {
-  readonly address?: string | null;
-  readonly port?: number | null;
-  readonly sslPort?: number | null;
+  readonly address?: string | null | undefined;
+  readonly port?: number | null | undefined;
+  readonly sslPort?: number | null | undefined;
   /** Any JSON value. */
-  readonly payload?: Payload | null;
+  readonly payload?: Payload | null | undefined;
   /** A URI template over the other fields, such as `{scheme}://{address}:{port}/api`. See {@link uriOf}. */
-  readonly uriSpec?: string | null;
+  readonly uriSpec?: string | null | undefined;
   /** Set to false to take the instance out of load balancing. @default true */
-  readonly enabled?: boolean;
+  readonly enabled?: boolean | undefined;
 }
 
 /** A process that offers a service. */

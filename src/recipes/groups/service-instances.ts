@@ -13,9 +13,9 @@ import { checkedName, decodeInstance, type ServiceInstance } from './service-ins
 /** Options of {@link ServiceInstances}. */
 export interface ServiceInstancesOptions<Payload = unknown> extends RegistrationOptions {
   /** The load-balancing strategy of `choose()`. @default 'round-robin' */
-  readonly choice?: ChoiceName | Choice<Payload>;
+  readonly choice?: ChoiceName | Choice<Payload> | undefined;
   /** @default the session's random numbers */
-  readonly random?: Random;
+  readonly random?: Random | undefined;
 }
 
 /** How long an instance is avoided by default, in ms. */

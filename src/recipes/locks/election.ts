@@ -22,7 +22,7 @@ export interface ElectionOptions extends Omit<LockOptions, 'layout'> {
    *
    * @default 'curator'
    */
-  readonly layout?: Layout | 'curator-selector';
+  readonly layout?: Layout | 'curator-selector' | undefined;
 }
 
 /** One candidate's term as leader. It ends when the work ends or its signal is aborted. */

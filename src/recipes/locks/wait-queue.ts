@@ -13,11 +13,11 @@ import { type Report, Ticket } from './ticket.ts';
 /** Options of locks and semaphores. */
 export interface LockOptions {
   /** Identifies this client in `contenders()` and in the timeout errors of other clients. @default '' */
-  readonly label?: DataInput;
+  readonly label?: DataInput | undefined;
   /** @default 'curator' */
-  readonly layout?: Layout;
+  readonly layout?: Layout | undefined;
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /** The naming scheme of a layout. Throws BAD_ARGUMENTS for an unknown layout. */

@@ -16,9 +16,9 @@ export interface MirrorOptions {
    *
    * @default 1000
    */
-  readonly maxDelay?: number;
+  readonly maxDelay?: number | undefined;
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /**

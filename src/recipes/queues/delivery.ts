@@ -32,7 +32,7 @@ export interface Delivery<T> extends Hold {
    */
   done(operations?: readonly MultiOperation[]): Promise<void>;
   /** Returns the element to its position. With a `delay` in ms it is redelivered later, after the others. */
-  release(options?: { readonly delay?: number }): Promise<void>;
+  release(options?: { readonly delay?: number | undefined }): Promise<void>;
   /** Moves the element to the dead letters. `Queue.retry` and `Queue.restore` put it back. */
   setAside(): Promise<void>;
 }

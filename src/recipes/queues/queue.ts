@@ -57,26 +57,26 @@ export interface QueueOptions<T, Input = T> {
    *
    * @default no limit
    */
-  readonly limit?: number;
+  readonly limit?: number | undefined;
   /**
    * How long this consumer leaves an element that its codec rejects to other consumers, in ms. It then dead-letters the
    * element. With 0 it does so at once.
    *
    * @default 5 minutes
    */
-  readonly unreadableTimeout?: number;
+  readonly unreadableTimeout?: number | undefined;
   /** Identifies this consumer: the data of its claims. @default '' */
-  readonly label?: DataInput;
+  readonly label?: DataInput | undefined;
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /** Options of {@link Queue.put}. */
 export interface PutOptions {
   /** From 0 (highest) to 999. @default 100 */
-  readonly priority?: number;
+  readonly priority?: number | undefined;
   /** Delays delivery by this many ms, by the ensemble's time. @default 0 */
-  readonly delay?: number;
+  readonly delay?: number | undefined;
 }
 
 /** Options of {@link Queue.put} for an element with an id. */
@@ -87,7 +87,7 @@ export interface PutWithIdOptions extends PutOptions {
    */
   readonly id: string;
   /** Also ignores puts of the id for this many ms after this one, even if the element is completed. @default 0 */
-  readonly keepId?: number;
+  readonly keepId?: number | undefined;
 }
 
 /** Events of a {@link Queue}. */

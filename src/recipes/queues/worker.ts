@@ -12,24 +12,24 @@ import { type Failure, failure } from './failures.ts';
 /** Options of {@link Queue.work}. */
 export interface WorkOptions {
   /** Stops the worker gracefully: it takes no more elements, and ends when its running handlers have finished. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** How many handlers run at a time. @default 1 */
-  readonly concurrency?: number;
+  readonly concurrency?: number | undefined;
   /** The number of attempts, from 1 to 100, after which an element is dead-lettered. @default 5 */
-  readonly attempts?: number;
+  readonly attempts?: number | undefined;
   /**
    * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1.
    *
    * @default 1 s, doubled for each attempt up to 5 minutes
    */
-  readonly backoff?: (attempt: number, error: unknown) => number | Promise<number>;
+  readonly backoff?: ((attempt: number, error: unknown) => number | Promise<number>) | undefined;
   /**
    * The time limit of an attempt, in ms. It then fails with OPERATION_TIMEOUT, its signal is aborted, and the worker no
    * longer waits for it.
    *
    * @default no limit
    */
-  readonly timeout?: number;
+  readonly timeout?: number | undefined;
 }
 
 export type Handler<T> = (delivery: Delivery<T>, attempt: number) => unknown;

@@ -16,9 +16,9 @@ import { SLOTS, slotWork } from './slots.ts';
 /** Options of {@link Partitioner}. */
 export interface PartitionerOptions {
   /** A unique name for this process. @default a new name for each `run` */
-  readonly id?: string;
+  readonly id?: string | undefined;
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /**
@@ -68,7 +68,7 @@ export class Partitioner {
    */
   async run(
     work: (item: string, term: Term) => unknown,
-    options: { readonly signal?: AbortSignal } = {},
+    options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     const { signal } = checkedWait(options, this.#path);

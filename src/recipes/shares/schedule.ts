@@ -26,33 +26,33 @@ export interface ScheduleOptions {
   /** The interval between starts of the job, in ms. */
   readonly every: number;
   /** Shifts the start times, which are multiples of `every` since the Unix epoch, in ms. @default 0 */
-  readonly offset?: number;
+  readonly offset?: number | undefined;
   /**
    * How often the job can start for one due time, from 1 to 100. With 1 it runs at most once. With more it runs at
    * least once: a failed or interrupted attempt is repeated.
    *
    * @default 1
    */
-  readonly attempts?: number;
+  readonly attempts?: number | undefined;
   /**
    * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1.
    *
    * @default 1 s, doubled for each attempt up to 5 minutes
    */
-  readonly backoff?: (attempt: number, error: unknown) => number | Promise<number>;
+  readonly backoff?: ((attempt: number, error: unknown) => number | Promise<number>) | undefined;
   /**
    * The time limit of an attempt, in ms. It then fails with OPERATION_TIMEOUT, its signal is aborted, and the schedule
    * no longer waits for it.
    *
    * @default no limit
    */
-  readonly timeout?: number;
+  readonly timeout?: number | undefined;
   /** The history retains this many successful runs, and as many other records. From 1 to 100. @default 20 */
-  readonly keep?: number;
+  readonly keep?: number | undefined;
   /** Identifies this process in the schedule's election and history. @default '' */
-  readonly label?: string;
+  readonly label?: string | undefined;
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /** Options of a {@link Schedule} with a cron expression. */
@@ -60,7 +60,7 @@ export interface CronScheduleOptions extends Omit<ScheduleOptions, 'every' | 'of
   /** A cron expression of five fields, or of six with the seconds first, such as `30 2 * * MON-FRI`. */
   readonly cron: string;
   /** The IANA time zone of the expression, such as `Europe/Berlin`. @default 'UTC' */
-  readonly timeZone?: string;
+  readonly timeZone?: string | undefined;
 }
 
 /** Events of a {@link Schedule}. */
@@ -142,7 +142,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
    */
   async run(
     job: (occurrence: Occurrence, attempt: number) => unknown,
-    options: { readonly signal?: AbortSignal } = {},
+    options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
     const { path } = this.#terms;
     if (typeof job !== 'function') throw badArgument('the job must be a function');

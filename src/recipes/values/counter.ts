@@ -16,11 +16,11 @@ export interface CounterOptions {
    * `decimal` for kazoo's `Counter`, `int` for Curator's `SharedCount`, `long` for its
    * `DistributedAtomicLong`. @default decimal
    */
-  readonly codec?: Codec<number>;
+  readonly codec?: Codec<number> | undefined;
   /** @default 0 */
-  readonly initial?: number;
+  readonly initial?: number | undefined;
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /**

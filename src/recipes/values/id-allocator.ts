@@ -16,11 +16,11 @@ import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
 /** Options of {@link IdAllocator}. */
 export interface IdAllocatorOptions {
   /** How many ids one request reserves. Unused ones are lost when the process exits. @default 1000 */
-  readonly block?: number;
+  readonly block?: number | undefined;
   /** How the last reserved id is stored. @default decimal */
-  readonly codec?: Codec<number>;
+  readonly codec?: Codec<number> | undefined;
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /** Reserved ids that have not been allocated yet. */

@@ -19,7 +19,7 @@ export interface SharedValueOptions<T, Input = T> {
   /** The value until one is set. All clients should pass the same. */
   readonly initial: Input;
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /**

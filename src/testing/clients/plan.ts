@@ -55,7 +55,7 @@ export interface WorkloadPlan {
   /** How often a session over the wire uses one name for all servers. */
   readonly oneName: number;
   /** How often a session in process has the option `transparentFailover`. @default 0 */
-  readonly transparentFailover?: number;
+  readonly transparentFailover?: number | undefined;
 }
 
 /** Draws a plan. */

@@ -29,11 +29,11 @@ export interface WorkloadOptions {
   /** The tick of the ensemble, ms. */
   readonly tickTime: number;
   /** @default drawn from `chance` */
-  readonly plan?: WorkloadPlan;
+  readonly plan?: WorkloadPlan | undefined;
   /** @default 20 ticks for a reply, 10 for an expiry, 5 for a heartbeat */
-  readonly bounds?: Bounds;
+  readonly bounds?: Bounds | undefined;
   /** Bound on the search for an order of the operations, for each znode. @default 200000 */
-  readonly maxSteps?: number;
+  readonly maxSteps?: number | undefined;
 }
 
 /** What the clients of a run have done. */

@@ -13,12 +13,12 @@ export interface TransportAbilities {
    * It has `cut` and `heal`.
    * @default false
    */
-  readonly cuts?: boolean;
+  readonly cuts?: boolean | undefined;
   /**
    * It has `stall` and `heal`.
    * @default false
    */
-  readonly stalls?: boolean;
+  readonly stalls?: boolean | undefined;
 }
 
 /**

@@ -34,13 +34,13 @@ export interface TestEnsembleOptions
    *
    * @default false, which means static members
    */
-  readonly fleet?: boolean | { readonly voters?: number };
+  readonly fleet?: boolean | { readonly voters?: number | undefined } | undefined;
   /** The number of voting nodes, or of a fleet's instances, from 1 to 31. Their ids start at 1. @default 3 */
-  readonly size?: number;
+  readonly size?: number | undefined;
   /** The number of observers, from 0 to 100. Their ids follow those of the voting nodes. Not with `fleet`. @default 0 */
-  readonly observers?: number;
+  readonly observers?: number | undefined;
   /** Gives every node a client port on 127.0.0.1. See {@link TestEnsemble.connectString}. @default false */
-  readonly clientPorts?: boolean;
+  readonly clientPorts?: boolean | undefined;
 }
 
 /**

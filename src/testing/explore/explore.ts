@@ -25,20 +25,20 @@ export interface ExploreOptions extends RunOptions {
    */
   readonly seeds: number | Iterable<number>;
   /** Whether to reject at the first failure. If false, it resolves: check `failures`. @default true */
-  readonly stopAtFirst?: boolean;
+  readonly stopAtFirst?: boolean | undefined;
   /** The maximum number of runs for shrinking a failure's fault plan; 0 disables shrinking. @default 100 */
-  readonly shrinkRuns?: number;
+  readonly shrinkRuns?: number | undefined;
   /** Prints one line of the report of a failing seed. @default console.log */
-  readonly print?: (line: string) => void;
+  readonly print?: ((line: string) => void) | undefined;
   /**
    * The directory for the HTML page that replays a failing run; false for no page. Pages are written only on Node.js
    * 20.16 or later.
    *
    * @default a new temporary directory
    */
-  readonly player?: string | false;
+  readonly player?: string | false | undefined;
   /** Called after each run of a seed. */
-  readonly onRun?: (result: RunResult) => void;
+  readonly onRun?: ((result: RunResult) => void) | undefined;
 }
 
 const isSeeds = (value: unknown): boolean =>

@@ -111,7 +111,7 @@ export interface Fault {
    */
   readonly servers: readonly number[];
   /** How long it lasts, or how long the process stays down, ms. @default 1000 */
-  readonly ms?: number;
+  readonly ms?: number | undefined;
   /**
    * Depends on the kind:
    *
@@ -123,7 +123,7 @@ export interface Fault {
    * - `slowLink`, `slowReader`: bytes per ms (default 10)
    * - `slowDisk`: the maximum latency of a sync in ms (default 50)
    */
-  readonly amount?: number;
+  readonly amount?: number | undefined;
   /**
    * Depends on the kind. The first value is the default.
    *
@@ -141,7 +141,7 @@ export interface Fault {
    * - `machineLoss`: `temporary`, or `permanent`, which replaces its instances by empty ones
    * - `newAddress`: `new`, or `swap` among the listed instances
    */
-  readonly how?: string;
+  readonly how?: string | undefined;
 }
 
 /** A fault with all fields set. */
@@ -195,15 +195,15 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
 /** How fault plans are generated. */
 export interface FaultMix {
   /** Kinds to draw from. @default all */
-  readonly kinds?: readonly Fault['kind'][];
+  readonly kinds?: readonly Fault['kind'][] | undefined;
   /** Average number of faults in ten simulated seconds. @default 5, and 1 for a fleet */
-  readonly density?: number;
+  readonly density?: number | undefined;
   /** The longest duration of a fault, ms. @default 5000; a fleet also gets two faults that outlast a session */
-  readonly longest?: number;
+  readonly longest?: number | undefined;
   /**
    * Additional faults that hit clients, if there are any, as a fraction of `density`. @default 0.5
    */
-  readonly clients?: number;
+  readonly clients?: number | undefined;
 }
 
 /** Draws the faults for `duration` ms, in the order of time. `clients` is the number of clients. */

@@ -42,24 +42,27 @@ export interface RunOptions {
   /**
    * Options of the ensemble, or a function that draws them from the seed. @default three servers
    */
-  readonly simulation?: Omit<SimulationOptions, 'seed'> | ((seed: number) => Omit<SimulationOptions, 'seed'>);
+  readonly simulation?:
+    | Omit<SimulationOptions, 'seed'>
+    | ((seed: number) => Omit<SimulationOptions, 'seed'>)
+    | undefined;
   /**
    * Runs before the first fault, when all servers serve. Faults can also hit the clients that it
    * creates. Like any writes, its last ones reach the other servers a moment later.
    */
-  readonly setup?: (sim: Simulation) => Promise<unknown>;
+  readonly setup?: ((sim: Simulation) => Promise<unknown>) | undefined;
   /** Short for {@link SimulationOptions.fleet} in `simulation`. It also selects the default faults of a fleet. */
-  readonly fleet?: SimulationOptions['fleet'];
+  readonly fleet?: SimulationOptions['fleet'] | undefined;
   /** Short for {@link SimulationOptions.simulateGlobals} in `simulation`. */
-  readonly simulateGlobals?: boolean;
+  readonly simulateGlobals?: boolean | undefined;
   /** How to generate faults, an explicit plan, or false for none. @default generated from the default kinds */
-  readonly faults?: FaultMix | readonly Fault[] | false;
+  readonly faults?: FaultMix | readonly Fault[] | false | undefined;
   /**
    * How long faults happen after the setup, simulated ms.
    *
    * @default 20000. For a fleet it follows from the session timeout, and is 90000 with the default one
    */
-  readonly duration?: number;
+  readonly duration?: number | undefined;
   /**
    * Starts together with the faults. When it has ended, the faults end too, and all servers must
    * reach the same state.

@@ -177,7 +177,11 @@ export class SimNetwork implements Switchboard, NetworkSettings {
    * Cuts every path between the groups. With `oneWay`, cuts only those from the first to the
    * second.
    */
-  partition(groupA: readonly number[], groupB: readonly number[], options: { oneWay?: boolean } = {}): void {
+  partition(
+    groupA: readonly number[],
+    groupB: readonly number[],
+    options: { oneWay?: boolean | undefined } = {},
+  ): void {
     this.#count(options.oneWay ? 'one-way partition' : 'partition');
     for (const a of groupA)
       for (const b of groupB) {
