@@ -592,7 +592,7 @@ it.each([{}, { threadLatency: [0.01, 0.1] as const }])(
     onTestFinished(() => void Object.assign(THRESHOLDS, { commitLogBytes, logSyncBytes }));
     Object.assign(THRESHOLDS, { commitLogBytes: 1, logSyncBytes: 1 });
     own.isolate(behind);
-    await own.until(() => !map.isCurrent);
+    await own.until(() => !own.node(behind).serving);
     await own.run(Promise.all([writer.set('changed', 2), writer.delete('gone'), writer.set('new', 3)]));
     const snapshots = (): number => own.node(own.leader!).metrics().snapshotsSent;
     const before = snapshots();
