@@ -128,7 +128,7 @@ it('delivers at once when all clocks step past a delay together', async () => {
 it('does not take late answers for slow clocks', async () => {
   await begin();
   const session = await sim.openSession(leader);
-  for (const id of followers) sim.network.slow(leader, id, { latency: { min: 1500, max: 1500 } });
+  for (const id of followers) sim.network.slow(id, leader, { latency: { min: 1500, max: 1500 } });
   await sim.advance(8000);
   const sentAt = now();
   expect(Math.abs((await sim.run(session.setData('/', ''))).mtime - sentAt)).toBeLessThan(100);
