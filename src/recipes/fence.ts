@@ -13,7 +13,7 @@ export interface WriteOptions extends WaitOptions {
    * A hold, a term, a scheduled run or a delivery. The write is applied only while that lasts, and otherwise rejects
    * with ENDED_HOLD. The leader checks this, so it also holds for a process that was paused.
    */
-  readonly fence?: { readonly token: Long } | { readonly tokens: ReadonlyMap<string, Long> };
+  readonly fence?: { readonly token: Long } | { readonly tokens: ReadonlyMap<string, Long> } | undefined;
 }
 
 /** What makes a transaction conditional on a hold. */

@@ -31,7 +31,7 @@ export interface SharedMapOptions<T, Input = T> extends WaitOptions {
   /** How the values are stored: `json()`, `text`, `int`, `long`, `decimal`, `bytes`, or your own synchronous codec. */
   readonly codec: Codec<T, Input>;
   /** @default the session's clock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /** Events of a {@link SharedMap}. */
@@ -235,6 +235,11 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Whether the map is receiving changes. While this is false, it serves its last state. */
   get isCurrent(): boolean {
     return this.#mirror.isCurrent;
+  }
+
+  /** The map has every change that was committed more than this many ms ago. See {@link TreeMirror.staleness}. */
+  get staleness(): number {
+    return this.#mirror.staleness;
   }
 
   /** Resolves when the map shows every write that any client completed before the call. */

@@ -16,9 +16,9 @@ export interface MapWriteOptions extends WriteOptions {
    *
    * @default Infinity; `update` keeps the key's expiry
    */
-  readonly ttl?: number;
+  readonly ttl?: number | undefined;
   /** Keeps the expiry of a key that exists, so that `ttl` applies only when the key is created. @default false */
-  readonly keepTtl?: boolean;
+  readonly keepTtl?: boolean | undefined;
 }
 
 /**
