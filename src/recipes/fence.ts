@@ -4,6 +4,7 @@ import type { MultiOperation } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import { badArgument, show } from '../session/arguments.ts';
+import { isSameSession } from '../session/internals.ts';
 import { MultiError } from '../session/results.ts';
 import { acrossCopies } from '../util/across-copies.ts';
 
@@ -49,7 +50,7 @@ export const fencedError = (path: string): ZabError =>
 /** Throws if a write of `session` is known to be refused. */
 export function checkFence(fence: Fence, session: Session): void {
   if (fence.isOver()) throw fencedError(fence.paths[0]);
-  if ((fence.session ?? session) !== session)
+  if (!isSameSession(fence.session ?? session, session))
     throw badArgument("a write that is tied to a delivery must use its queue's session", fence.paths[0]);
 }
 

@@ -49,3 +49,7 @@ export interface ObservingClock extends Clock {
 /** Empty for a session that this library did not create. */
 export const internalsOf = (session: object): Partial<SessionInternals> =>
   (session as { readonly [INTERNALS]?: Partial<SessionInternals> })[INTERNALS] ?? {};
+
+/** Sees through a proxy, such as a simulation puts around a session. */
+export const isSameSession = (a: object, b: object): boolean =>
+  (internalsOf(a).closing ?? a) === (internalsOf(b).closing ?? b);

@@ -163,6 +163,33 @@ async function endedUnnoticed() {
   return hold;
 }
 
+describe('a transaction with a queue', () => {
+  const queueOf = (limit: number) => new Queue(sim.node(1).session, '/mails', { codec: text, limit });
+
+  it.each([undefined, 500])('replaces a job by one with its id in a full queue, with keepId %s', async (keepId) => {
+    const [map, mails] = [await open(sim.node(1)), queueOf(1)];
+    await sim.run(mails.put('first', { id: 'x', keepId }));
+    await sim.advance(600);
+    const mail = await sim.run(mails.take());
+    await sim.run(map.transaction((tx) => [tx.done(mail), tx.put(mails, 'next', { id: 'x' })], { fence: mail }));
+    const next = await sim.run(mails.take());
+    expect([jobs(), next.callerId]).toEqual([['next'], 'x']);
+  });
+
+  it('can use two objects for it', async () => {
+    const map = await open(sim.node(1));
+    await sim.run(map.transaction((tx) => [...'ab'].map((mail) => tx.put(queueOf(9), mail)), { timeout: 1000 }));
+    expect(jobs()).toEqual(['a', 'b']);
+  });
+
+  it('refuses a fence on one of its writes', async () => {
+    const map = await open(sim.node(1));
+    const options: object = { fence: await sim.run(new Lock(sim.node(1).session, '/lock').acquire()) };
+    await rejection(map.transaction((tx) => tx.set('k', 1, options))).toThrow('pass it to transaction()');
+    await rejection(map.transaction((tx) => tx.put(queueOf(9), 'a', options))).toThrow('pass it to transaction()');
+  });
+});
+
 describe('a fence', () => {
   it.each(Object.keys(WRITES))('lets the leader refuse %s after the hold, but not during one', async (name) => {
     const { session } = sim.node(sim.leader!);

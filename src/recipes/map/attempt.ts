@@ -44,7 +44,9 @@ export class Attempt implements Journal {
     return getOrAdd(this.drafts, parts, () => new Draft<unknown, never>(parts, this)) as Draft<T, Input>;
   }
 
-  put(queue: QueuePart, batch: Batch): void {
+  put(given: QueuePart, batch: Batch): void {
+    // The puts of two objects for one queue would conflict with each other.
+    const queue = [...this.puts.keys()].find(({ path }) => path === given.path) ?? given;
     const batches = getOrAdd(this.puts, queue, () => []);
     batches.push(batch);
     this.bytes += batch.elements[0].length + 2 * queue.path.length;

@@ -1,6 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import { isSameSession } from '../../session/internals.ts';
 import { checkFence, type Fence, fenceOf, type WriteOptions } from '../fence.ts';
 import type { Delivery } from '../queues/delivery.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
@@ -98,6 +99,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
   }
 
   set(key: string, value: Input, options?: MapWriteOptions): void {
+    this.#refuseFence(options);
     this.#draftFor(key).set(key, putOf(this.#parts, key, value, options), options?.keepTtl);
   }
 
@@ -120,7 +122,8 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     return new Transaction(this.#attempt, given as MapParts<Other, OtherInput>, this.#life);
   }
 
-  put(queue: object, element: unknown, options?: object): void {
+  put(queue: object, element: unknown, options?: Partial<PutWithIdOptions> & WriteOptions): void {
+    this.#refuseFence(options);
     const part = this.#partOf(QUEUE_PARTS.get(queue), 'a Queue', queue);
     this.#checkSource(part.source, part.path);
     this.#attempt.put(part, part.batchOf(element, options));
@@ -148,6 +151,11 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     return part;
   }
 
+  #refuseFence(options: WriteOptions | undefined): void {
+    if (options?.fence !== undefined)
+      throw badArgument('a fence applies to the whole transaction: pass it to transaction()', this.#parts.layout.path);
+  }
+
   #checkAlive(): void {
     if (this.#life.isOver)
       throw badArgument('the transaction has ended: use it only until its function returns', this.#parts.layout.path);
@@ -155,8 +163,8 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
 
   /** Another session could have other rights, another chroot or another ensemble. */
   #checkSource(source: Session | KeptSession, path: string): void {
-    const { session } = this.#attempt;
-    if (source !== this.#parts.source() && ('current' in source ? source.current : source) !== session)
+    const current = ('current' in source ? source.current : source) ?? source;
+    if (source !== this.#parts.source() && !isSameSession(current, this.#attempt.session))
       throw badArgument('all recipes in a transaction must use the same node or session', path);
   }
 }

@@ -7,7 +7,7 @@ import type { Clock } from '../../seams/clock.ts';
 import { MultiError } from '../../session/results.ts';
 import { CONFLICT, compareAndSet } from '../compare-and-set.ts';
 import { type Conditions, ExactlyOnce, type Incarnation } from '../exactly-once.ts';
-import { guardError, guardsOf, type WriteOptions } from '../fence.ts';
+import { fenceOf, guardError, guardsOf, type WriteOptions } from '../fence.ts';
 import { createParent } from '../parents.ts';
 import type { Delivery } from '../queues/delivery.ts';
 import { notDone } from '../queues/generation.ts';
@@ -218,7 +218,7 @@ export class Writer implements Target<MapCall> {
       if (contents.incarnation === undefined && (layout !== this.#parts.layout || delivery !== undefined))
         await createParent(session, layout.internal, signal).catch(notDone);
     for (const [queue, batches] of attempt.puts)
-      puts.push(await preparePuts(queue, batches, session, signal).catch(notDone));
+      puts.push(await preparePuts(queue, batches, delivery, session, signal).catch(notDone));
     const all = puts.length === 0 ? operations : [...operations, ...puts.flatMap((part) => part.operations)];
     try {
       if (delivery !== undefined) await complete(delivery, all, conditions, signal);
@@ -248,7 +248,8 @@ async function complete(
   { fences = [], sending }: Conditions,
   signal: AbortSignal,
 ): Promise<void> {
-  const guards = guardsOf(fences);
+  // Its own claim is deleted first, which checks it too.
+  const guards = guardsOf(fences.filter((fence) => fence !== fenceOf(delivery)));
   signal.throwIfAborted();
   sending?.();
   await delivery.done([...guards, ...operations]).catch((error: unknown) => {

@@ -11,6 +11,8 @@ export interface QueueContext {
   readonly clock: Clock;
   /** That of the call, if it has one. */
   readonly fence?: Fence;
+  /** The path of an element that the same transaction completes before its puts. */
+  readonly leaving?: string;
 }
 
 /** A session's transactions on a queue. Each is applied exactly once, even if its reply is lost. */

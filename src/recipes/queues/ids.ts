@@ -84,7 +84,7 @@ export const ownLink = (found: Link | undefined, czxid: Long | undefined): Link 
 
 /**
  * The link of the element that has this id. Otherwise `kept` if the id is still in use, or what is left of it. `now` is
- * the time of the ensemble's leader, if the caller knows it.
+ * the time of the ensemble's leader, if the caller knows it. The context's `leaving` element counts as completed.
  */
 export async function inspectId(
   context: QueueContext,
@@ -100,7 +100,11 @@ export async function inspectId(
     const { element, keep, index } = found;
     const paths = element === undefined ? [] : [element, tagPath(parents, element)];
     const [stat, tag] = await Promise.all(paths.map((one) => statOf(context, one, signal)));
-    if (element !== undefined && ownLink(found, stat?.czxid)) return { ...found, element };
+    if (element !== undefined && ownLink(found, stat?.czxid)) {
+      if (element !== context.leaving) return { ...found, element };
+      // Its completion deletes the link.
+      if (keep === 0) return { cleanup: [] };
+    }
     // The element might have moved since the index was read.
     if (!(await statOf(context, path, signal))?.mzxid.equals(index.mzxid)) continue;
     if (keep > 0 && (now ?? (await leaderTime(context, signal))) < Number(index.ctime) + keep) return 'kept';

@@ -2,9 +2,12 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
+import { fenceOf } from '../fence.ts';
+import { childPath } from '../own-znode.ts';
 import { retried } from '../retry.ts';
 import { type Batch, type Capacity, capacityOf, creates, explainedPut, repairAfterPut, reserveFor } from './batches.ts';
 import type { QueueContext } from './context.ts';
+import type { Delivery } from './delivery.ts';
 import { sweepIdsIfDue } from './id-upkeep.ts';
 import { type FreeId, findId, isFree } from './ids.ts';
 
@@ -30,17 +33,23 @@ export interface PreparedPuts {
   repair(error: ZabError): Promise<boolean>;
 }
 
-/** Omits the elements whose ids are in use. Rejects with QUOTA_EXCEEDED if the others exceed the limit. */
+/**
+ * Omits the elements whose ids are in use. Rejects with QUOTA_EXCEEDED if the others exceed the limit. An element that
+ * the transaction has `completed` leaves them its id and its room.
+ */
 export async function preparePuts(
   queue: QueuePart,
   batches: readonly Batch[],
+  completed: Delivery<unknown> | undefined,
   session: Session,
   signal: AbortSignal,
 ): Promise<PreparedPuts> {
   const context = await queue.contextIn(session, signal);
-  const { entries, delayed, marks } = context.parents;
-  const puts = await withFreeIds(context, batches, signal);
-  const capacity = await roomFor(puts.length, queue, context, signal);
+  const { entries, delayed, marks, taken } = context.parents;
+  const isOwn = completed !== undefined && fenceOf(completed)?.paths[0] === childPath(taken, completed.id);
+  const leaving = isOwn ? childPath(entries, completed.id) : undefined;
+  const puts = await withFreeIds(context, batches, leaving, signal);
+  const capacity = await roomFor(puts.length - Number(isOwn), queue, context, signal);
   const operations: MultiOperation[] = [];
   const repair = async (error: ZabError): Promise<boolean> => {
     if (![entries, delayed, marks].some((parent) => `${error.path}/`.startsWith(`${parent}/`))) return false;
@@ -56,20 +65,21 @@ export async function preparePuts(
     return { operations, repair };
   } catch (error) {
     if (!(error instanceof ZabError) || !(await repair(error))) throw error;
-    return preparePuts(queue, batches, session, signal);
+    return preparePuts(queue, batches, completed, session, signal);
   }
 }
 
 async function withFreeIds(
   context: QueueContext,
   batches: readonly Batch[],
+  leaving: string | undefined,
   signal: AbortSignal,
 ): Promise<(Batch & FreeId)[]> {
   const seen = new Set<string>();
   const distinct = batches.filter(({ id }) => id === undefined || (!seen.has(id.id) && seen.add(id.id)));
   if (seen.size > 0) await sweepIdsIfDue(context, signal);
   const found = await Promise.all(
-    distinct.map(({ id }) => (id === undefined ? { cleanup: [] } : findId(context, id.id, signal))),
+    distinct.map(({ id }) => (id === undefined ? { cleanup: [] } : findId({ ...context, leaving }, id.id, signal))),
   );
   return found.flatMap((state, i) => (isFree(state) ? { ...distinct[i], ...state } : []));
 }
@@ -80,7 +90,7 @@ async function roomFor(
   context: QueueContext,
   signal: AbortSignal,
 ): Promise<Capacity> {
-  if (limit === Number.POSITIVE_INFINITY || count === 0) return { free: limit };
+  if (limit === Number.POSITIVE_INFINITY || count <= 0) return { free: limit };
   const { session } = context;
   await retried(session, signal, () => session.sync(path, { signal }));
   const capacity = await capacityOf(context, limit, signal);
