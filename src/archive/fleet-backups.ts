@@ -12,7 +12,7 @@ import { ExactSnapshot } from '../tree/exact-snapshot.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { asError } from '../util/assert.ts';
 import { SnapshotFileReader, SnapshotFileWriter } from '../wire/snapshot.ts';
-import { backupName, backupsAmong } from './backup-names.ts';
+import { backupName, backupsOf } from './backup-names.ts';
 
 /** A deployment can interrupt a backup, and a store can fail for a moment. */
 const ATTEMPTS = 5;
@@ -23,6 +23,8 @@ const RESTART_DELAY = 1000;
 
 export interface BackupPlan {
   readonly store: BackupStore;
+  /** The name of the fleet. */
+  readonly fleet: string;
   /** In ms. */
   readonly every: number;
   readonly keep: number;
@@ -63,20 +65,20 @@ export async function takeBackups(plan: BackupPlan, host: BackupHost): Promise<v
 }
 
 /** Streams the live tree, which needs neither a second tree nor local disk space. */
-async function takeBackup({ store, keep }: BackupPlan, host: BackupHost, signal: AbortSignal): Promise<void> {
+async function takeBackup({ store, fleet, keep }: BackupPlan, host: BackupHost, signal: AbortSignal): Promise<void> {
   const { node, clock, logger, alarm } = host;
   await node.session.sync('/', { signal });
   // Only a node that serves shows nothing but committed transactions.
   while (!node.serving) await node.ready({ signal });
   const source = new ExactSnapshot(host.tree());
-  const name = backupName(node.ensembleId as string, source.zxid, clock.wall());
+  const name = backupName(fleet, node.ensembleId as string, source.zxid, clock.wall());
   const written = { bytes: 0 };
   await store.write(name, piecesOf(source, written, clock, signal)).finally(() => source.close());
   await verify(await store.read(name), written.bytes, signal).catch(async (error: unknown) => {
     await store.remove(name);
     throw new Error(`${name} cannot be read back: ${asError(error).message}`, { cause: error });
   });
-  const all = backupsAmong(await store.list());
+  const all = backupsOf(fleet, await store.list());
   if (!all.some((one) => one.name === name))
     throw new Error(`the store does not list ${name}, so it could not be restored`);
   await node.session.set(LAST_BACKUP_PATH, name, { signal });
@@ -90,7 +92,7 @@ async function takeBackup({ store, keep }: BackupPlan, host: BackupHost, signal:
     all[0].ensembleId !== undefined
   )
     alarm(
-      `the store has ${all[0].name} of another fleet, which a restore would prefer to this one's backups. Restore it, or move it away`,
+      `the store has ${all[0].name} of another ensemble, which a restore would prefer to this one's backups. Restore it, or move it away`,
     );
 }
 

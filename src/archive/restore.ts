@@ -1,9 +1,9 @@
 import type Long from 'long';
-import { compareZxid, counterOf, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { counterOf, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { EPOCH_TIME, epochAfterBackup, MAX_RESTORED_EPOCH, markRestored } from '../replica/restored-state.ts';
 import { badArgument } from '../session/arguments.ts';
 import { Disk } from '../storage/disk.ts';
-import { listSnapshots, parentDirOf, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../storage/layout.ts';
+import { parentDirOf, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../storage/layout.ts';
 import { openDirs, storeDirsOf } from '../storage/placement.ts';
 import { isSnappy } from '../storage/snappy.ts';
 import { type Steps, step } from '../storage/steps.ts';
@@ -18,7 +18,7 @@ import {
   store,
   summaryOf,
 } from './backup.ts';
-import { backupsAmong } from './backup-names.ts';
+import { newestIn } from './backup-names.ts';
 import { type ArchiveOptions, checkPaths, findFiles, namesIfDirectory } from './data-files.ts';
 import { runToCompletion } from './run-steps.ts';
 
@@ -101,17 +101,11 @@ function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps
   if (names === undefined) return readFile(disk, source, options);
   if (isServerDirectory(source, names)) return readWithRetry(() => findFiles(source, options, source), options);
   if (names.includes('version-2')) return readWithRetry(() => findFiles(source, options), options);
-  return readBackup(disk, yield* newestBackup(disk, source));
-}
-
-function* newestBackup(disk: Disk, directory: string): Steps<SnapshotFile> {
-  const named = backupsAmong(yield* disk.readdir(directory)).map(
-    ({ name, zxid }): SnapshotFile => ({ path: `${directory}/${name}`, zxid, compression: 'none' }),
-  );
-  const [newest] = [...(yield* listSnapshots(disk, directory)), ...named].sort((a, b) => compareZxid(b.zxid, a.zxid));
+  const newest = newestIn(source, names);
   if (newest === undefined)
-    throw badArgument(`${directory} holds no backup named snapshot.<zxid>: specify the file itself`);
-  return newest;
+    throw badArgument(`${source} holds no backup named snapshot.<zxid> or backup.…: specify the file itself`);
+  const path = `${source}/${newest.name}`;
+  return readBackup(disk, { path, zxid: newest.zxid, compression: yield* compressionOf(disk, path) });
 }
 
 function* readBackup(disk: Disk, file: SnapshotFile): Steps<ReadState> {

@@ -7,7 +7,7 @@ import type { ZnodeTree } from '../tree/tree.ts';
 import { asError } from '../util/assert.ts';
 import { SnapshotFileReader } from '../wire/snapshot.ts';
 import { backupIn, type ReadState } from './backup.ts';
-import { backupsAmong } from './backup-names.ts';
+import { backupsOf } from './backup-names.ts';
 import type { ArchiveOptions } from './data-files.ts';
 import { putState } from './restore.ts';
 import { runToCompletion } from './run-steps.ts';
@@ -22,13 +22,14 @@ class BadBackup extends Error {}
  */
 export async function restoreNewest(
   store: BackupStore,
+  fleet: string,
   dataDir: string,
   options: ArchiveOptions,
   alarm: Warn,
 ): Promise<void> {
   const { clock, signal } = options;
   const faults: string[] = [];
-  for (const { name } of backupsAmong(await until(signal, store.list()))) {
+  for (const { name } of backupsOf(fleet, await until(signal, store.list()))) {
     // Nothing else refers to the tree, so its memory is free again when the written file is read back.
     const loaded: ZnodeTree[] = [];
     try {

@@ -1,5 +1,5 @@
 import type { BackupStore } from '../api/backups.ts';
-import { backupsAmong } from '../archive/backup-names.ts';
+import { backupsOf } from '../archive/backup-names.ts';
 import { directoryStore } from '../archive/directory-store.ts';
 import { takeBackups } from '../archive/fleet-backups.ts';
 import { restoreNewest } from '../archive/store-restore.ts';
@@ -29,8 +29,13 @@ type Host = Pick<InstanceHost, 'dataDir' | 'fs' | 'clock' | 'logger' | 'warn' | 
   readonly dataLogDir?: string;
 };
 
-/** `fs` has the directory that `to` names. Throws BAD_OPTIONS. */
-export function fleetBackups({ to, restore, ...settings }: BackupSettings, fs: FileSystem, host: Host): FleetBackups {
+/** `fleet` is its name, and `fs` has the directory that `to` names. Throws BAD_OPTIONS. */
+export function fleetBackups(
+  { to, restore, ...settings }: BackupSettings,
+  fleet: string,
+  fs: FileSystem,
+  host: Host,
+): FleetBackups {
   const { dataDir, dataLogDir, clock, logger } = host;
   const every = integerOption('backups.every', settings.every ?? 3_600_000, 1000);
   const keep = integerOption('backups.keep', settings.keep ?? 24, 1);
@@ -39,14 +44,14 @@ export function fleetBackups({ to, restore, ...settings }: BackupSettings, fs: F
   if (restore && host.ensembleId !== undefined)
     host.warn('option backups.restore has no effect with ensembleId, which forbids founding an ensemble');
   const source: InstanceHost['backups'] = {
-    newest: async () => backupsAmong(await store.list())[0]?.name,
-    restore: (signal) => restoreNewest(store, dataDir, { fs: host.fs, clock, dataLogDir, signal }, alarm),
+    newest: async () => backupsOf(fleet, await store.list())[0]?.name,
+    restore: (signal) => restoreNewest(store, fleet, dataDir, { fs: host.fs, clock, dataLogDir, signal }, alarm),
   };
   return {
     source: restore ? source : undefined,
     start: ({ node, replica }) =>
       void takeBackups(
-        { store, every, keep },
+        { store, fleet, every, keep },
         { node, tree: () => replica.tree, clock, logger: logger ?? silent, alarm },
       ),
   };

@@ -86,20 +86,25 @@ export async function createInstance(given: FleetOptions, warn: Warn): Promise<E
     signal,
     create,
   };
-  const job = backups && backupsOf(backups, checked, parts);
+  const job = backups && backupsOf(backups, fleet.name, checked, parts);
   const node = await startInDirectory(checked, warn, () => startInstance(fleet, { ...parts, backups: job?.source }));
   job?.start(assembled!);
   return node;
 }
 
-function backupsOf(settings: BackupSettings, { storage, fileMode }: FleetOptions, host: InstanceHost): FleetBackups {
+function backupsOf(
+  settings: BackupSettings,
+  fleet: string,
+  { storage, fileMode }: FleetOptions,
+  host: InstanceHost,
+): FleetBackups {
   if (settings.restore && storage !== undefined)
     throw new ZabError(
       'BAD_OPTIONS',
       'option backups.restore: not available with storage, because it writes to dataDir',
     );
   const to = typeof settings.to === 'string' ? resolve(settings.to) : settings.to;
-  return fleetBackups({ ...settings, to }, nodeFileSystem({ fileMode }), host);
+  return fleetBackups({ ...settings, to }, fleet, nodeFileSystem({ fileMode }), host);
 }
 
 /** The start would otherwise wait for the instance itself to release the port. */

@@ -14,6 +14,7 @@ import { checkEpoch, type EpochName, type Epochs, readEpochs, writeEpoch } from 
 import {
   bytesIn,
   CONFIG_FILE,
+  INSTANCE_FILE,
   LOCK_FILE,
   PROPOSED_ID_FILE,
   readServerId,
@@ -195,11 +196,14 @@ export class DataDirectory implements Store {
     if (stored !== undefined && readServerId(stored) !== own) {
       if (stored.trim() === '') throw new Error(`${directory}/myid is empty: it must contain the id of this server`);
       const proposed = yield* this.#disk.readText(`${directory}/${PROPOSED_ID_FILE}`);
-      if (readServerId(proposed ?? '') !== own)
+      if (readServerId(proposed ?? '') !== own) {
+        const isInstance = (yield* this.#disk.size(`${directory}/${INSTANCE_FILE}`)) >= 0;
+        const hint = isInstance ? '. It is an instance of a fleet, which needs the option discover' : '';
         throw new DataError(
           'FOREIGN',
-          `${directory}/myid: the directory belongs to server ${stored.trim()}, not to ${own}`,
+          `${directory}/myid: the directory belongs to server ${stored.trim()}, not to ${own}${hint}`,
         );
+      }
     }
     if (stored === undefined && directory === this.#settings.dataDir) {
       yield* this.#disk.replace(directory, 'myid', bytesOf(String(own)));

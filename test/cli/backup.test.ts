@@ -170,7 +170,7 @@ describe("ZooKeeper's files", () => {
     expect([code, stdout]).toEqual([
       0,
       expect.stringMatching(
-        /snapshot\.100000030\nzxid 0x100000030, digest 0x\w+, \d+ znodes, \d+ sessions, unconfirmed after 0x100000000\n$/,
+        /snapshot\.100000030\nzxid 0x100000030, digest 0x\w+, \d+ znodes, \d+ sessions, unconfirmed after 0x100000000\nthe last transaction is from 2026-\S+, .+\n$/,
       ),
     ]);
     const [kept, past] = [

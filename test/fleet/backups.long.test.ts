@@ -1,4 +1,6 @@
+import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
+import { newestIn } from '../../src/archive/backup-names.ts';
 import { epochOf } from '../../src/model/zxid.ts';
 import { clockEpoch } from '../../src/replica/restored-state.ts';
 import { addBackup, MemoryStore, useBackups, withSingleServer } from './data.ts';
@@ -54,7 +56,7 @@ test.each(['write', 'read', 'list'] as const)(
 
 test("a fleet that has started empty keeps another's backups, and warns of them", async () => {
   using rig = prepare(3);
-  const name = 'backup.20260101T000000Z.0123456789abcdef.900000001';
+  const name = 'backup.shop.20260101T000000Z.0123456789abcdef.900000001';
   rig.store.entries.set(name, new Uint8Array());
   rig.bootAll();
   await within(rig, 40_000, () => linesWith(rig, 'wrote the backup').length === 4);
@@ -75,6 +77,16 @@ test.each([3, 5])(
   },
 );
 
+test('a fleet restores no backup of a fleet with another name, and the command chooses neither', async () => {
+  using rig = prepare(3, true);
+  const name = addBackup(rig.sim, rig.store);
+  rig.store.entries.set(`${name.replace('shop', 'staging').slice(0, -1)}9`, rig.store.entries.get(name)!);
+  rig.bootAll();
+  await rig.settle();
+  expect(linesWith(rig, 'founded from')).toEqual([expect.stringMatching(`${name}. Later writes are lost$`)]);
+  expect(() => newestIn('/backups', [...rig.store.entries.keys()])).toThrow('holds backups of the fleets');
+});
+
 test.each([
   ['list', 'cannot list the backups'],
   ['read', 'cannot restore a backup: the store cannot read'],
@@ -87,6 +99,14 @@ test.each([
   expect([rig.fleet.ensembleId, linesWith(rig, reason).length > 0]).toEqual([undefined, true]);
   rig.store.broken.clear();
   await rig.settle();
+});
+
+test('nor does one whose backups are compressed', async () => {
+  using rig = prepare(3, true);
+  rig.store.entries.set('backup.shop.20260101T000000Z.0123456789abcdef.100000001.gz', gzipSync('snapshot'));
+  rig.bootAll();
+  await within(rig, 10_000, () => linesWith(rig, 'none is usable').length > 0);
+  expect(rig.fleet.ensembleId).toBeUndefined();
 });
 
 test('nor does one whose backups are all corrupt, or one that only some instances see', async () => {

@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isServerDirectory } from '../../archive/backup.ts';
-import { backupsAmong } from '../../archive/backup-names.ts';
+import { newestIn } from '../../archive/backup-names.ts';
 import { type Backup, backup, formatZxid, restore } from '../../index.ts';
 import { secretOf } from '../connection/options.ts';
 import { MOMENT_USAGE, readMoment } from '../moments/moment.ts';
@@ -115,7 +115,7 @@ async function restoreRunning(
 
 async function newestBackupIn(directory: string): Promise<string> {
   const names = await readdir(directory);
-  const [newest] = isServerDirectory(directory, names) ? [] : backupsAmong(names);
+  const newest = isServerDirectory(directory, names) ? undefined : newestIn(directory, names);
   if (newest === undefined)
     throw new UsageError(`${directory} holds no backup: "backup" makes one from a data directory`);
   return join(directory, newest.name);

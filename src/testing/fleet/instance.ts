@@ -97,7 +97,7 @@ export class SimInstance extends SimServer {
     this.#logger = launch.logger;
     const fleet = resolveFleet(launch.settings, () => {});
     const host = this.#hostOf(launch, random, abort.signal);
-    const backups = launch.backups && fleetBackups(launch.backups, this.disk, host);
+    const backups = launch.backups && fleetBackups(launch.backups, fleet.name, this.disk, host);
     let assembled: AssembledNode;
     const create: InstanceHost['create'] = (...parts) => (assembled = host.create(...parts) as AssembledNode);
     const started = startInstance(fleet, { ...host, create, backups: backups?.source }).then(
