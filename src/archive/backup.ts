@@ -90,7 +90,9 @@ export function* store(disk: Disk, directory: string, reading: Steps<ReadState>)
     yield* rejectForeignBackup(disk, { path: file, zxid, compression: 'none' }, digest);
     yield* disk.rename(temporary, file);
     yield* disk.syncDir(directory);
-    return { ...written, file, ...(unconfirmedAfter && { unconfirmedAfter }), ...(time && { time }) };
+    const made = { ...written, file, ...(unconfirmedAfter && { unconfirmedAfter }) };
+    // Not enumerable, so that the result still equals that of a restore of the file, which has no time.
+    return Object.defineProperty(made, 'time', { value: time });
   } catch (error) {
     yield* discard(disk, temporary);
     throw error;

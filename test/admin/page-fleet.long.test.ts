@@ -49,7 +49,9 @@ describe.each([false, true])('thread: %s', (thread) => {
     const shown = (selector: string) =>
       expect.poll(async () => (await page.locator(selector).allInnerTexts()).join().replace(/\s+/g, ' '), WAIT);
     await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
-    await shown('#summary').toBe('failures tolerated 1 unhealthy 0 voters 3 observers 1 spares 1');
+    await shown('#summary').toMatch(
+      /^failures tolerated 1 majority of votes in machine \S+ unhealthy 0 voters 3 observers 1 spares 1$/,
+    );
     await shown('#instances').toMatch(/\(this\) observer, spare healthy 127\.0\.0\.1:\d+$/);
     expect(await askJson(own.ports.admin!, '/api/overview')).toMatchObject({
       members: Array(4).fill({ isUp: true }),
@@ -58,11 +60,13 @@ describe.each([false, true])('thread: %s', (thread) => {
 
     await others[0].stop();
     await shown('#decisions').toMatch(new RegExp(`replacing voter ${others[0].id}, .* with server ${own.id}`));
-    await shown('#summary').toBe('failures tolerated 1 unhealthy 0 voters 3 observers 0 spares 0');
+    await shown('#summary').toMatch(/^failures tolerated 1 .* unhealthy 0 voters 3 observers 0 spares 0$/);
     await others[1].stop();
     await shown('#instances').toMatch(new RegExp(`${others[1].id} voter down`));
     await others[2].stop();
-    await shown('#summary').toMatch(/has no quorum.* failures tolerated unknown unhealthy unknown/);
+    await shown('#summary').toMatch(
+      /has no quorum.* failures tolerated unknown majority of votes unknown unhealthy unknown/,
+    );
     expect(await page.textContent('#instances')).not.toMatch(/healthy|leader/);
   });
 

@@ -126,7 +126,7 @@ const modeOf = (values: { readonly 'file-mode'?: string }, key: string | undefin
 
 function print(done: Backup, output: Output): void {
   const { file, zxid, digest, znodes, sessions, unconfirmedAfter, time } = done;
-  if (output.isJson) return output.line(jsonText(done));
+  if (output.isJson) return output.line(jsonText({ ...done, time }));
   output.line(file);
   const doubt = unconfirmedAfter === undefined ? '' : `, unconfirmed after ${formatZxid(unconfirmedAfter)}`;
   output.line(`zxid ${formatZxid(zxid)}, digest ${formatZxid(digest)}, ${znodes} znodes, ${sessions} sessions${doubt}`);
