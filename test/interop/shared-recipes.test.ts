@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,11 +14,12 @@ test('instances of 0.4.0 share maps and queues with the transactions of this ver
   const current = { createEnsembleNode, ...recipes };
   const released = await buildRelease<typeof current>(folder, 'c07c989f', ['src/index.ts', 'src/recipes/index.ts']);
   const ports = await freePortRanges(3, 3);
+  const secret = randomBytes(32).toString('hex');
   const discover = ports.map((port) => `127.0.0.1:${port}`);
   const [old, ...upgraded] = await Promise.all(
     [released, current, current].map(async (version, i) => {
       const dataDir = join(folder, `${i}`);
-      const node = await version.createEnsembleNode({ dataDir, discover, port: ports[i], secret: 'a'.repeat(64) });
+      const node = await version.createEnsembleNode({ dataDir, discover, port: ports[i], secret });
       onTestFinished(() => node.stop());
       const map = await version.SharedMap.open(node, '/map', { codec: version.int });
       return { map, mails: new version.Queue(node.session, '/mails', { codec: version.int }) };
