@@ -3,9 +3,10 @@ import { posix, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { brotliCompress } from 'node:zlib';
-import { type BuildOptions, type BuildResult, build, type Plugin, transform } from 'esbuild';
+import { type BuildOptions, type BuildResult, build, type Plugin } from 'esbuild';
 import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
 import { writeApiReference } from './test/package/build/api-reference.ts';
+import { compacted } from './test/package/build/compacted.ts';
 import { licenceNotices } from './test/package/build/notices.ts';
 
 const TARGET = 'node20';
@@ -29,19 +30,6 @@ declare global {
 
 /** Every build needs this plugin. The declarations do not: they import the types of other packages. */
 const notices = licenceNotices('dist/THIRD-PARTY-NOTICES.txt');
-
-/**
- * Removes the doc comments that esbuild keeps on members, because the declarations have the public ones. Those of
- * p-queue also have emoji, and V8 keeps a script with any such character in two bytes per character.
- */
-async function withoutDocComments(original: string, path: string): Promise<string> {
-  const code = original.replaceAll(/^ *\/\*\*.*?\*\/\n?/gms, '');
-  const [before, after] = await Promise.all(
-    [original, code].map((text) => transform(text, { minifyWhitespace: true })),
-  );
-  if (before.code !== after.code) throw new Error(`a string in ${path} has a line that looks like a doc comment`);
-  return code;
-}
 
 /** The public entry points. */
 const PUBLISHED = {
@@ -90,7 +78,7 @@ const playerScript: Plugin = {
   setup: ({ onLoad }) =>
     onLoad({ filter: /[\\/]player[\\/]script\.ts$/ }, async ({ path }) => {
       const code = await bundleToText(path, { target: 'es2022', globalName: 'exported' });
-      const script = await withoutDocComments(runInNewContext(`${code}exported.PLAYER_SCRIPT`), path);
+      const script = await compacted(runInNewContext(`${code}exported.PLAYER_SCRIPT`), path);
       return { contents: `export const PLAYER_SCRIPT = ${JSON.stringify(script)};` };
     }),
 };
@@ -184,9 +172,7 @@ function buildApiReference(): void {
 
 /** Source maps would be larger than the rest of the package. Instead, the code keeps its names and line breaks. */
 const library: Options = {
-  plugins: [
-    { name: 'doc comments', renderChunk: async (code, { path }) => ({ code: await withoutDocComments(code, path) }) },
-  ],
+  plugins: [{ name: 'compacted', renderChunk: async (code, { path }) => ({ code: await compacted(code, path) }) }],
   target: TARGET,
   platform: 'node',
   removeNodeProtocol: false,
