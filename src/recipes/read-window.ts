@@ -49,7 +49,7 @@ export class ReadWindow<Reply> {
 
   get isScanning(): boolean {
     for (const isScan of this.#waiting.values()) if (isScan) return true;
-    for (const { isScan } of this.#pending.values()) if (isScan) return true;
+    for (const { isScan, again } of this.#pending.values()) if (isScan || again) return true;
     return false;
   }
 

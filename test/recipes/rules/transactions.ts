@@ -1,7 +1,7 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { decimal, json, Lock, Queue, SharedMap, text } from 'zab-ensemble/recipes';
 import type { Simulation } from 'zab-ensemble/testing';
-import { type Client, contest, KINDS, type Rule } from '../contest.ts';
+import { type Client, contest, distanceClients, KINDS, type Rule } from '../contest.ts';
 
 type Tree = ReturnType<Simulation['treeOf']>;
 
@@ -76,6 +76,13 @@ async function trade(client: Client, nextId: () => string): Promise<unknown> {
   ]);
 }
 
+/** Starts to delete the znode of a hold, as an operator might, so that the holder cannot know of it yet. */
+async function evict(session: Session, token: Session['id']): Promise<void> {
+  for (const name of (await session.getChildren('/lock')).children)
+    if ((await session.exists(`/lock/${name}`))?.czxid.equals(token))
+      return void session.delete(`/lock/${name}`).catch(() => {});
+}
+
 /** The holder ignores its signal, and writes through another session if it has one. */
 async function overwrite(client: Client): Promise<never> {
   const state = await open(client, client.node ?? client.source, '/state', { codec: text });
@@ -83,6 +90,7 @@ async function overwrite(client: Client): Promise<never> {
   return repeat(client, () =>
     lock.run(async (fence) => {
       await client.sleep(client.chance.between(0, 400));
+      if (client.chance.chance(0.2)) await evict(await client.source.ready(), fence.token);
       const write = state.set('owner', `${fence.token}`, { fence }).catch(() => {});
       if (client.chance.chance(0.5)) await write;
     }),
@@ -102,7 +110,8 @@ async function expire(client: Client, sim: Simulation, broken: string[]): Promis
   map.on('change', ({ key, value }) => void (value ? shown.set(key, { ...value, since: sim.now }) : shown.delete(key)));
   for (; ; await sleep(chance.between(10, 90))) {
     for (const [key, { at, ttl, since }] of shown) {
-      if (map.has(key) && sim.now > since + ttl + SLACK) broken.push(`NeverLate: ${key} was due at ${since + ttl}`);
+      if (map.has(key) && sim.now > since + ttl + SLACK)
+        broken.push(`NeverLate: ${key} was due at ${since + ttl}, but has ${map.ttlOf(key)} ms left`);
       if (!map.has(key) && sim.now < at + ttl - SLACK) broken.push(`NeverEarly: ${key} is due at ${at + ttl}`);
     }
     const ttl = chance.between(100, 1500);
@@ -137,6 +146,7 @@ export const together: Rule = (options) =>
       const broken: string[] = [];
       let ids = 0;
       checkStates(sim, broken);
+      if (sim.seed % 2 === 0) distanceClients(sim);
       sim.always('Together', () => {
         if (broken.length > 0) throw new Error(broken[0]);
         // The bound on early expiry refers to the leader's time.
