@@ -72,10 +72,10 @@ export function withSingleServer(sim: Simulation, id: number): void {
 }
 
 /** Puts the backup of a lost fleet into a store, and tells the checks of the history that its restore has. */
-export function addBackup(sim: Simulation, store: MemoryStore): string {
+export function addBackup(sim: Simulation, store: MemoryStore, fleet = 'shop'): string {
   const past = new Past().create(3, 1, '/kept');
   const [{ zxid }] = past.entries;
-  const name = backupName('shop', FORMER, zxid, 0);
+  const name = backupName(fleet, FORMER, zxid, 0);
   store.entries.set(name, past.snapshot()[1]);
   sim.checks.preload(ZXID_NONE, [...past.entries, new LogEntry(makeZxid(epochAfterBackup(zxid), 1), new Uint8Array())]);
   for (const id of sim.servers) sim.checks.forgot(id);

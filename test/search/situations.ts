@@ -92,7 +92,7 @@ export const SITUATIONS = {
     outage: FLEET_OUTAGE,
     async prepare(sim) {
       const store = new MemoryStore();
-      addBackup(sim, store);
+      addBackup(sim, store, 'default');
       useBackups(sim, { to: store, restore: true });
       return startAll(sim);
     },
