@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { ZabError } from 'zab-ensemble';
 import {
   Barrier,
   CountdownLatch,
@@ -276,6 +277,19 @@ describe('a deadline', () => {
     expect(reads).toEqual([undefined, false, undefined, undefined]);
     expect([map.size, [...map], [...map.keys()], [...map.values()]]).toEqual([1, [['lasting', 2]], ['lasting'], [2]]);
     expect(map.ttlOf('lasting')).toBe(Number.POSITIVE_INFINITY);
+  });
+
+  it.each([
+    ['NODE_STOPPED', 0],
+    ['NO_AUTH', 1],
+  ] as const)('whose sweep ends with %s causes %i failed events', async (code, expected) => {
+    let [sweeps, failures] = [0, 0];
+    const setData = () => ++sweeps && Promise.reject(new ZabError(code, code, 'not-done'));
+    const map = await open(replaced(await sim.openSession(1), { setData }));
+    map.on('failed', () => failures++);
+    await sim.run(map.set('k', 1, { ttl: 100 }));
+    await sim.advance(2000);
+    expect([sweeps, failures]).toEqual([1, expected]);
   });
 
   const window = { ttl: 1000, keepTtl: true };

@@ -6,7 +6,7 @@ import { compareZxid } from '../../model/zxid.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { inSession } from '../in-session.ts';
-import { isUnknown, retried } from '../retry.ts';
+import { hasCode, isUnknown, retried } from '../retry.ts';
 import { randomOf } from '../waits.ts';
 import type { Attempt } from './attempt.ts';
 import type { Expiry, Revision } from './contents.ts';
@@ -127,7 +127,9 @@ export class Sweeper<T, Input> {
     } catch (error) {
       // A lost session or an unknown outcome needs no pause: the map shows what remains to be deleted.
       if (!isUnknown(error)) this.#pausedUntil = clock.now() + RETRY_PAUSE;
-      if (!isUnknown(error) && !closing.aborted && this.#host.isCurrent()) this.#host.failed(error);
+      // Another map, or the next one that is opened, deletes what a stopping node leaves.
+      const isEnding = closing.aborted || hasCode(error, 'NODE_STOPPED');
+      if (!isUnknown(error) && !isEnding && this.#host.isCurrent()) this.#host.failed(error);
     }
     this.#isSweeping = false;
     this.plan();
