@@ -28,10 +28,7 @@ async function run(ensemble: MixedEnsemble, servers: string): Promise<void> {
   await ensemble.progress(400);
   await ensemble.endClients();
   ledger.verify(await ensemble.equalTrees());
-  // A leader that stands alone finds everybody else's digests wrong.
-  if (!ensemble.apaches.some(mayStandAlone))
-    for (const m of ensemble.ours) expect((await m.metrics()).digestMismatches, `of server ${m.id}`).toBe(0);
-  for (const m of ensemble.apaches) expect(await digestMismatches(m), `of server ${m.id}`).toBe(0);
+  await checkDigests(ensemble);
   console.log(`${servers}: ${ledger.acks} writes acknowledged; leaders killed: ${killed.join(', ')}`);
 }
 
@@ -55,4 +52,17 @@ async function crown(ensemble: MixedEnsemble, next: Member, killed: string[]): P
   expect((await ensemble.settled(ensemble.members.filter((m) => m !== last))).id).toBe(next.id);
   await ensemble.progress(400);
   await last.start();
+}
+
+/**
+ * A leader that stands alone sends digests that all its followers find wrong, Apache's as well as ours. Mismatches at
+ * an Apache server alone are not explained by that.
+ */
+async function checkDigests({ members, apaches, ours }: MixedEnsemble): Promise<void> {
+  const counts = await Promise.all(members.map(digestMismatches));
+  const weDisagree = ours.some((m) => counts[m.id - 1] > 0 || m.log().includes('digest mismatch'));
+  if (weDisagree && apaches.some(mayStandAlone)) return;
+  const firstOf = (m: Member): string => /.*(?:Digests are not matching|digest mismatch).*/.exec(m.log())?.[0] ?? '';
+  const facts = members.map((m) => `server ${m.id} (${m.kind}), may stand alone: ${mayStandAlone(m)}. ${firstOf(m)}`);
+  expect(counts, facts.join('\n')).toEqual(members.map(() => 0));
 }
