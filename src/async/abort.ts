@@ -4,6 +4,83 @@ export interface Abortable {
   aborted(): void;
 }
 
+type Listener = (() => void) | { handleEvent(): void };
+
+/**
+ * An AbortController and its signal in one object, for code that needs one per call. The runtime's own, with the error
+ * that ends it, costs as much as a replicated write. The application only ever gets {@link LightSignal.native}.
+ */
+export class LightSignal {
+  aborted = false;
+  #reason: unknown;
+  #reasonOf: (() => unknown) | undefined;
+  #listeners: Set<Abortable | Listener> | undefined;
+  #controller: AbortController | undefined;
+
+  /** For this library's own waits and requests. */
+  get signal(): AbortSignal {
+    return this as unknown as AbortSignal;
+  }
+
+  /** The runtime's signal, created on first use. The library's listeners run before those of the application. */
+  get native(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      if (this.aborted) this.#controller.abort(this.reason);
+      else this.#controller.signal.addEventListener('abort', () => this.#notify());
+    }
+    return this.#controller.signal;
+  }
+
+  get reason(): unknown {
+    if (this.#reasonOf !== undefined) this.#reason = this.#reasonOf();
+    this.#reasonOf = undefined;
+    return this.#reason;
+  }
+
+  abort(reason: unknown): void {
+    this.abortWith(() => reason);
+  }
+
+  /** Calls `reasonOf` only if the reason is read. */
+  abortWith(reasonOf: () => unknown): void {
+    if (this.aborted) return;
+    this.aborted = true;
+    this.#reasonOf = reasonOf;
+    if (this.#controller === undefined) this.#notify();
+    else this.#controller.abort(this.reason);
+  }
+
+  throwIfAborted(): void {
+    if (this.aborted) throw this.reason;
+  }
+
+  listen(listener: Abortable | Listener): void {
+    if (!this.aborted) (this.#listeners ??= new Set()).add(listener);
+  }
+
+  unlisten(listener: Abortable | Listener): void {
+    this.#listeners?.delete(listener);
+  }
+
+  addEventListener(_type: 'abort', listener: Listener): void {
+    this.listen(listener);
+  }
+
+  removeEventListener(_type: 'abort', listener: Listener): void {
+    this.unlisten(listener);
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners ?? []) {
+      if (typeof listener === 'function') listener();
+      else if ('handleEvent' in listener) listener.handleEvent();
+      else listener.aborted();
+    }
+    this.#listeners = undefined;
+  }
+}
+
 /** The only listener of a signal, shared by all calls in this process that wait with it. */
 class SignalListener {
   readonly waiting = new Set<Abortable>();
@@ -21,6 +98,7 @@ const watches = new WeakMap<AbortSignal, SignalListener>();
  */
 export function listenToAbort(signal: AbortSignal | null | undefined, abortable: Abortable): void {
   if (!signal) return;
+  if (signal instanceof LightSignal) return signal.listen(abortable);
   let watch = watches.get(signal);
   if (watch === undefined) {
     watch = new SignalListener();
@@ -33,6 +111,7 @@ export function listenToAbort(signal: AbortSignal | null | undefined, abortable:
 /** Undoes {@link listenToAbort}. */
 export function unlistenToAbort(signal: AbortSignal | null | undefined, abortable: Abortable): void {
   if (!signal) return;
+  if (signal instanceof LightSignal) return signal.unlisten(abortable);
   const watch = watches.get(signal);
   if (watch?.waiting.delete(abortable) && watch.waiting.size === 0) signal.removeEventListener('abort', watch);
 }

@@ -1,43 +1,55 @@
 import { Heap } from './heap.ts';
 
+interface Placed<T> {
+  item: T;
+  at: number;
+}
+
 /** A heap of named items. Adding one and removing one by name take logarithmic time. */
 export class NamedHeap<T extends { readonly name: string }> {
-  readonly #heap: Heap<T>;
-  readonly #positions = new Map<string, number>();
+  readonly #heap: Heap<Placed<T>>;
+  readonly #places = new Map<string, Placed<T>>();
+  readonly #compare: (a: Placed<T>, b: Placed<T>) => number;
 
   constructor(compare: (a: T, b: T) => number) {
-    this.#heap = new Heap(compare, ({ name }, at) => this.#positions.set(name, at));
+    this.#compare = (a, b) => compare(a.item, b.item);
+    this.#heap = new Heap(this.#compare, (placed, at) => (placed.at = at));
   }
 
   get top(): T | undefined {
-    return this.#heap.items[0];
+    return this.#heap.items[0]?.item;
   }
 
   /** A copy of all items, in no particular order. */
   all(): T[] {
-    return [...this.#heap.items];
+    return this.#heap.items.map(({ item }) => item);
   }
 
   /** Replaces an item of the same name. */
   add(item: T): void {
-    this.#heap.replace(this.#positions.get(item.name) ?? this.#positions.size, item);
+    let placed = this.#places.get(item.name);
+    if (placed !== undefined) placed.item = item;
+    else this.#places.set(item.name, (placed = { item, at: this.#places.size }));
+    this.#heap.replace(placed.at, placed);
   }
 
   remove(name: string): void {
-    const at = this.#positions.get(name);
-    if (at === undefined) return;
-    this.#positions.delete(name);
-    this.#heap.remove(at);
+    const placed = this.#places.get(name);
+    if (placed === undefined) return;
+    this.#places.delete(name);
+    this.#heap.remove(placed.at);
   }
 
   /** The first `count` items in order, stopping at one that `accept` rejects. They stay in the heap. */
   first(count: number, accept: (item: T) => boolean = () => true): T[] {
+    const { items } = this.#heap;
     const found: T[] = [];
-    for (let item = this.top; item !== undefined && found.length < count && accept(item); item = this.top) {
-      found.push(item);
-      this.remove(item.name);
+    const frontier = new Heap(this.#compare);
+    for (let next: Placed<T> | undefined = items[0]; next && found.length < count; next = frontier.pop()) {
+      if (!accept(next.item)) break;
+      found.push(next.item);
+      for (const child of items.slice(2 * next.at + 1, 2 * next.at + 3)) frontier.push(child);
     }
-    for (const item of found) this.add(item);
     return found;
   }
 }

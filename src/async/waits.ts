@@ -43,12 +43,14 @@ export function until<T>(signal: AbortSignal | undefined, promise: Promise<T>): 
   });
 }
 
-/** A signal that aborts when any of these does. `unsubscribe` detaches it from them. */
-export function anySignal(signals: readonly (AbortSignal | undefined)[]): {
-  readonly signal: AbortSignal;
-  readonly unsubscribe: () => void;
-} {
-  const first = new AbortController();
+/**
+ * A signal that aborts when any of these does. `unsubscribe` detaches it from them. `first` can be a `LightSignal`, if
+ * the application never sees the result.
+ */
+export function anySignal(
+  signals: readonly (AbortSignal | undefined)[],
+  first: Pick<AbortController, 'abort' | 'signal'> = new AbortController(),
+): { readonly signal: AbortSignal; readonly unsubscribe: () => void } {
   const listeners = signals.map((signal) => ({ signal, aborted: () => first.abort(signal?.reason) }));
   for (const one of listeners) {
     if (one.signal?.aborted) one.aborted();

@@ -1,4 +1,5 @@
 import type { Session } from '../api/session.ts';
+import { LightSignal } from '../async/abort.ts';
 import { anySignal } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import { mayHold } from './lease.ts';
@@ -21,7 +22,7 @@ export class DeletedError extends ZabError {
 export class Presence implements Disposable {
   readonly #session: Session;
   readonly #path: string;
-  readonly #deletion = new AbortController();
+  readonly #deletion = new LightSignal();
   readonly #stop: () => void;
   #isDisposed = false;
   #mustRead = false;
@@ -55,7 +56,7 @@ export class Presence implements Disposable {
 
   /** Runs a wait that is aborted with a {@link DeletedError} when the znode is deleted. */
   async during<T>(signal: AbortSignal | undefined, wait: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const either = anySignal([signal, this.#deletion.signal]);
+    const either = anySignal([signal, this.#deletion.signal], new LightSignal());
     try {
       return await wait(either.signal);
     } catch (error) {

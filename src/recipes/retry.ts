@@ -28,6 +28,10 @@ export const isEnding = (session: Session, error: unknown): boolean =>
 export const retried = <T>(session: Session, signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> =>
   repeat(session, signal, call, true);
 
+/** {@link retried} for a read that depends only on writes that its caller has awaited, and so need not wait for others. */
+export const readNow = <T>(session: Session, signal: AbortSignal | undefined, read: () => Promise<T>): Promise<T> =>
+  retried(session, signal, () => internalsOf(session).atOnce?.(read) ?? read());
+
 /**
  * Repeats a write only while it has certainly not been applied. Rejects with a transient error if its reply is lost.
  * `call` must pass `signal` on, because only the session knows the outcome of an aborted write.

@@ -1,6 +1,6 @@
 import type { WaitOptions } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../async/abort.ts';
+import { type Abortable, LightSignal, listenToAbort, unlistenToAbort } from '../async/abort.ts';
 import { abortable, anySignal } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
@@ -57,11 +57,15 @@ export function explainAbort(error: unknown, reason: unknown): unknown {
 
 /** Combines the signal and the timeout of one wait into one signal. Call `end` when the wait is over. */
 export class Wait implements Abortable {
-  readonly #limits = new AbortController();
+  /** By the monotonic clock. Without a timeout the first is Infinity, and the second is not set. */
+  readonly deadline: number = Number.POSITIVE_INFINITY;
+  readonly startedAt: number = 0;
+  readonly #limits = new LightSignal();
   readonly #clock: Clock;
   readonly #caller: AbortSignal | undefined;
   readonly #interrupt: AbortSignal | undefined;
   #timer: TimerHandle | null = null;
+  #hasTimedOut = false;
 
   constructor(subject: WaitSubject, options?: WaitOptions) {
     const { signal, timeout } = checkedWait(options, subject.path);
@@ -74,12 +78,23 @@ export class Wait implements Abortable {
       listenToAbort(this.#interrupt, this);
     }
     if (timeout !== undefined && timeout !== Number.POSITIVE_INFINITY) {
-      this.#timer = this.#clock.setTimer(timeout, () => this.#limits.abort(timeoutError(subject, timeout)));
+      this.startedAt = this.#clock.now();
+      this.deadline = this.startedAt + timeout;
+      this.#timer = this.#clock.setTimer(timeout, () => {
+        this.#hasTimedOut = true;
+        this.#limits.abort(timeoutError(subject, timeout));
+      });
     }
   }
 
   get signal(): AbortSignal {
     return this.#limits.signal;
+  }
+
+  /** The share of its timeout that has passed; 0 without one. */
+  get spent(): number {
+    if (this.#hasTimedOut) return 1;
+    return this.#timer === null ? 0 : (this.#clock.now() - this.startedAt) / (this.deadline - this.startedAt);
   }
 
   /** Called when the caller's signal or the interrupt aborts. */

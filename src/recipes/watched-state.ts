@@ -4,7 +4,7 @@ import { abortable } from '../async/waits.ts';
 import type { Stat } from '../model/records.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { hasCode, retried } from './retry.ts';
+import { hasCode, readNow } from './retry.ts';
 import { onEnd, sessionEndedError } from './waits.ts';
 
 interface Waiter<T> {
@@ -41,15 +41,20 @@ class WatchedState<T> {
       const update = (value: T | null): void => {
         if (accept(value)) resolve(value);
       };
-      const waiter = { update, fail: reject };
-      this.#waiting.add(waiter);
-      if (this.#value !== undefined) update(this.#value);
+      const forget = this.observe({ update, fail: reject });
       const stop = onEnd(this.#session, () => reject(sessionEndedError(this.#session)));
       return () => {
-        this.#waiting.delete(waiter);
+        forget();
         stop();
       };
     });
+  }
+
+  /** Reports the current state and each later one, until the returned function is called. */
+  observe(waiter: Waiter<T>): () => void {
+    this.#waiting.add(waiter);
+    if (this.#value !== undefined) waiter.update(this.#value);
+    return () => this.#waiting.delete(waiter);
   }
 
   /** Undefined during a read. */
@@ -65,7 +70,7 @@ class WatchedState<T> {
   #refresh(): void {
     const round = ++this.#round;
     this.#value = undefined;
-    retried(this.#session, undefined, () => this.#read(this.#changed)).then(
+    readNow(this.#session, undefined, () => this.#read(this.#changed)).then(
       (value) => {
         if (round === this.#round) this.#update(value);
       },
@@ -122,6 +127,9 @@ function shared<T>(
   return known;
 }
 
+const dataOf = (session: Session, path: string): WatchedState<ZnodeData> =>
+  shared(cacheOf(session).data, session, path, (watch) => session.getData(path, { watch }));
+
 /**
  * Resolves when the znode does not exist. The watch itself reports a deletion, without another
  * read. Rejects with SESSION_EXPIRED when the session ends.
@@ -153,8 +161,20 @@ export function znodeWhen(
   accept: (znode: ZnodeData | null) => boolean,
   signal?: AbortSignal,
 ): Promise<ZnodeData | null> {
-  const read = (watch: Watcher) => session.getData(path, { watch });
-  return shared(cacheOf(session).data, session, path, read).when(accept, signal);
+  return dataOf(session, path).when(accept, signal);
+}
+
+/**
+ * Calls `update` with each state of a znode until the returned function is called, possibly at once. Null stands for a
+ * missing znode and is the last state. Unlike {@link znodeWhen}, it does not report the end of the session.
+ */
+export function onZnode(
+  session: Session,
+  path: string,
+  update: (znode: ZnodeData | null) => void,
+  fail: (error: unknown) => void,
+): () => void {
+  return dataOf(session, path).observe({ update, fail });
 }
 
 /**

@@ -70,6 +70,7 @@ export interface BaseSessionOptions {
   readonly transparentFailover: boolean;
   readonly drain?: Drain;
   readonly contact?: Contact;
+  readonly hasZnode?: SessionInternals['hasZnode'];
   readonly logger: Logger;
   /** Receives listener errors if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
@@ -99,6 +100,8 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected suspendedAt = 0;
   /** See {@link SessionInternals.withReserve}. */
   protected usesReserve = false;
+  /** See {@link SessionInternals.atOnce}. */
+  protected readsAtOnce = false;
   /** The `close` or `detach` in progress. */
   protected ending: Promise<void> | null = null;
   /** Null if the state itself is the reason. */
@@ -121,9 +124,11 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       logger: options.logger === silent ? undefined : options.logger,
       lease: this.lease,
       contact: options.contact,
+      hasZnode: options.hasZnode,
       staleness: () => this.staleness(),
       isEmbargoed: () => this.isEmbargoed(),
       withReserve: (call) => this.#withReserve(call),
+      atOnce: (call) => this.#atOnce(call),
       assuredTimeout: () => this.assuredTimeout,
       suspendedAt: () => this.suspendedAt,
       unavailableReason: () => (this.currentState === 'suspended' ? this.suspensionReason() : undefined),
@@ -156,6 +161,15 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       return call();
     } finally {
       this.usesReserve = false;
+    }
+  }
+
+  #atOnce<T>(call: () => T): T {
+    this.readsAtOnce = this.currentState === 'connected';
+    try {
+      return call();
+    } finally {
+      this.readsAtOnce = false;
     }
   }
 

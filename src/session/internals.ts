@@ -26,10 +26,17 @@ export interface SessionInternals {
   staleness(): number;
   /** Whether new holds must wait for the holders from before a restore or a forced membership. */
   isEmbargoed(): boolean | Promise<boolean>;
+  /** Whether a znode exists now, in the replica of this process. A network session has none. */
+  readonly hasZnode?: (path: string) => boolean;
   /** Undefined if the application has set none. */
   readonly logger?: Logger;
   /** Admits the requests that `call` makes before it returns up to twice the limits on calls in flight. */
   withReserve<T>(call: () => T): T;
+  /**
+   * Lets the reads that `call` makes before it returns pass the session's calls in flight, if it is in process and
+   * connected. They would otherwise take a round trip in a busy session.
+   */
+  atOnce<T>(call: () => T): T;
   /** A timeout that no leader undercuts, in ms (docs/internals/protocol/sessions.md#holds). */
   assuredTimeout(): number;
   /** When the session was last suspended, by `clock.now()`. */

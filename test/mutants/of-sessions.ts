@@ -104,7 +104,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a read overtakes the writes before it',
     why: 'a session reads its own writes',
     file: 'src/node/sessions/session.ts',
-    find: 'if (this.#calls.length === 0 && !this.#failover?.isBlocked) return',
+    find: 'if ((this.#calls.length === 0 || this.readsAtOnce) && !this.#failover?.isBlocked) return',
     replace: 'if (!this.#failover?.isBlocked) return',
     seeds: 10,
   },

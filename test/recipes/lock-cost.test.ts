@@ -77,3 +77,26 @@ it('fails once for each call when the list is over the reply limit, and leaves t
   await sim.until(() => sim.node(1).tree.getChildren('/orders')?.length === 50);
   expect(lists).toHaveBeenCalledTimes(1);
 });
+
+it.each([
+  ['in process', () => sim.openSession(1)],
+  ['over the wire', () => sim.connect()],
+])('takes two transactions for a free lock at a new path, %s', async (_place, open) => {
+  const session = await open();
+  const transactions = () => Math.max(...sim.servers.map((id) => sim.node(id).tree.lastZxid.low));
+  for (const path of ['/locks/orders/1', '/locks/orders/2', '/locks/users/1', '/locks/orders/1']) {
+    const before = transactions();
+    await sim.run(new Lock(session, path).run(() => {}));
+    expect(transactions() - before, path).toBe(2);
+  }
+});
+
+it.each([
+  ['in process', () => sim.openSession(1)],
+  ['over the wire', () => sim.connect()],
+])('keeps the order of the first calls at a new path, %s', async (_place, open) => {
+  const lock = new Lock(await open(), '/locks/new');
+  const order: number[] = [];
+  await sim.run(Promise.all([0, 1, 2, 3].map((i) => lock.run(() => order.push(i)))));
+  expect(order).toEqual([0, 1, 2, 3]);
+});

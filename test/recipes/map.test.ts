@@ -429,7 +429,7 @@ describe('pending writes', () => {
     ]);
     await sim.run(Promise.all(writes));
     expect([await sim.run(last), map.size]).toEqual([11, 20_001]);
-    expect(most).toBeLessThanOrEqual(128 * 128);
+    expect(most).toBeLessThanOrEqual(32 * 128);
   });
 
   it('for one key do not delay other keys', async () => {

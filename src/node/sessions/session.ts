@@ -127,6 +127,7 @@ export class LocalSession extends BaseSession {
       listenerFailed,
       drain,
       contact: host.control.contact,
+      hasZnode: (path) => host.control.tree.has(path),
       logger,
     });
     this.#host = host;
@@ -419,7 +420,7 @@ export class LocalSession extends BaseSession {
       if (this.sets.claimsCall()) return this.#readAfterSets(name, path, signal, run);
       const refusal = this.refusal(path, signal, this.#failover !== null);
       if (refusal !== null) return Promise.reject(refusal);
-      if (this.#calls.length === 0 && !this.#failover?.isBlocked) return this.settler.now(run());
+      if ((this.#calls.length === 0 || this.readsAtOnce) && !this.#failover?.isBlocked) return this.settler.now(run());
     } catch (error) {
       return Promise.reject(error);
     }

@@ -1,6 +1,7 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { admitted } from '../admission.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
@@ -41,8 +42,9 @@ export class BarrierCalls {
 
   #run<T>(options: WaitOptions | undefined, work: Work<T>, subject: Partial<WaitSubject>): Promise<T> {
     const [source, path] = [this.#source, this.#path];
-    return withWaitOptions({ clock: this.clock, source, path, ...subject }, options, ({ signal }) =>
-      inSession(source, signal, (session) => work(session, signal), true),
-    );
+    return withWaitOptions({ clock: this.clock, source, path, ...subject }, options, (wait) => {
+      const run = (): Promise<T> => inSession(source, wait.signal, (session) => work(session, wait.signal), true);
+      return subject.isWrite ? admitted(source, path, wait, run) : run();
+    });
   }
 }

@@ -2,6 +2,7 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument } from '../../session/arguments.ts';
+import { admitted } from '../admission.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { inSession } from '../in-session.ts';
 import { sessionOf } from '../kept-session.ts';
@@ -10,7 +11,7 @@ import { DeletedError } from '../presence.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { clockOf, Wait, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
-import type { Held, Hold } from './hold.ts';
+import { type Held, type Hold, ZnodeHold } from './hold.ts';
 import type { Report } from './ticket.ts';
 
 /** The base class of locks and semaphores: something that clients wait for, hold and release. */
@@ -64,6 +65,11 @@ export abstract class Acquirable<H extends Held = Hold> {
     );
   }
 
+  /** The same for all objects that wait for the same thing. */
+  protected get queueName(): string {
+    return this.#path ?? '';
+  }
+
   protected abstract list(session: Session, signal: AbortSignal): Promise<Contender[]>;
 
   /** Acquires a hold in one session. Resolves to undefined only for a non-blocking attempt. */
@@ -94,11 +100,12 @@ export abstract class Acquirable<H extends Held = Hold> {
       },
       options,
     );
+    const enter = (): Promise<H | undefined> => this.#enter(wait.signal, isBlocking, report);
     let hold: H | undefined;
     try {
       for (;;) {
-        hold = await this.#enter(wait.signal, isBlocking, report);
-        if (!hold?.signal.aborted) break;
+        hold = await (isBlocking ? admitted(this.source, this.queueName, wait, enter) : enter());
+        if (hold === undefined || !ZnodeHold.isInDoubt(hold)) break;
         hold.release().catch(() => {});
       }
     } catch (error) {

@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
-import { listenToAbort, unlistenToAbort } from '../../async/abort.ts';
+import { LightSignal, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
 import { ZabError } from '../../model/errors.ts';
 import { observerOf } from '../activity.ts';
 import { awaitCleanup } from '../cleanup.ts';
@@ -39,10 +39,14 @@ export interface Hold extends Held {
   readonly token: Long;
 }
 
+/** Why a hold has ended, if its session has not. */
+export const goneError = (path: string, how: 'deleted' | 'released'): ZabError =>
+  new ZabError('NO_NODE', `NO_NODE: ${path} was ${how}`, 'not-done', path);
+
 export class ZnodeHold implements Hold {
   readonly token: Long;
-  readonly #doubt = new AbortController();
-  readonly #loss = new AbortController();
+  readonly #doubt = new LightSignal();
+  readonly #loss = new LightSignal();
   readonly #session: Session;
   readonly #path: string;
   readonly #leave: () => Promise<void>;
@@ -51,7 +55,7 @@ export class ZnodeHold implements Hold {
   /** The session must just have been `confirmed`. `leave` deletes the znode. */
   constructor(session: Session, { path, czxid }: OwnZnode, leave: () => Promise<void> = () => remove(session, path)) {
     this.token = fencingToken(czxid);
-    registerFence(this.token, { paths: [path], isOver: () => this.lost.aborted });
+    registerFence(this.token, { paths: [path], isOver: () => this.#loss.aborted });
     this.#session = session;
     this.#path = path;
     this.#leave = leave;
@@ -62,24 +66,25 @@ export class ZnodeHold implements Hold {
     else listenToAbort(shutdown, listener);
     this.#stops.push(delayShutdown(session), () => unlistenToAbort(shutdown, listener));
     this.#stops.push(onDoubt(session, path, (reason) => this.#doubt.abort(reason)));
-    this.#stops.push(onEnd(session, () => this.#end(sessionEndedError(session))));
-    whenDeleted(session, path, this.lost).then(
-      () => this.#end(new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path)),
+    this.#stops.push(onEnd(session, () => this.#end(() => sessionEndedError(session))));
+    // This wait ends with the znode, which the hold always deletes eventually.
+    whenDeleted(session, path).then(
+      () => this.#end(() => goneError(path, 'deleted')),
       () => {},
     );
   }
 
   get signal(): AbortSignal {
-    return this.#doubt.signal;
+    return this.#doubt.native;
   }
 
   get lost(): AbortSignal {
-    return this.#loss.signal;
+    return this.#loss.native;
   }
 
   async release(): Promise<void> {
     const finished = delayShutdown(this.#session);
-    this.#end(new ZabError('NO_NODE', `NO_NODE: ${this.#path} was released`, 'not-done', this.#path));
+    this.#end(() => goneError(this.#path, 'released'));
     try {
       await awaitCleanup(this.#session, this.#leave());
     } finally {
@@ -91,9 +96,14 @@ export class ZnodeHold implements Hold {
     return this.release();
   }
 
-  #end(reason: ZabError): void {
+  /** Whether the signal of a hold is aborted. It spares a hold whose signal nobody reads the cost of creating it. */
+  static isInDoubt(hold: Held): boolean {
+    return (#doubt in hold ? hold.#doubt : hold.signal).aborted;
+  }
+
+  #end(reasonOf: () => ZabError): void {
     for (const stop of this.#stops.splice(0)) stop();
-    this.#doubt.abort(reason);
-    this.#loss.abort(reason);
+    let reason: ZabError | undefined;
+    for (const signal of [this.#doubt, this.#loss]) signal.abortWith(() => (reason ??= reasonOf()));
   }
 }

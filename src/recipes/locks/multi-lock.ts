@@ -38,6 +38,10 @@ export class MultiLock extends Acquirable<MultiHold> {
   }
 
   /** The holds start together at the end, so a connection loss during the wait puts none of them in doubt. */
+  protected override get queueName(): string {
+    return this.#queues.map(({ path }) => path).join('\n');
+  }
+
   protected async enter(
     session: Session,
     signal: AbortSignal,

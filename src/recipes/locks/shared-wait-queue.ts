@@ -19,6 +19,8 @@ const queues = new WeakMap<Session, Map<string, SharedWaitQueue>>();
 export class SharedWaitQueue {
   /** The newest ticket, while it is in the queue. */
   tail: Neighbour | undefined;
+  /** The read with which the first ticket looks for the parent. Later ones wait for it, to keep their order. */
+  lookup: Promise<unknown> | undefined;
   readonly #session: Session;
   readonly #parent: string;
   #tickets = 0;

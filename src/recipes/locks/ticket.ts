@@ -5,7 +5,7 @@ import { ZabError } from '../../model/errors.ts';
 import { childStats } from '../child-stats.ts';
 import { awaitCleanup, cleanUpInBackground } from '../cleanup.ts';
 import { childPath, createOnce, type OwnZnode, remove, split } from '../own-znode.ts';
-import { inContainers, withParent } from '../parents.ts';
+import { inContainers, missingParents, withParent } from '../parents.ts';
 import { DeletedError, Presence } from '../presence.ts';
 import { retried } from '../retry.ts';
 import { watchedZnode, znodeWhen } from '../watched-state.ts';
@@ -55,6 +55,8 @@ export class Ticket implements OwnZnode {
   #presence: Presence | undefined;
   #asNeighbour: Neighbour | undefined;
   #hasLeft = false;
+  /** Whether its transaction created the parent, so that nothing precedes it. */
+  #isFirstChild = false;
   /** Whether its turn proves that all predecessors are gone. A reader's turn does not. */
   #isExclusive = false;
   /** Whether later waiters might have seen other entries ahead of this one, and so need the hand-over signal. */
@@ -84,19 +86,28 @@ export class Ticket implements OwnZnode {
     hasContainers = false,
   ): Promise<Ticket> {
     const queue = SharedWaitQueue.join(session, parent);
-    let since = 0;
+    let [since, isFirstChild] = [0, false];
     const sent = (): void => {
       since = queue.now();
       // Pipeline the listing directly after the create, without waiting for its reply.
-      if (!queue.isShared) queue.listing(since);
+      if (!queue.isShared && !isFirstChild) queue.listing(since);
     };
-    const create = (parents?: readonly MultiOperation[]): Promise<OwnZnode> =>
-      createOnce(session, childPath(parent, prefix), data, { mode: 'ephemeralSequential', parents }, signal, sent);
+    const create = (parents: readonly MultiOperation[] = []): Promise<OwnZnode> => {
+      isFirstChild = parents.length > 0;
+      const options = { mode: 'ephemeralSequential', parents } as const;
+      return createOnce(session, childPath(parent, prefix), data, options, signal, sent);
+    };
     try {
+      let missing = hasContainers && !queue.isShared ? missingParents(session, parent) : [];
+      if (!Array.isArray(missing)) missing = await until(signal, (queue.lookup = missing));
+      else if (queue.lookup !== undefined) await until(signal, queue.lookup);
+      queue.lookup = undefined;
       const own = await (hasContainers
-        ? inContainers(session, parent, create, 'data')
+        ? inContainers(session, parent, create, 'data', missing)
         : withParent(session, parent, create, signal));
-      return new Ticket(session, own, queue, since);
+      const ticket = new Ticket(session, own, queue, since);
+      ticket.#isFirstChild = isFirstChild;
+      return ticket;
     } catch (error) {
       queue.leave();
       throw error;
@@ -141,6 +152,7 @@ export class Ticket implements OwnZnode {
 
   /** Resolves to true when no blocking entry remains. */
   async #advance(turn: Turn, neighbour: Neighbour | undefined): Promise<boolean> {
+    if (this.#isFirstChild) return true;
     const floor = neighbour && turn.isBlocking && (await this.#follow(turn, neighbour)) ? neighbour.entry : undefined;
     if (floor !== undefined && areAdjacent(floor, this.#entry)) return true;
     for (let isFirst = neighbour === undefined || floor !== undefined; ; isFirst = false) {

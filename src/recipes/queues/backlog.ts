@@ -77,7 +77,10 @@ export class Backlog {
       this.#skipped.delete(entry.name);
       this.#free.add(entry);
     }
-    const found: ElementName[] = [];
+    const found = this.#free.first(count, ({ name }) => !isSkipped(name));
+    if (found.length === count) return found;
+    // Either these are all, or the next one is skipped.
+    found.length = 0;
     for (let entry = this.#free.top; entry !== undefined && found.length < count; entry = this.#free.top) {
       this.#free.remove(entry.name);
       if (isSkipped(entry.name)) this.#skipped.set(entry.name, entry);

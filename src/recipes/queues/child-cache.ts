@@ -1,7 +1,7 @@
 import type { WatchEvent } from '../../api/watches.ts';
 import { ZabError } from '../../model/errors.ts';
 import { split } from '../own-znode.ts';
-import { retried } from '../retry.ts';
+import { readNow } from '../retry.ts';
 import type { QueueContext } from './context.ts';
 import { isMissing } from './layout.ts';
 
@@ -57,7 +57,7 @@ export class ChildCache {
     const { session, clock } = this.#context;
     this.#unusedEvents = 0;
     if (this.#isShort) return this.#list(Number.POSITIVE_INFINITY, signal);
-    const stat = await retried(session, signal, () => session.exists(this.#path));
+    const stat = await readNow(session, signal, () => session.exists(this.#path));
     const count = stat?.numChildren ?? 0;
     if (count < LONG / 2) this.unwatch();
     if (stat === null || count === 0) return this.#become(new Set());
@@ -86,7 +86,7 @@ export class ChildCache {
     this.#isShort = false;
     this.#version = 0;
     try {
-      const { children, stat } = await retried(session, signal, () => session.getChildren(this.#path));
+      const { children, stat } = await readNow(session, signal, () => session.getChildren(this.#path));
       const names = new Set(children);
       for (const [name, exists] of meanwhile) exists ? names.add(name) : names.delete(name);
       this.#version = (this.#version + stat.cversion) | 0;

@@ -1,15 +1,17 @@
 import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { LightSignal } from '../../async/abort.ts';
 import { ZabError } from '../../model/errors.ts';
 import { MultiError } from '../../session/results.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { cleanUpInBackground } from '../cleanup.ts';
 import { refused } from '../exactly-once.ts';
+import { goneError } from '../locks/hold.ts';
 import { childPath, split } from '../own-znode.ts';
 import { hasCode, retried, sentOnce } from '../retry.ts';
 import { isOver, isUnusable, onEnd, sessionEndedError } from '../waits.ts';
-import { znodeWhen } from '../watched-state.ts';
+import { onZnode } from '../watched-state.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { ensembleTime, learnTime } from './ensemble-time.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
@@ -27,6 +29,7 @@ import {
 } from './layout.ts';
 import { arrival } from './moves.ts';
 import { numbered, reserveNumbers } from './numbers.ts';
+import { SharedWrites } from './shared-writes.ts';
 
 /** The operations that recreate an element elsewhere. */
 type Creates = (id: Link | undefined) => MultiOperation[] | Promise<MultiOperation[]>;
@@ -74,8 +77,10 @@ export class Claim {
   readonly callerId: string | undefined;
   readonly #link: Link | undefined;
   readonly #generation: string;
-  readonly #loss = new AbortController();
+  readonly #loss = new LightSignal();
   #isWriting = false;
+  /** Settles when no shared transaction with its writes can be sent any more. The claim must outlast that. */
+  #sharing: Promise<unknown> | undefined;
   /** The deletion of the znode in `taken`, once it has begun. */
   #deletion: Promise<void> | undefined;
 
@@ -103,10 +108,16 @@ export class Claim {
     return this.#loss.signal;
   }
 
+  /** {@link lost} for the application. */
+  get nativeLost(): AbortSignal {
+    return this.#loss.native;
+  }
+
   /** Releases the claim, leaving the element in its position for other consumers. Idempotent. */
   giveBack(): Promise<void> {
     this.#lose(this.takenPath, 'released');
-    this.#deletion ??= deleteClaim(this.context.session, this.takenPath, this.token);
+    const deletion = (): Promise<void> => deleteClaim(this.context.session, this.takenPath, this.token);
+    this.#deletion ??= this.#sharing?.then(deletion) ?? deletion();
     return this.#deletion;
   }
 
@@ -227,27 +238,41 @@ export class Claim {
     signal?: AbortSignal,
     done?: () => void,
   ): Promise<void> {
-    const guarded: MultiOperation[] = [{ type: 'check', path: this.#generation }, ...own];
+    const alone = (): Promise<void> => this.#writeAlone(own, others, signal);
+    const isValid = (): boolean => !this.lost.aborted;
+    const shared = (settled: Promise<unknown>): void => void (this.#sharing = settled);
     this.#isWriting = true;
     try {
-      for (;;) {
-        this.lost.throwIfAborted();
-        try {
-          await transactions(this.context).multi([...guarded, ...others], signal);
-          return done?.();
-        } catch (error) {
-          if (!(error instanceof MultiError)) throw error;
-          const part = error.results.findIndex((result) => result !== null);
-          // The caller knows only its own operations.
-          if (part >= guarded.length) throw refused(error.results.slice(guarded.length));
-          if (error.code !== 'NO_NODE' || isLinkConflict(this.context, error)) throw error;
-          if (part === 0) await this.#createGeneration(signal).catch(notDone);
-          else this.#lose(guarded[part].path, 'deleted');
-        }
-      }
+      if (others.length > 0) await alone();
+      else
+        await SharedWrites.write(this.context, this.#generation, { operations: own, signal, isValid, alone, shared });
+      this.#sharing = undefined;
+      done?.();
     } finally {
       this.#isWriting = false;
       if (this.lost.aborted) this.abandon();
+    }
+  }
+
+  async #writeAlone(
+    own: readonly MultiOperation[],
+    others: readonly MultiOperation[],
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const guarded: MultiOperation[] = [{ type: 'check', path: this.#generation }, ...own];
+    for (;;) {
+      this.lost.throwIfAborted();
+      try {
+        return void (await transactions(this.context).multi([...guarded, ...others], signal));
+      } catch (error) {
+        if (!(error instanceof MultiError)) throw error;
+        const part = error.results.findIndex((result) => result !== null);
+        // The caller knows only its own operations.
+        if (part >= guarded.length) throw refused(error.results.slice(guarded.length));
+        if (error.code !== 'NO_NODE' || isLinkConflict(this.context, error)) throw error;
+        if (part === 0) await this.#createGeneration(signal).catch(notDone);
+        else this.#lose(guarded[part].path, 'deleted');
+      }
     }
   }
 
@@ -279,10 +304,13 @@ export class Claim {
       // A claim without its element would block a later element of the same name.
       if (!this.#isWriting) this.abandon();
     };
-    znodeWhen(session, path, (znode) => !znode?.stat.czxid.equals(czxid), this.lost).then(() => ended(), ended);
+    const changed = (znode: ZnodeData | null): void => {
+      if (!znode?.stat.czxid.equals(czxid)) void Promise.resolve().then(() => ended());
+    };
+    this.#loss.listen(onZnode(session, path, changed, ended));
   }
 
   #lose(path: string, how: 'deleted' | 'released'): void {
-    if (!this.lost.aborted) this.#loss.abort(new ZabError('NO_NODE', `NO_NODE: ${path} was ${how}`, 'not-done', path));
+    this.#loss.abortWith(() => goneError(path, how));
   }
 }

@@ -1,5 +1,6 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { LightSignal } from '../../async/abort.ts';
 import { abortable } from '../../async/waits.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Backlog } from './backlog.ts';
@@ -7,13 +8,16 @@ import type { Claim } from './claim.ts';
 import type { QueueContext } from './context.ts';
 import type { Rejections } from './rejections.ts';
 import { retryInQueue } from './retry-in-queue.ts';
-import { claimElement } from './taker.ts';
+import { type ClaimResults, claimElements } from './taker.ts';
 
 /** How many races for elements a call can lose before it joins the wait queue. */
 const MAX_TRIES = 5;
 
-/** The maximum number of elements that a client skips, so that clients do not all contend for the same ones. */
-const MAX_SKIPPED = 31;
+/** How many elements a client skips at most, so that clients do not all contend for the same ones. */
+const mostSkipped = (count: number): number => Math.max(31, 7 * Math.min(count, 16));
+
+/** The most elements that one transaction claims. */
+const MAX_WIDTH = 64;
 
 /** The result of a search: empty if there are no elements, undefined if a retry might find some. */
 type Found = Claim[] | undefined;
@@ -40,12 +44,14 @@ export class Consumer {
   readonly #requests = new Set<TakeRequest>();
   #backlog: Backlog | undefined;
   /** The requests that the search in progress still serves. It stops when there are none. */
-  #search: { readonly requests: Set<TakeRequest>; readonly stop: AbortController } | undefined;
+  #search: { readonly requests: Set<TakeRequest>; readonly stop: LightSignal } | undefined;
   #isRunning = false;
   #waiting = 0;
   /** The upper bound of skipped elements: zero while there is no contention. */
   #spread = 0;
   #randomState = 0;
+  /** The consecutive searches that have lost every race. */
+  #losses = 0;
 
   /** `label` is the data of its claims. It skips the elements in `rejections`. */
   constructor(label: DataInput, rejections: Rejections) {
@@ -121,7 +127,7 @@ export class Consumer {
         other.context.session === context.session &&
         (other.rejections === rejections || (other.rejections.isEmpty && rejections.isEmpty));
       const requests = new Set([...this.#requests].filter(isAlike));
-      const stop = new AbortController();
+      const stop = new LightSignal();
       this.#search = { requests, stop };
       try {
         const wanted = [...requests].reduce((sum, { count }) => sum + count, 0);
@@ -135,27 +141,40 @@ export class Consumer {
   }
 
   async #claim(context: QueueContext, count: number, rejections: Rejections, signal: AbortSignal): Promise<Found> {
-    const skipped = this.#draw(context.session);
+    const skipped = this.#draw(context.session, count);
     this.#backlog = Backlog.of(context, this.#backlog);
     const entries = await this.#backlog.first(count + skipped, rejections, signal);
     if (entries.length === 0 || signal.aborted) return [];
-    const from = Math.min(skipped, Math.max(0, entries.length - count));
+    // No element is left behind for one of a lower priority.
+    const peers = entries.findLastIndex(({ priority }) => priority === entries[0].priority) + 1;
+    const from = Math.min(skipped, Math.max(0, peers - count));
     const chosen = entries.slice(from, from + count);
-    const results = await Promise.allSettled(chosen.map((entry) => claimElement(context, entry, this.#label)));
+    // One lost race fails a whole transaction, so they shrink until one succeeds.
+    const width = Math.max(1, Math.min(chosen.length, MAX_WIDTH) >> Math.min(6, Math.max(0, this.#losses - 1)));
+    const claiming: Promise<ClaimResults>[] = [];
+    for (let at = 0; at < chosen.length; at += width)
+      claiming.push(claimElements(context, chosen.slice(at, at + width), this.#label));
+    const results = (await Promise.all(claiming)).flat();
     const answers = results.filter((result) => result.status === 'fulfilled');
     const found = answers.flatMap(({ value }) => value ?? []);
-    this.#spread = found.length < answers.length ? Math.min(2 * this.#spread + 1, MAX_SKIPPED) : this.#spread >> 1;
+    const hasLost = found.length < answers.length;
+    this.#spread = hasLost
+      ? Math.min(4 * this.#spread + 3 * count, mostSkipped(count))
+      : Math.floor(0.9 * this.#spread);
+    this.#losses = found.length > 0 ? 0 : this.#losses + 1;
     if (found.length > 0) return found;
     const failure = results.find((result) => result.status === 'rejected');
     if (failure !== undefined) throw failure.reason;
     return undefined;
   }
 
-  /** How many elements to skip. Sessions draw different numbers. */
-  #draw(session: Session): number {
+  /** How many elements to skip. Sessions draw different numbers. Whole batches of `count` are less likely to overlap. */
+  #draw(session: Session, count: number): number {
     if (this.#spread === 0) return 0;
     this.#randomState = Math.imul(this.#randomState ^ session.id.low, 0x9e3779b1) + 1;
-    return (this.#randomState >>> 8) % (this.#spread + 1);
+    const most = Math.min(this.#spread, mostSkipped(count));
+    const step = Math.min(count, most);
+    return step * ((this.#randomState >>> 8) % (Math.floor(most / step) + 1));
   }
 }
 

@@ -1,4 +1,5 @@
 import type { MultiOperation } from '../../api/operations.ts';
+import { LightSignal } from '../../async/abort.ts';
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfOperation } from '../../session/copies.ts';
@@ -8,7 +9,7 @@ import { awaitCleanup } from '../cleanup.ts';
 import { registerFence } from '../fence.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
-import type { Hold } from '../locks/hold.ts';
+import { goneError, type Hold } from '../locks/hold.ts';
 import { isTransient, isUnknown } from '../retry.ts';
 import { delayShutdown } from '../shutdown.ts';
 import { checkedWait, clockOf, isUnusable } from '../waits.ts';
@@ -52,7 +53,7 @@ export async function awaitOutcome(
   stop: AbortSignal | undefined,
   write: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const timeout = new AbortController();
+  const timeout = new LightSignal();
   const writing = write(timeout.signal);
   await awaitClaimCleanup(claim, stop, writing);
   timeout.abort('the ensemble is not responding');
@@ -80,7 +81,7 @@ export class ElementDelivery<T> implements Delivery<T> {
   readonly #claim: Claim;
   readonly #setAside: SetAside;
   readonly #stop: AbortSignal | undefined;
-  readonly #doubt = new AbortController();
+  readonly #doubt = new LightSignal();
   #isOver = false;
   #hasSharedSignal = false;
   /** The attempt to end the delivery that is in flight. */
@@ -108,8 +109,8 @@ export class ElementDelivery<T> implements Delivery<T> {
       session,
       path: takenPath,
       value,
-      signal: this.#doubt.signal,
-      lost,
+      signal: this.#doubt.native,
+      lost: this.lost,
     });
     const stopListening = onDoubt(context.session, takenPath, (reason) => this.#doubt.abort(reason));
     // A shutdown waits without aborting the signal, which would cost the element an attempt.
@@ -117,7 +118,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     const end = (): void => {
       stopListening();
       finished();
-      this.#doubt.abort(lost.reason);
+      this.#doubt.abortWith(() => lost.reason);
     };
     if (lost.aborted) end();
     else lost.addEventListener('abort', end, { once: true });
@@ -133,11 +134,11 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   get signal(): AbortSignal {
     this.#hasSharedSignal = true;
-    return this.#doubt.signal;
+    return this.#doubt.native;
   }
 
   get lost(): AbortSignal {
-    return this.#claim.lost;
+    return this.#claim.nativeLost;
   }
 
   /** Aborts `signal`. */
@@ -148,7 +149,7 @@ export class ElementDelivery<T> implements Delivery<T> {
   /** Calls `action` unless the delivery has ended. Work that is still running can end it, or fail to, at any time. */
   async ifHeld(action: () => Promise<void>): Promise<void> {
     while (this.#ending !== undefined) await this.#ending.catch(() => {});
-    if (!this.#isOver && !this.lost.aborted) await action();
+    if (!this.#isOver && !this.#claim.lost.aborted) await action();
   }
 
   /**
@@ -158,10 +159,9 @@ export class ElementDelivery<T> implements Delivery<T> {
   async finish(): Promise<void> {
     if (this.#ending !== undefined) return this.#ending;
     if (this.#isOver) return;
-    this.lost.throwIfAborted();
-    const { aborted, reason } = this.#doubt.signal;
-    if (!aborted || !this.#hasSharedSignal) return this.done();
-    const { code, message } = reason as ZabError;
+    this.#claim.lost.throwIfAborted();
+    if (!this.#doubt.aborted || !this.#hasSharedSignal) return this.done();
+    const { code, message } = this.#doubt.reason as ZabError;
     const result = 'the work returned after its signal was aborted, so the element was not completed';
     throw new ZabError(code, `${message}; ${result}`, 'not-done', this.#claim.path);
   }
@@ -176,12 +176,12 @@ export class ElementDelivery<T> implements Delivery<T> {
     const claim = this.#claim;
     const { delay = 0 } = checkedWait<{ readonly delay?: number; readonly timeout?: never }>(options, claim.path);
     const pause = checkedDelay(delay);
-    if (this.#isOver || this.lost.aborted) return;
+    if (this.#isOver || this.#claim.lost.aborted) return;
     try {
       await this.handOn(() => (pause === 0 ? claim.giveBack() : claim.delay(pause, claim.attempts)));
     } catch (error) {
       // The element is back in the queue, or has been deleted.
-      if (!isUnusable(claim.context.session) && error !== this.lost.reason) throw error;
+      if (!isUnusable(claim.context.session) && error !== this.#claim.lost.reason) throw error;
     }
   }
 
@@ -208,12 +208,11 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   /** Must precede any request that makes the element available to another consumer. */
   #relinquish(): void {
-    const { takenPath } = this.#claim;
-    this.#doubt.abort(new ZabError('NO_NODE', `NO_NODE: ${takenPath} was released`, 'not-done', takenPath));
+    this.#doubt.abortWith(() => goneError(this.#claim.takenPath, 'released'));
   }
 
   async #end(how: () => Promise<void>): Promise<void> {
-    if (this.lost.aborted) throw this.lost.reason;
+    if (this.#claim.lost.aborted) throw this.#claim.lost.reason;
     if (this.#isOver)
       throw new ZabError(
         'NO_NODE',

@@ -4,7 +4,7 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { unlessMissing } from '../locks/contenders.ts';
 import { childPath } from '../own-znode.ts';
 import { parseRecord } from '../records.ts';
-import { retried } from '../retry.ts';
+import { readNow, retried } from '../retry.ts';
 import type { QueueContext } from './context.ts';
 import { notDone } from './generation.ts';
 import { entryOf, idsOf, type QueueParents, tagsOf } from './layout.ts';
@@ -138,10 +138,10 @@ async function leaderTime({ session, parents }: QueueContext, signal?: AbortSign
 }
 
 export const read = ({ session }: QueueContext, path: string, signal?: AbortSignal): Promise<ZnodeData | undefined> =>
-  unlessMissing(retried(session, signal, () => session.getData(path, { signal })));
+  unlessMissing(readNow(session, signal, () => session.getData(path, { signal })));
 
 export const statOf = ({ session }: QueueContext, path: string, signal?: AbortSignal): Promise<Link['index'] | null> =>
-  retried(session, signal, () => session.exists(path, { signal }));
+  readNow(session, signal, () => session.exists(path, { signal }));
 
 /** Empty for a znode that is missing or corrupt. */
 function fieldsOf(znode: ZnodeData | undefined): Readonly<Record<string, unknown>> {

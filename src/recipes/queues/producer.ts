@@ -6,7 +6,8 @@ import { ZabError } from '../../model/errors.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import type { Fence } from '../fence.ts';
-import { connected } from '../waits.ts';
+import { connected, type Wait } from '../waits.ts';
+import { Latency, type TimeLimit } from '../writes/latency.ts';
 import {
   type Batch,
   bytesOf,
@@ -37,6 +38,7 @@ const SHARED_BYTES = 64 * 1024;
 /** A call that has not settled. */
 interface Put extends Batch {
   readonly fence: Fence | undefined;
+  readonly time: TimeLimit;
   readonly bytes: number;
   readonly resolve: (result: PutResult) => void;
   readonly reject: (error: unknown) => void;
@@ -66,18 +68,19 @@ export class Producer {
   /** The calls whose transaction is in flight. */
   #sent = new Set<Put>();
   #isFull = false;
+  readonly #latency = new Latency();
 
   private constructor(context: QueueContext, terms: PutTerms) {
     this.#context = context;
     this.#terms = terms;
   }
 
-  static async put(context: QueueContext, terms: PutTerms, batch: Batch, signal: AbortSignal): Promise<PutResult> {
+  static async put(context: QueueContext, terms: PutTerms, batch: Batch, wait: Wait): Promise<PutResult> {
     const all = getOrAdd(producers, context.session, () => new Map<string, Producer>());
     const key = keyOf(context, terms);
     const running = all.get(key);
     const producer = running ?? new Producer({ ...context, fence: undefined }, terms);
-    const stored = producer.#add(batch, context.fence, signal);
+    const stored = producer.#add(batch, context.fence, wait);
     if (running === undefined) {
       all.set(key, producer);
       producer.#run(() => all.delete(key));
@@ -85,7 +88,7 @@ export class Producer {
     const result = await stored;
     // The element that filled the queue can be one with the same id.
     if (result !== 'full' || batch.id === undefined) return result;
-    return isFree(await findId(context, batch.id.id, signal)) ? 'full' : 'ignored';
+    return isFree(await findId(context, batch.id.id, wait.signal)) ? 'full' : 'ignored';
   }
 
   /** Whether the session's calls are waiting for capacity. */
@@ -94,7 +97,8 @@ export class Producer {
     return producer === undefined ? false : producer.#isFull;
   }
 
-  #add(batch: Batch, fence: Fence | undefined, signal: AbortSignal): Promise<PutResult> {
+  #add(batch: Batch, fence: Fence | undefined, wait: Wait): Promise<PutResult> {
+    const { signal } = wait;
     const bytes = bytesOf(this.#context, batch);
     return new Promise<PutResult>((resolve, reject) => {
       const listener = { aborted: (): void => this.#abort(put, signal) };
@@ -109,6 +113,7 @@ export class Producer {
       const put: Put = {
         ...batch,
         fence,
+        time: wait,
         bytes,
         resolve: settle(resolve),
         reject: settle(reject),
@@ -149,8 +154,10 @@ export class Producer {
     const isSent = this.#sent.has(put);
     // Its transaction rejects with the true outcome.
     if (isSent && this.#sent.size === 1) return this.#step.abort(reason);
-    // The next call might need less capacity.
-    if (this.#sent.size === 0 && put === this.#first) this.#step.abort(reason);
+    // The next call might need less capacity. Otherwise it inherits the place in the wait queue.
+    const [first, next] = this.#puts;
+    if (this.#sent.size === 0 && put === first && (next?.elements.length ?? 0) < put.elements.length)
+      this.#step.abort(reason);
     const what = isSent ? 'the elements were sent and may still be stored' : 'the elements were not stored';
     put.reject(
       new ZabError('ABORTED', `ABORTED: ${what}`, isSent ? 'unknown' : 'not-done', this.#context.parents.entries, {
@@ -221,8 +228,10 @@ export class Producer {
     const ids = new Set<string | undefined>();
     let count = 0;
     let bytes = 0;
+    const now = this.#context.clock.now();
     for (const put of this.#puts) {
       if (put.lookup !== undefined) break;
+      if (this.#latency.isTooLate(put.time, now) && this.#puts.delete(put)) continue;
       // A repeated id is looked up again after this transaction.
       if (put.id !== undefined && ids.has(put.id.id)) continue;
       ids.add(put.id?.id);
@@ -241,9 +250,11 @@ export class Producer {
 
   /** Sends one transaction. Its calls stay queued if it must be retried. */
   async #store(capacity: Capacity, signal: AbortSignal): Promise<typeof CONFLICT | undefined> {
-    const { entries } = this.#context.parents;
+    const { parents, clock } = this.#context;
+    const { entries } = parents;
     const puts = signal.aborted ? [] : this.#select(capacity);
     if (puts.length === 0) return undefined;
+    const begin = clock.now();
     const sent = new Set<Put>();
     this.#sent = sent;
     try {
@@ -267,6 +278,7 @@ export class Producer {
       else if (error.code === 'BAD_VERSION' && error.path === entries) return CONFLICT;
       else await this.#refused(error, puts, signal);
     }
+    this.#latency.add(clock.now() - begin);
     return undefined;
   }
 

@@ -17,7 +17,7 @@ import { split } from '../own-znode.ts';
 import { retried } from '../retry.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { type Codec, checkedCodec, decoded, encoded, isMalformed, type SchemaCodec } from '../values/codecs.ts';
-import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { checkedWait, clockOf, type Wait, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { listenerErrorsOf, warn, warnOfUnheard } from '../warnings.ts';
 import type { Batch } from './batches.ts';
 import type { Claim } from './claim.ts';
@@ -375,8 +375,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     let where: QueueContext | undefined;
     const cause = (): unknown =>
       where && Producer.isFull(where, terms) ? `the queue is full at its limit of ${this.#limit}` : undefined;
-    const put = (context: QueueContext, signal: AbortSignal): Promise<PutResult> => {
-      const store = (): Promise<PutResult> => Producer.put((where = context), terms, batch, signal);
+    const put = (context: QueueContext, signal: AbortSignal, wait: Wait): Promise<PutResult> => {
+      const store = (): Promise<PutResult> => Producer.put((where = context), terms, batch, wait);
       return id === undefined ? store() : inCallOrder(context, { id: id.id, isRemoval: false }, signal, store);
     };
     return this.#work(options, put, { ...WRITE, cause });
@@ -467,21 +467,22 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   /** A take `isIdempotent`: its claims end with the session, and it moves a due element only if that is still there. */
   #work<R>(
     options: WriteOptions | undefined,
-    work: (context: QueueContext, signal: AbortSignal) => Promise<R>,
+    work: (context: QueueContext, signal: AbortSignal, wait: Wait) => Promise<R>,
     { isIdempotent, ...subject }: Partial<WaitSubject> & { readonly isIdempotent?: boolean } = {},
   ): Promise<R> {
     const fence = subject.isWrite ? fenceOf(options?.fence, this.#path) : undefined;
     return withWaitOptions(
       { clock: this.#clock, source: this.#source, path: this.#path, ...subject },
       options,
-      ({ signal }) =>
+      (wait) =>
         inSession(
           this.#source,
-          signal,
+          wait.signal,
           async (session) => {
+            const { signal } = wait;
             if (!this.#isChecked) await until(signal, this.#check(session));
             if (fence !== undefined) checkFence(fence, session);
-            return work({ session, parents: this.#parents, clock: this.#clock, fence }, signal);
+            return work({ session, parents: this.#parents, clock: this.#clock, fence }, signal, wait);
           },
           isIdempotent,
         ),

@@ -1,3 +1,4 @@
+import PQueue from 'p-queue';
 import { anySignal, until } from '../../async/waits.ts';
 import { badArgument, isTooLarge, show } from '../../session/arguments.ts';
 import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries, checkedTimeout, timeLimit } from '../attempts.ts';
@@ -65,6 +66,13 @@ export class Worker<T> {
   readonly #timeout: number;
   /** Failed elements that are too large to move. They stay claimed, so that they do not starve the others. */
   readonly #parked = new Set<Claim>();
+  /** The elements whose handler has not returned. The next ones are claimed while the others are being completed. */
+  readonly #busy = new Set<Claim>();
+  /** Those among them whose handler is about to be called. */
+  readonly #starting = new Set<Claim>();
+  #wake = (): void => {};
+  /** An attempt still starts only when an earlier element has left the worker. */
+  readonly #slots: PQueue;
   /** The tail of the chain of final attempts that run one at a time. */
   #suspects: Promise<unknown> = Promise.resolve();
 
@@ -81,6 +89,7 @@ export class Worker<T> {
     this.#handler = handler;
     this.#signal = signal;
     this.#concurrency = concurrency;
+    this.#slots = new PQueue({ concurrency });
     this.#attempts = attempts;
     this.#backoff = backoff;
     this.#timeout = checkedTimeout(timeout, path);
@@ -91,21 +100,24 @@ export class Worker<T> {
     const fatal = new AbortController();
     const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, this.#host.shutdown, fatal.signal]);
     const running = new Set<Promise<void>>();
-    let slotFreed = (): void => {};
     const start = (claim: Claim): void => {
-      const task = this.#schedule(claim, stop)
+      this.#busy.add(claim);
+      if (!this.#isSuspect(claim)) this.#starting.add(claim);
+      const task = this.#slots
+        .add(() => this.#schedule(claim, stop))
         .catch((error: unknown) => fatal.abort(error))
         .finally(() => {
           running.delete(task);
-          slotFreed();
+          this.#vacate(claim);
         });
       running.add(task);
     };
     try {
       while (!stop.aborted) {
-        const free = this.#concurrency - running.size;
-        if (free > 0) for (const claim of await this.#host.claim(free, stop)) start(claim);
-        else await new Promise<void>((resolve) => (slotFreed = resolve));
+        const free = this.#concurrency - this.#busy.size;
+        // Short jobs that are about to start will free their slots together, so waiting keeps the batches large.
+        if (free > 0 && this.#starting.size === 0) for (const claim of await this.#host.claim(free, stop)) start(claim);
+        else await new Promise<void>((resolve) => (this.#wake = resolve));
       }
     } catch (error) {
       if (!stop.aborted) fatal.abort(error);
@@ -116,16 +128,25 @@ export class Worker<T> {
     fatal.signal.throwIfAborted();
   }
 
+  #vacate(claim: Claim): void {
+    this.#starting.delete(claim);
+    if (this.#busy.delete(claim)) this.#wake();
+  }
+
   /**
    * A crash interrupts all running elements, and they are redelivered together. Their final attempts therefore run one
    * at a time, so that only the poison message is dead-lettered.
    */
   #schedule(claim: Claim, stop: AbortSignal): Promise<void> {
-    const wasInterrupted = claim.attempts > claim.entry.attempts;
-    if (!wasInterrupted || claim.attempts !== this.#attempts - 1) return this.#process(claim, stop);
+    if (!this.#isSuspect(claim)) return this.#process(claim, stop);
     const task = this.#suspects.then(() => this.#process(claim, stop));
     this.#suspects = task.catch(() => {});
     return task;
+  }
+
+  #isSuspect({ attempts, entry }: Claim): boolean {
+    const wasInterrupted = attempts > entry.attempts;
+    return wasInterrupted && attempts === this.#attempts - 1;
   }
 
   /** Rejects only with errors that would recur for every element. */
@@ -159,8 +180,12 @@ export class Worker<T> {
 
   async #attempt(claim: Claim, delivery: ElementDelivery<T>): Promise<void> {
     const attempt = claim.attempts + 1;
+    this.#starting.delete(claim);
+    // By then the handlers that return at once have freed their slots.
+    if (this.#starting.size === 0) claim.context.clock.defer(() => this.#wake());
     try {
       await this.#call(claim, delivery, attempt);
+      this.#vacate(claim);
       await delivery.finish();
     } catch (error) {
       this.#host.failed(error, claim, attempt);

@@ -6,14 +6,16 @@ import { detached } from '../../util/detached.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { inSession } from '../in-session.ts';
 import { acceptWrite } from '../shutdown.ts';
-import { Lane, Latency, Round } from './round.ts';
+import { Latency } from './latency.ts';
+import { Lane, Round } from './round.ts';
 import type { Key, WriteCall } from './write-call.ts';
 
 /** The limits on pending calls. They equal the defaults of a node. */
 const MAX_CALLS = 100_000;
 const MAX_BYTES = 512 * 1024 * 1024;
-/** The most rounds at a time. More would only wait for a marker. */
+/** The most rounds at a time, and the most optimistic ones. More of those would only wait for a marker. */
 const MAX_ROUNDS = 128;
+const MAX_OPTIMISTIC = 32;
 /** With this many optimistic rounds in flight, further calls wait until they fill one. */
 const PIPELINE = 4;
 /** The limits on the keys and on the known bytes of one round. */
@@ -56,6 +58,8 @@ export class Batcher<Call extends WriteCall> {
   #optimisticRounds = 0;
   /** The most keys in a round that reads. A conflict halves it, because it costs all of them another attempt. */
   #width = MAX_WIDTH;
+  /** The most optimistic rounds at a time. It shrinks while they queue in the ensemble for so long that calls time out. */
+  #depth = MAX_OPTIMISTIC;
   #isScheduled = false;
 
   constructor(target: Target<Call>) {
@@ -165,7 +169,11 @@ export class Batcher<Call extends WriteCall> {
   #begin(ready: Set<Lane<Call>>, width: number, isOptimistic: boolean): void {
     const lanes: Lane<Call>[] = [];
     let bytes = 0;
+    if (ready.size === 0 || (isOptimistic && this.#optimisticRounds >= this.#depth)) return;
+    const now = this.#target.clock.now();
     for (const lane of ready) {
+      // It would leave a gap in the transaction.
+      if (lane.calls.size === 1 && this.#latency.isTooLate(lane.first!, now) && this.withdraw(lane.first!)) continue;
       bytes += lane.first!.bytes;
       if (lanes.length === width || (lanes.length > 0 && bytes > SHARED_BYTES)) break;
       lanes.push(lane);
@@ -189,8 +197,12 @@ export class Batcher<Call extends WriteCall> {
     } catch (error) {
       round.fail(error, (call) => target.explain(error, call));
     }
+    round.end();
     this.#rounds--;
     if (round.isOptimistic) this.#optimisticRounds--;
+    this.#depth = round.wasTooSlow
+      ? Math.max(PIPELINE, this.#depth - 1)
+      : Math.min(MAX_OPTIMISTIC, this.#depth + 1 / 2);
     if (round.isOptimistic && !round.isBlind && round.lanes.length > 0)
       this.#width = Math.min(MAX_WIDTH, this.#width * 1.02);
     for (const lane of round.lanes) this.#release(lane);

@@ -1,8 +1,11 @@
 import type { Session } from '../../api/session.ts';
+import { LightSignal } from '../../async/abort.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { Clock } from '../../seams/clock.ts';
+import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import type { Conditions } from '../exactly-once.ts';
 import { checkFence } from '../fence.ts';
+import { isLive } from '../waits.ts';
+import type { Latency } from './latency.ts';
 import type { Key, WriteCall } from './write-call.ts';
 
 /** The most calls in one transaction. Their functions run without yielding. */
@@ -21,27 +24,20 @@ export class Lane<Call extends WriteCall> {
   }
 }
 
-/** How long a transaction takes, in ms. One slow one, as during an election, does not count. */
-export class Latency {
-  #last = 0;
-  typical = 0;
-
-  add(ms: number): void {
-    this.typical = Math.min(this.#last, ms);
-    this.#last = ms;
-  }
-}
-
 /** The attempts to apply the first calls of some lanes in one transaction. */
 export class Round<Call extends WriteCall> {
   /** Whether it takes only calls that depend on no read. */
   readonly isBlind: boolean;
   /** The calls in the transaction of the current attempt. */
   members: readonly Call[] = [];
+  /** Whether a member has timed out. */
+  wasTooSlow = false;
   readonly #clock: Clock;
   readonly #latency: Latency;
-  readonly #abort = new AbortController();
+  readonly #abort = new LightSignal();
   #sentAt: number | undefined;
+  #session: Session | undefined;
+  #grace: TimerHandle | undefined;
   #liveMembers = 0;
   #enlisted = new Set<Call>();
 
@@ -65,6 +61,7 @@ export class Round<Call extends WriteCall> {
   /** Begins an attempt, and returns the calls that it can take. Those of one key are in order. */
   select(session: Session): Call[] {
     this.retract();
+    this.#session = session;
     const now = this.#clock.now();
     const calls: Call[] = [];
     for (const lane of this.lanes) {
@@ -73,8 +70,7 @@ export class Round<Call extends WriteCall> {
         if (calls[0]?.isAlone) return calls;
         if (calls.length >= limit) break;
         if ((this.isBlind && !call.isBlind) || (call.isAlone && calls.length > 0)) break;
-        // Under overload the oldest calls would time out in flight, one batch after the other, and none would succeed.
-        if (call.deadline - now < Math.min(2 * this.#latency.typical, now - call.startedAt)) lane.calls.delete(call);
+        if (this.#latency.isTooLate(call, now)) lane.calls.delete(call);
         else if (mayWrite(call, session)) calls.push(call);
       }
     }
@@ -112,10 +108,23 @@ export class Round<Call extends WriteCall> {
     this.enlist([]);
   }
 
-  /** A transaction that has a cancelled call is not sent any more. */
+  /**
+   * A transaction that has a cancelled call is not sent any more. One that is only slow gets as much time again, because
+   * aborting it loses its marker, whose replacement would make the next one slower still.
+   */
   cancelled(call: Call): void {
-    const isPointless = this.#enlisted.has(call) && (--this.#liveMembers === 0 || this.#sentAt === undefined);
-    if (isPointless || this.lanes.every(({ calls }) => calls.size === 0)) this.#abort.abort();
+    const isMember = this.#enlisted.has(call);
+    const hasTimedOut = isMember && call.hasTimedOut;
+    this.wasTooSlow ||= hasTimedOut;
+    const isPointless = isMember && (--this.#liveMembers === 0 || this.#sentAt === undefined);
+    if (!isPointless && this.lanes.some(({ calls }) => calls.size > 0)) return;
+    const abort = (): void => this.#abort.abort('no call needs the transaction');
+    if (!hasTimedOut || this.#sentAt === undefined || !isLive(this.#session)) abort();
+    else this.#grace ??= this.#clock.setTimer(call.deadline - call.startedAt, abort);
+  }
+
+  end(): void {
+    if (this.#grace !== undefined) this.#clock.clearTimer(this.#grace);
   }
 
   /** Rejects the calls that an error concerns. A refusal of several is no fault of all, so each is then tried alone. */

@@ -8,7 +8,7 @@ import { checkedWait, explainAbort, timeoutError, type WaitSubject } from '../wa
 /** Calls with the same key are applied in order. */
 export type Key = string | number | undefined;
 
-/** One call that writes, from its submission until it settles. It needs no AbortController, which is expensive. */
+/** One call that writes, from its submission until it settles. */
 export class WriteCall<Result = unknown> implements Abortable {
   readonly result: Promise<Result>;
   readonly fence: Fence | undefined;
@@ -17,6 +17,7 @@ export class WriteCall<Result = unknown> implements Abortable {
   startedAt = 0;
   /** `applied` is a write that its recipe does not show yet. */
   stage: 'waiting' | 'sent' | 'applied' | 'over' = 'waiting';
+  hasTimedOut = false;
   /** Whether it needs a transaction of its own. */
   isAlone = false;
   readonly #subject: WaitSubject;
@@ -70,6 +71,7 @@ export class WriteCall<Result = unknown> implements Abortable {
     this.deadline = this.startedAt + this.#timeout;
     this.#timer = clock.setTimer(this.#timeout, () => {
       this.#timer = null;
+      this.hasTimedOut = true;
       this.cancel(timeoutError({ ...this.#subject, cause: () => this.cause() }, this.#timeout));
     });
   }

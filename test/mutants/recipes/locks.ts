@@ -47,8 +47,8 @@ const inLocks: readonly LockMutant[] = [
     why: 'another client then holds the lock',
     rule: 'lock',
     file: hold,
-    find: '() => this.#end(new ZabError(',
-    replace: '() => void (new ZabError(',
+    find: "() => this.#end(() => goneError(path, 'deleted')),",
+    replace: '() => {},',
     seeds: 10,
   },
   {

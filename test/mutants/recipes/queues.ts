@@ -87,6 +87,15 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 5,
   },
   {
+    name: 'queue: a shared transaction has only the write of its first member',
+    why: 'the others would be told that theirs is done',
+    rule: 'bursts',
+    file: 'src/recipes/queues/shared-writes.ts',
+    find: 'members.flatMap(({ write }) => write.operations)',
+    replace: 'members[0].write.operations',
+    seeds: 5,
+  },
+  {
     name: 'queue: a worker ends before its handlers',
     why: 'the application closes its session next',
     rule: 'worker',

@@ -262,6 +262,73 @@ export const interrupted: Rule = (options) =>
     };
   }, options);
 
+/**
+ * Bursts of short jobs, which are claimed, counted and completed in shared transactions. An element leaves the queue only
+ * if some work has finished it, has no attempt twice, and is not delivered after its completion.
+ */
+export const bursts: Rule = (options) =>
+  contest((sim) => {
+    const signals = new ClearSignals(sim);
+    const [finished, completed, begun] = [new Set<string>(), new Set<string>(), new Set<string>()];
+    const waiting = new Map<string, string>();
+    let breach: string | undefined;
+    let lastZxid = 0n;
+    sim.always('Bursts', () => {
+      if (breach !== undefined) throw new Error(`${breach} (${sim.now} ms)`);
+      return true;
+    });
+    sim.addProbe({
+      applied(_server, _txn, tree) {
+        if (BigInt(`${tree.lastZxid}`) <= lastZxid) return;
+        lastZxid = BigInt(`${tree.lastZxid}`);
+        const names = new Set(tree.getChildren(`${PATH}/entries`));
+        for (const name of names)
+          if (!waiting.has(name)) waiting.set(name, tree.getData(`${PATH}/entries/${name}`)!.text());
+        const moved = ['delayed', 'set-aside'].flatMap((parent) =>
+          (tree.getChildren(`${PATH}/${parent}`) ?? []).map((name) =>
+            tree.getData(`${PATH}/${parent}/${name}`)!.text(),
+          ),
+        );
+        for (const [name, value] of waiting) {
+          if (names.has(name)) continue;
+          waiting.delete(name);
+          if (finished.has(value)) completed.add(value);
+          else if (!moved.includes(value)) breach ??= `FinishedWork: ${value} was removed`;
+        }
+      },
+    });
+    let count = 0;
+    return async (client) => {
+      const { source, clock, sleep, chance, label, turn } = client;
+      const queue = new Queue(source, PATH, { codec: text, clock, label });
+      const handle = async (delivery: Delivery<string>, attempt?: number): Promise<void> => {
+        const { value } = delivery;
+        hold(signals, client, delivery);
+        if (attempt !== undefined && begun.has(`${value}/${attempt}`))
+          breach ??= `Attempts: ${value} has ${attempt} again`;
+        begun.add(`${value}/${attempt}`);
+        if (chance.chance(0.2)) await sleep(chance.between(0, 20));
+        finished.add(value);
+        turn();
+      };
+      const takeSome = async (): Promise<void> => {
+        const deliveries = await queue.takeAll(8);
+        const done = deliveries.map(async (delivery) => {
+          await handle(delivery);
+          await delivery.done();
+          if (sim.leader !== undefined && !completed.has(delivery.value)) breach ??= `Done: ${delivery.value} remains`;
+        });
+        for (const result of await Promise.allSettled(done)) if (result.status === 'rejected') expected(result.reason);
+      };
+      const produce = (): Promise<void> => queue.putAll(Array.from({ length: 12 }, () => `job ${count++}`));
+      const work = (): Promise<void> => queue.work(handle, { concurrency: 8, attempts: 100 });
+      await Promise.all([
+        repeat(produce, () => sleep(chance.between(500, 2000))),
+        repeat(label === 'first' ? takeSome : work, () => sleep(10)),
+      ]);
+    };
+  }, options);
+
 /** The time limit of an attempt, ms. */
 const TIMEOUT = 300;
 

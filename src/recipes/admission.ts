@@ -1,0 +1,109 @@
+import { until } from '../async/waits.ts';
+import { Fifo } from '../util/fifo.ts';
+import { getOrAdd } from '../util/get-or-add.ts';
+import type { Wait } from './waits.ts';
+
+/*
+ * A wait queue collapses under overload: the call at its head has no time left, and each one that gives up costs the
+ * others writes and round trips. So once a session's calls time out in numbers, it lets only a few into the ensemble.
+ * The others wait in the process, in order, where giving up is free. One that has spent half of its time there lets
+ * the others go first.
+ */
+
+/** A timeout among so many pending calls indicates overload. */
+const CROWD = 8;
+const SMALLEST_WINDOW = 2;
+
+interface Waiter {
+  readonly wait: Wait;
+  readonly admit: () => void;
+  isAdmitted: boolean;
+}
+
+/** Those that have calls, by key. */
+const admissions = new WeakMap<object, Map<string, Admission>>();
+
+/** Runs `work` at once, unless the calls of `source` with this key are overloaded. */
+export async function admitted<T>(source: object, key: string, wait: Wait, work: () => Promise<T>): Promise<T> {
+  const all = getOrAdd(admissions, source, () => new Map<string, Admission>());
+  const admission = getOrAdd(all, key, () => new Admission());
+  admission.pending++;
+  try {
+    return await admission.run(wait, work);
+  } finally {
+    if (--admission.pending === 0) all.delete(key);
+  }
+}
+
+class Admission {
+  pending = 0;
+  #running = 0;
+  /** How many calls can run at a time. */
+  #window = Number.POSITIVE_INFINITY;
+  /** Undefined until the first overload. */
+  #queues: { readonly fresh: Fifo<Waiter>; readonly late: Fifo<Waiter> } | undefined;
+
+  async run<T>(wait: Wait, work: () => Promise<T>): Promise<T> {
+    if (this.#queues === undefined) this.#running++;
+    else await this.#turn(this.#queues.fresh, wait);
+    const { spent } = wait;
+    try {
+      const result = await work();
+      if (wait.spent - spent < 1 / 4) this.#widen();
+      return result;
+    } catch (error) {
+      if (wait.spent >= 1) this.#narrow();
+      throw error;
+    } finally {
+      this.#leave();
+    }
+  }
+
+  async #turn(waiters: Fifo<Waiter>, wait: Wait): Promise<void> {
+    let admit!: () => void;
+    const turn = new Promise<void>((resolve) => (admit = resolve));
+    const waiter = { wait, admit, isAdmitted: false };
+    waiters.push(waiter);
+    this.#admit();
+    try {
+      await until(wait.signal, turn);
+    } catch (error) {
+      if (waiter.isAdmitted) this.#leave();
+      throw error;
+    }
+  }
+
+  #widen(): void {
+    this.#window = this.pending > this.#running ? this.#window + 1 / 2 : Number.POSITIVE_INFINITY;
+  }
+
+  #narrow(): void {
+    if (this.#window !== Number.POSITIVE_INFINITY) this.#window = Math.max(SMALLEST_WINDOW, this.#window - 1);
+    else if (this.pending >= CROWD) {
+      this.#window = SMALLEST_WINDOW;
+      this.#queues ??= { fresh: new Fifo(), late: new Fifo() };
+    }
+  }
+
+  #leave(): void {
+    this.#running--;
+    this.#admit();
+  }
+
+  #admit(): void {
+    if (this.#queues === undefined) return;
+    const { fresh, late } = this.#queues;
+    while ((fresh.peek()?.wait.spent ?? 0) > 1 / 2) late.push(fresh.shift()!);
+    for (const queue of [fresh, late]) {
+      for (let next = queue.peek(); next !== undefined; next = queue.peek()) {
+        const isOver = next.wait.signal.aborted;
+        if (!isOver && this.#running + 1 > this.#window) break;
+        queue.shift();
+        if (isOver) continue;
+        this.#running++;
+        next.isAdmitted = true;
+        next.admit();
+      }
+    }
+  }
+}

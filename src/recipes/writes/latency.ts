@@ -1,0 +1,24 @@
+/** The time limit of a call, by the monotonic clock. Without a timeout the deadline is Infinity. */
+export interface TimeLimit {
+  readonly startedAt: number;
+  readonly deadline: number;
+}
+
+/** How long a transaction takes, in ms. One slow one, as during an election, does not count. */
+export class Latency {
+  #last = 0;
+  #typical = 0;
+
+  add(ms: number): void {
+    this.#typical = Math.min(this.#last, ms);
+    this.#last = ms;
+  }
+
+  /**
+   * Whether a call is better left to time out. Under overload the oldest calls would otherwise time out in flight, one
+   * batch after the other, and none would succeed.
+   */
+  isTooLate({ startedAt, deadline }: TimeLimit, now: number): boolean {
+    return deadline - now < Math.min(2 * this.#typical, 3 * (now - startedAt));
+  }
+}
