@@ -10,7 +10,7 @@ import { LeaderTime } from '../leader-time.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { childPath } from '../own-znode.ts';
 import { type Codec, decoded, isThenable } from '../values/codecs.ts';
-import { Binary, immutable, readable } from './immutable.ts';
+import { type Binary, immutable, readable } from './immutable.ts';
 import type { Layout } from './layout.ts';
 
 /** The change of one key of a {@link SharedMap}. */
@@ -32,24 +32,29 @@ export interface Expiry extends Revision {
 }
 
 export interface ContentsListener<T> {
+  wantsChanges(): boolean;
   changed(change: MapChange<T>): void;
   unreadable(error: ZabError, key: string): void;
   /** The expiry znode of a key was written or deleted. */
   expiryChanged(key: string, expiry: Expiry | undefined): void;
 }
 
-/** Stands for a value that has a deadline, so that reads of all others need no clock. */
-class Expiring<T> extends Binary<T | undefined> {
-  constructor(
-    readonly stored: T | Binary<T>,
-    deadline: number,
-    time: LeaderTime,
-  ) {
-    super(() => (time.now < deadline ? readable(stored) : undefined));
-  }
+/** A key whose znode exists. It is updated in place, because each lookup in a large map misses the processor's cache. */
+class Entry<T> implements Revision {
+  mzxid = ZXID_NONE;
+  mtime = Number.NaN;
+  version = 0;
+  /** Undefined if it cannot be decoded. */
+  stored: T | Binary<T> | undefined;
+  /** Infinity if it has none, or no value. */
+  deadline = Number.POSITIVE_INFINITY;
+  /** What a read finds. The entry stands for a value that has a deadline, so that reads of all others need no clock. */
+  slot: Slot<T>;
+
+  constructor(readonly key: string) {}
 }
 
-type Slot<T> = T | Binary<T> | Expiring<T>;
+type Slot<T> = T | Binary<T> | Entry<T> | undefined;
 
 /** Znodes that changed together. */
 interface Step {
@@ -63,11 +68,9 @@ const LOAD_SLICE = 500;
 /** Excludes what might be an array index, which is slow as a property name. */
 const isIndexed = (key: string): boolean => typeof key === 'string' && (key.length > 10 || key.charCodeAt(0) > 0x39);
 
-const revisionOf = ({ mzxid, mtime, version }: Stat): Revision => ({ mzxid, mtime, version });
-
 /** The time distinguishes the equal zxids of a history that a restore has replaced. */
-const isSame = (a: Revision | undefined, b: Revision | undefined): boolean =>
-  a === undefined || b === undefined ? a === b : zxidEquals(a.mzxid, b.mzxid) && a.mtime === b.mtime;
+export const isSame = (a: Revision | undefined, b: Revision | undefined): boolean =>
+  a === undefined || b === undefined ? a === b : a.mtime === b.mtime && zxidEquals(a.mzxid, b.mzxid);
 
 /**
  * The decoded state of a map. A mirror reports the changes of a transaction one by one, but without yielding. So they
@@ -76,11 +79,13 @@ const isSame = (a: Revision | undefined, b: Revision | undefined): boolean =>
 export class Contents<T> {
   readonly time: LeaderTime;
   /** Includes the keys that have expired and are not deleted yet. */
-  readonly #values = new Map<string, Slot<T>>();
+  readonly #entries = new Map<string, Entry<T>>();
+  /** How many of them have a value. */
+  #valueCount = 0;
   readonly #deadlines = new NamedHeap<{ readonly name: string; readonly time: number }>((a, b) => a.time - b.time);
   readonly unreadable = new Map<string, ZabError>();
-  /** Of all entries, including those that cannot be decoded. */
-  readonly revisions = new Map<string, Revision>();
+  /** Of all entries, including those that cannot be decoded. A revision changes with its entry. */
+  readonly revisions: ReadonlyMap<string, Revision> = this.#entries;
   readonly expiries = new Map<string, Expiry>();
   /** The versions of the deletion counters, by path. */
   readonly counters = new Map<string, number>();
@@ -92,7 +97,7 @@ export class Contents<T> {
   #hasWrappers = false;
   listener: ContentsListener<T> | undefined;
   /**
-   * The same as `#values`, for lookups. V8 interns property names and the strings that are looked up, and then compares
+   * The slots again, for lookups. V8 interns property names and the strings that are looked up, and then compares
    * addresses. A `Map` would compare the characters of the caller's string with ours, which takes twice as long.
    */
   readonly #index: Record<string, Slot<T>> = Object.create(null);
@@ -117,32 +122,41 @@ export class Contents<T> {
   }
 
   has(key: string): boolean {
-    const isStored = isIndexed(key) ? key in this.#index : this.#values.has(key);
-    return isStored && !(this.#hasWrappers && this.hasExpired(key));
+    const slot = isIndexed(key) ? this.#index[key] : this.#entries.get(key)?.slot;
+    return this.#hasWrappers ? this.#isLive(slot) : slot !== undefined;
   }
 
   get(key: string): T | undefined {
-    const slot = isIndexed(key) ? this.#index[key] : this.#values.get(key);
-    return this.#hasWrappers ? readable<T | undefined>(slot) : (slot as T | undefined);
+    const slot = isIndexed(key) ? this.#index[key] : this.#entries.get(key)?.slot;
+    return this.#hasWrappers ? this.#valueOf(slot) : (slot as T | undefined);
+  }
+
+  #isLive(slot: Slot<T>): boolean {
+    return slot instanceof Entry ? this.time.now < slot.deadline : slot !== undefined;
+  }
+
+  #valueOf(slot: Slot<T>): T | undefined {
+    if (!(slot instanceof Entry)) return readable<T | undefined>(slot);
+    return this.#isLive(slot) ? readable<T | undefined>(slot.stored) : undefined;
   }
 
   /** The value regardless of its deadline. */
   storedValue(key: string): T | undefined {
-    return readable(this.#storedAt(key));
+    return readable<T | undefined>(this.#entries.get(key)?.stored);
   }
 
   get size(): number {
     const { now } = this.time;
-    return this.#values.size - this.#deadlines.first(Number.POSITIVE_INFINITY, ({ time }) => time <= now).length;
+    return this.#valueCount - this.#deadlines.first(Number.POSITIVE_INFINITY, ({ time }) => time <= now).length;
   }
 
   *keys(): Generator<string, undefined> {
-    for (const [key, slot] of this.#values) if (!(slot instanceof Expiring && this.hasExpired(key))) yield key;
+    for (const { key, slot } of this.#entries.values()) if (this.#isLive(slot)) yield key;
   }
 
   *entries(): Generator<[string, T], undefined> {
-    for (const [key, slot] of this.#values) {
-      const value = readable<T | undefined>(slot);
+    for (const { key, slot } of this.#entries.values()) {
+      const value = this.#valueOf(slot);
       if (value !== undefined) yield [key, value];
     }
   }
@@ -203,63 +217,67 @@ export class Contents<T> {
     const layout = this.#layout;
     /** Listeners are called when the whole step is visible. */
     const notices: (() => void)[] = [];
+    const changed: (Entry<T> | undefined)[] = [];
     this.zxid = zxid;
     for (const [path, znode] of znodes) {
       const key = layout.entryAt(path);
-      if (key !== undefined) this.#applyEntry(key, path, znode, notices);
+      if (key !== undefined) changed.push(this.#applyEntry(key, path, znode, notices));
       else if (path === layout.internal) this.incarnation = znode?.stat.czxid;
-      else if (!layout.isCounter(path)) this.#applyExpiry(layout.expiryAt(path), znode);
+      else if (!layout.isCounter(path)) changed.push(this.#applyExpiry(layout.expiryAt(path), znode));
       else if (znode === undefined) this.counters.delete(path);
       else this.counters.set(path, znode.stat.version);
     }
+    for (const entry of changed) if (entry !== undefined) this.#publish(entry);
     for (const notify of notices) notify();
   }
 
-  #applyEntry(key: string, path: string, znode: ZnodeData | undefined, notices: (() => void)[]): void {
+  /** Returns the entry if it has changed. */
+  #applyEntry(key: string, path: string, znode: ZnodeData | undefined, notices: (() => void)[]): Entry<T> | undefined {
     const { listener } = this;
-    const values = this.#values;
-    if (isSame(this.revisions.get(key), znode?.stat)) return;
-    const [hadValue, previous] = [values.has(key), listener && this.storedValue(key)];
+    let entry = this.#entries.get(key);
+    if (isSame(entry, znode?.stat)) return undefined;
+    if (entry === undefined) this.#entries.set(key, (entry = new Entry(key)));
+    const previous = entry.stored;
+    entry.stored = undefined;
     if (znode === undefined) {
       if (this.unreadable.get(key)?.code === 'MARSHALLING_ERROR') this.unreadable.delete(key);
-      this.revisions.delete(key);
-      this.#remove(key);
+      this.#entries.delete(key);
     } else {
       this.unreadable.delete(key);
-      this.revisions.set(key, revisionOf(znode.stat));
+      ({ mzxid: entry.mzxid, mtime: entry.mtime, version: entry.version } = znode.stat);
       try {
-        this.#store(key, decoded(this.#decoder, znode.data ?? new Uint8Array(), path));
+        entry.stored = decoded(this.#decoder, znode.data ?? new Uint8Array(), path);
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
-        this.#remove(key);
         this.unreadable.set(key, error);
         if (listener !== undefined) notices.push(() => listener.unreadable(error, key));
       }
     }
-    if (listener === undefined || !(hadValue || values.has(key))) return;
-    const change: MapChange<T> = { key, value: this.storedValue(key), previous };
-    notices.push(() => listener.changed(change));
+    const { stored } = entry;
+    this.#valueCount += Number(stored !== undefined) - Number(previous !== undefined);
+    if (listener?.wantsChanges() && (previous !== undefined || stored !== undefined)) {
+      const change = { key, value: readable<T | undefined>(stored), previous: readable<T | undefined>(previous) };
+      notices.push(() => listener.changed(change));
+    }
+    return entry;
   }
 
-  #storedAt(key: string): T | Binary<T> | undefined {
-    const slot = this.#values.get(key);
-    return slot instanceof Expiring ? slot.stored : slot;
-  }
-
-  #store(key: string, stored: T | Binary<T>): void {
-    const deadline = this.deadlineOf(key) ?? Number.POSITIVE_INFINITY;
-    const slot = deadline === Number.POSITIVE_INFINITY ? stored : new Expiring(stored, deadline, this.time);
-    if (slot === stored) this.#deadlines.remove(key);
-    else this.#deadlines.add({ name: key, time: deadline });
-    this.#hasWrappers ||= slot !== stored;
-    if (isIndexed(key)) this.#index[key] = slot;
-    this.#values.set(key, slot);
-  }
-
-  #remove(key: string): void {
-    this.#deadlines.remove(key);
-    this.#values.delete(key);
-    delete this.#index[key];
+  /** Makes reads find the value and the deadline that an entry has now. */
+  #publish(entry: Entry<T>): void {
+    const { key, stored } = entry;
+    const deadline = (stored === undefined ? undefined : this.deadlineOf(key)) ?? Number.POSITIVE_INFINITY;
+    const slot = deadline === Number.POSITIVE_INFINITY ? stored : entry;
+    if (deadline !== entry.deadline) {
+      entry.deadline = deadline;
+      if (slot === entry) this.#deadlines.add({ name: key, time: deadline });
+      else this.#deadlines.remove(key);
+    }
+    if (Object.is(slot, entry.slot)) return;
+    entry.slot = slot;
+    this.#hasWrappers ||= slot === entry;
+    if (!isIndexed(key)) return;
+    if (slot === undefined) delete this.#index[key];
+    else this.#index[key] = slot;
   }
 
   readonly #decoder: Pick<Codec<T | Binary<T>>, 'decode'> = {
@@ -276,15 +294,18 @@ export class Contents<T> {
   };
 
   /** The data is `+` and a duration from the write, or an absolute time, in ms. Other data never expires. */
-  #applyExpiry(key: string | undefined, znode: ZnodeData | undefined): void {
-    if (key === undefined) return;
+  #applyExpiry(key: string | undefined, znode: ZnodeData | undefined): Entry<T> | undefined {
+    if (key === undefined) return undefined;
+    let expiry: Expiry | undefined;
     if (znode === undefined) this.expiries.delete(key);
     else {
+      const { mzxid, mtime, version } = znode.stat;
       const [, plus, digits = 'Infinity'] = /^(\+?)(\d+)$/.exec(znode.text()) ?? [];
-      this.expiries.set(key, { ...revisionOf(znode.stat), deadline: Number(digits) + (plus ? znode.stat.mtime : 0) });
-      this.time.saw(znode.stat.mtime);
+      expiry = { mzxid, mtime, version, deadline: Number(digits) + (plus ? mtime : 0) };
+      this.expiries.set(key, expiry);
+      this.time.saw(mtime);
     }
-    if (this.#values.has(key)) this.#store(key, this.#storedAt(key) as T);
-    this.listener?.expiryChanged(key, this.expiries.get(key));
+    this.listener?.expiryChanged(key, expiry);
+    return this.#entries.get(key);
   }
 }

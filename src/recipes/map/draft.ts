@@ -5,7 +5,7 @@ import { badArgument, show } from '../../session/arguments.ts';
 import type { Incarnation } from '../exactly-once.ts';
 import { checkedOptions, refuseLookalikes } from '../options.ts';
 import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';
-import type { Contents, Revision } from './contents.ts';
+import { type Contents, isSame, type Revision } from './contents.ts';
 import { immutable, readable } from './immutable.ts';
 import { checkKey, type Layout } from './layout.ts';
 
@@ -102,7 +102,7 @@ export class Draft<T, Input> {
 
   /** Whether the map still shows what was read. */
   get isValid(): boolean {
-    return [...this.#reads].every(([key, revision]) => this.parts.contents.revisions.get(key) === revision);
+    return [...this.#reads].every(([key, revision]) => isSame(this.parts.contents.revisions.get(key), revision));
   }
 
   /** The state that the reads depend on is gone if the internal znodes have been recreated. */
@@ -202,9 +202,11 @@ export class Draft<T, Input> {
       .flatMap((key) => this.#expiryOperations(key, undefined));
     /** The counters that the transaction uses, and whether it increments them. */
     const counters = new Map<string, boolean>();
-    for (const key of new Set([...this.#reads.keys(), ...this.#writes.keys()])) {
-      const [path, counter] = [layout.entryOf(key), layout.counterOf(key)];
-      const [revision, put] = [contents.revisions.get(key), this.#writes.get(key)];
+    const keys = this.#reads.size === 0 ? this.#writes : new Set([...this.#reads.keys(), ...this.#writes.keys()]);
+    for (const key of keys.keys()) {
+      const path = layout.entryOf(key);
+      const revision = contents.revisions.get(key);
+      const put = this.#writes.get(key);
       const version = this.#reads.has(key) ? revision?.version : undefined;
       if (revision === undefined) {
         if (put) changes.push({ type: 'create', path, data: put.data });
@@ -214,8 +216,8 @@ export class Draft<T, Input> {
         if (put) changes.push({ type: 'setData', path, data: put.data, version });
         else if (put === null) changes.push({ type: 'delete', path, version });
         else checks.push({ type: 'check', path, version });
-        if (put === null) counters.set(counter, true);
-        else if (version !== undefined && !counters.has(counter)) counters.set(counter, false);
+        const counter = put === null || version !== undefined ? layout.counterOf(key) : undefined;
+        if (counter !== undefined) counters.set(counter, put === null || counters.get(counter) === true);
       }
       if (put !== undefined) changes.push(...this.#expiryOperations(key, put?.expiry));
     }
@@ -229,10 +231,10 @@ export class Draft<T, Input> {
   }
 
   #expiryOperations(key: string, data: string | undefined): MultiOperation[] {
-    const path = this.parts.layout.expiryOf(key);
     const exists = this.parts.contents.expiries.has(key);
-    if (data === undefined) return exists ? [{ type: 'delete', path }] : [];
-    return [{ type: exists ? 'setData' : 'create', path, data }];
+    if (data === undefined && !exists) return [];
+    const path = this.parts.layout.expiryOf(key);
+    return [data === undefined ? { type: 'delete', path } : { type: exists ? 'setData' : 'create', path, data }];
   }
 
   #write(key: string, put: Put | null): void {
@@ -250,7 +252,8 @@ export class Draft<T, Input> {
   }
 
   #read(key: string): Revision | undefined {
-    this.#reads.set(key, this.parts.contents.revisions.get(key));
+    const now = this.parts.contents.revisions.get(key);
+    this.#reads.set(key, now && { mzxid: now.mzxid, mtime: now.mtime, version: now.version });
     return this.#live(key);
   }
 

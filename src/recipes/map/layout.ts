@@ -14,6 +14,9 @@ const EMPTY_KEY = '%';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are forbidden in paths
 const ESCAPED = /^\.|[%/\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\u{10ffff}]/gu;
 
+/** Keys that are their own name. Most are, and this is the quickest way to tell. */
+const PLAIN = /^[\w:@-][\w.:@-]*$/;
+
 function escapeCharacter(character: string): string {
   const code = character.codePointAt(0)!;
   if (code >= 0xd800 && code <= 0xdfff) return `%u${code.toString(16).toUpperCase()}`;
@@ -21,10 +24,12 @@ function escapeCharacter(character: string): string {
 }
 
 /** The name of a key's znode. */
-export const nameOf = (key: string): string => (key === '' ? EMPTY_KEY : key.replace(ESCAPED, escapeCharacter));
+export const nameOf = (key: string): string =>
+  PLAIN.test(key) ? key : key === '' ? EMPTY_KEY : key.replace(ESCAPED, escapeCharacter);
 
 /** The key whose znode has this name. Undefined unless the name is the canonical one, so no two names share a key. */
 export function keyOf(name: string): string | undefined {
+  if (name.length <= MAX_KEY_LENGTH && PLAIN.test(name)) return name;
   if (name === EMPTY_KEY) return '';
   try {
     const key = name.replace(/%u(D[89A-F][\dA-F]{2})|(?:%[\dA-F]{2})+/g, (escaped, surrogate?: string) =>
@@ -93,7 +98,8 @@ export class Layout {
 
   /** The key, if `path` is an entry. */
   entryAt(path: string): string | undefined {
-    return path.length > this.#entries.length ? keyOf(detached(path.slice(this.#entries.length))) : undefined;
+    const at = this.#entries.length;
+    return path.length > at && !path.includes('/', at) ? keyOf(detached(path.slice(at))) : undefined;
   }
 
   /** The key, if `path` is the expiry of one. */

@@ -155,6 +155,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
         warn(this.#source(), `outdated ${this.path}`, `${this.path}: the map is incomplete or outdated: ${message}`);
     });
     contents.listener = {
+      wantsChanges: () => this.listenerCount('change') > 0,
       changed: (change) => this.emit('change', change),
       unreadable: (error, key) => {
         if (!this.emit('unreadable', error, key))
