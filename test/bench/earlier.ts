@@ -9,12 +9,14 @@ import { spread } from './stats.ts';
 
 const dataUrl = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
 
-/** Options of Node with which a process gets the build in `folder` as `zab-ensemble`. */
+/** Options of Node with which a process gets the build in `folder` as `zab-ensemble`, with its recipes. */
 function optionsFor(folder: string): string[] {
   const build = pathToFileURL(join(resolve(folder), 'dist', 'index.js'));
   if (!existsSync(build)) throw new Error(`${folder} has no build of the package: run "npm ci && npm run build" there`);
-  const hook = `export const resolve = (name, context, next) =>
-    name === 'zab-ensemble' ? { url: '${build.href}', format: 'module', shortCircuit: true } : next(name, context);`;
+  const urls = { 'zab-ensemble': build, 'zab-ensemble/recipes': new URL('recipes/index.js', build) };
+  const hook = `const urls = ${JSON.stringify(urls)};
+    export const resolve = (name, context, next) =>
+      Object.hasOwn(urls, name) ? { url: urls[name], format: 'module', shortCircuit: true } : next(name, context);`;
   return ['--import', dataUrl(`import { register } from 'node:module'; register(${JSON.stringify(dataUrl(hook))});`)];
 }
 

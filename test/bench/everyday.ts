@@ -1,0 +1,149 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { freePortRanges } from '../../examples/support/ports.ts';
+import { Child } from '../../examples/support/processes.ts';
+import type { EverydayHandlers, Turn } from './everyday-process.ts';
+import { processorTime } from './processor-time.ts';
+import { RedisServers, redisVersion } from './redis.ts';
+import { hundredths, type Result, type Row, whole } from './report.ts';
+import { spread } from './stats.ts';
+
+type Application = Child<EverydayHandlers>;
+
+interface Side {
+  readonly name: string;
+  readonly applications: readonly Application[];
+  /** Set for Redis. */
+  readonly servers?: RedisServers;
+}
+
+/** One turn of one side. The CPU time, in µs, and the transactions are per operation. */
+interface Sample {
+  readonly rate: number;
+  readonly cpu: number;
+  readonly transactions: number;
+}
+
+/** `target` is the least ratio to Redis. */
+type Kind = Omit<Turn, 'seconds'> & { readonly name: string; readonly target?: number };
+
+const KINDS: readonly Kind[] = [
+  { name: 'get, 32', operation: 'get', inFlight: 32 },
+  { name: 'setData, 32', operation: 'znode', inFlight: 32 },
+  { name: 'set, 32', operation: 'set', inFlight: 32, target: 0.7 },
+  { name: 'set with ttl, 32', operation: 'expiring', inFlight: 32, target: 0.5 },
+  { name: 'update of 1 key, 32', operation: 'hot', inFlight: 32, target: 0.25 },
+  { name: 'update of 100 keys, 32', operation: 'spread', inFlight: 32 },
+  { name: 'job, 16', operation: 'job', inFlight: 16, target: 0.8 },
+  { name: 'set, 1', operation: 'set', inFlight: 1 },
+  { name: 'update of 100 keys, 1', operation: 'spread', inFlight: 1 },
+  { name: 'job, 1', operation: 'job', inFlight: 1 },
+  // Last, because the leader goes on removing their parents.
+  { name: 'lock, 1', operation: 'lock', inFlight: 1 },
+  { name: 'lock, 32', operation: 'lock', inFlight: 32, target: 0.3 },
+];
+
+/** Each side's time for each kind of work, in s. */
+const FULL = { warmUp: 2, turn: 1, turns: 5 };
+const QUICK = { warmUp: 1, turn: 0.5, turns: 2 };
+
+export const everyday: Row = {
+  name: 'everyday',
+  how:
+    'All three instances of a fleet with its defaults and a secret use maps, locks and a queue, with and without `thread`. ' +
+    'Three clients do the same with ioredis and BullMQ, on a Redis primary and two replicas with `appendfsync always` and ' +
+    'without TLS. The number is that of the calls in flight in each process. The sides take turns after a warm-up, and a ' +
+    'ratio compares turns of the same round. CPU time is per operation, summed over the processes of a side.',
+  run: async ({ folder, quick, isAlone }) => {
+    const time = quick ? QUICK : FULL;
+    const version = isAlone ? undefined : redisVersion();
+    const root = await mkdtemp(join(folder, 'zab-everyday-'));
+    const sides: Side[] = [];
+    try {
+      await startFleet(sides, 'fleet', root, false);
+      if (!isAlone) await startFleet(sides, 'with thread', root, true);
+      if (version !== undefined) await startRedis(sides, `Redis ${version}`, root);
+      else if (!isAlone) console.log('  no comparison: redis-server is not installed');
+      const results: Result[] = [];
+      for (const kind of KINDS) {
+        const samples = new Map<Side, Sample[]>(sides.map((side) => [side, []]));
+        for (const side of sides) await measure(side, { ...kind, seconds: time.warmUp });
+        for (let round = 0; round < time.turns; round++)
+          for (const side of round % 2 === 0 ? sides : sides.toReversed())
+            samples.get(side)!.push(await measure(side, { ...kind, seconds: time.turn }));
+        results.push(...resultsOf(kind, samples));
+      }
+      return results;
+    } finally {
+      await Promise.all(sides.flatMap(({ applications }) => applications.map((application) => application.kill())));
+      await Promise.all(sides.map(({ servers }) => servers?.close()));
+      await rm(root, { recursive: true, force: true });
+    }
+  },
+};
+
+const threeApplications = (name: string): Application[] =>
+  [1, 2, 3].map((i) => new Child(`${name} ${i}`, new URL('./everyday-process.ts', import.meta.url)));
+
+async function startFleet(sides: Side[], name: string, root: string, thread: boolean): Promise<void> {
+  const discover = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`);
+  const options = { discover, thread, secret: randomBytes(32).toString('hex') };
+  const applications = threeApplications(name);
+  sides.push({ name, applications });
+  await Promise.all(applications.map((one) => one.call('useFleet', { ...options, dataDir: join(root, one.name) })));
+}
+
+async function startRedis(sides: Side[], name: string, root: string): Promise<void> {
+  const servers = await RedisServers.start(root);
+  const applications = threeApplications(name);
+  sides.push({ name, applications, servers });
+  await Promise.all(applications.map((application) => application.call('useRedis', servers.port)));
+}
+
+const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+
+async function totalsOf({ applications }: Side): Promise<{ jobsDone: number; transactions: number }> {
+  const all = await Promise.all(applications.map((application) => application.call('totals', undefined)));
+  return {
+    jobsDone: sum(all.map(({ jobsDone }) => jobsDone)),
+    transactions: Math.max(...all.map(({ transactions }) => transactions)),
+  };
+}
+
+/** The time of jobs lasts until a worker has handled the last one. */
+async function measure(side: Side, turn: Turn): Promise<Sample> {
+  const pids = [...side.applications, ...(side.servers?.processes ?? [])].map(({ pid }) => pid as number);
+  const used = async (): Promise<number> => sum(await Promise.all(pids.map(processorTime)));
+  const [before, cpu] = [await totalsOf(side), await used()];
+  const begin = performance.now();
+  const count = sum(await Promise.all(side.applications.map((application) => application.call('perform', turn))));
+  while (turn.operation === 'job' && (await totalsOf(side)).jobsDone < before.jobsDone + count) await sleep(20);
+  return {
+    rate: (1000 * count) / (performance.now() - begin),
+    cpu: (1000 * ((await used()) - cpu)) / count,
+    transactions: ((await totalsOf(side)).transactions - before.transactions) / count,
+  };
+}
+
+function resultsOf({ name, target }: Kind, samples: ReadonlyMap<Side, Sample[]>): Result[] {
+  const rates = [...samples].map(([side, turns]): Result => {
+    const of = (field: keyof Sample) => spread(turns.map((turn) => turn[field]));
+    const transactions = side.servers === undefined ? `, ${hundredths(of('transactions').median)} transactions` : '';
+    const note = `CPU ${of('cpu').median.toFixed(1)} µs${transactions}`;
+    return { what: `${name}: ${side.name}`, unit: 'per s', value: of('rate'), show: whole, note };
+  });
+  const [, redis] = [...samples].find(([side]) => side.servers !== undefined) ?? [];
+  if (redis === undefined) return rates;
+  const ratios = [...samples].slice(0, -1).map(
+    ([side, turns], i): Result => ({
+      what: `${name}: ${side.name} / Redis`,
+      unit: 'times',
+      value: spread(turns.map(({ rate }, round) => rate / redis[round].rate)),
+      show: hundredths,
+      target: i === 0 && target !== undefined ? { value: target, better: 'more' } : undefined,
+    }),
+  );
+  return [...rates, ...ratios];
+}
