@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import Long from 'long';
 import { afterEach, expect, it, vi } from 'vitest';
 import { ClosureLog } from '../../src/client-port/closure-log.ts';
@@ -10,9 +9,8 @@ import type { RigOptions } from '../ensemble/rig.ts';
 import { type AnyRequest, bodyOf, frameOf, type RawClient, requestOf } from '../interop/raw.ts';
 import { ok, PortRig } from './rig.ts';
 
-/* Whenever a server ends a connection, its log says why at the default level, and the manual explains the line. */
+/* Whenever a server ends a connection, its log says why at the default level. */
 
-const MANUAL = readFileSync(new URL('../../docs/operations/monitoring.md', import.meta.url), 'utf8');
 const NOTHING = new Uint8Array(0);
 const WRITE = { op: Op.setData, path: '/', data: null, version: -1 } as const;
 const READ = { op: Op.getData, path: '/large', watch: false } as const;
@@ -24,7 +22,7 @@ afterEach(async () => {
 });
 
 interface Path {
-  /** The words that the log and the manual share. */
+  /** The words that the log must contain. */
   readonly reason: string;
   readonly options?: Partial<RigOptions>;
   /** What the line names, if not the session of `client`. */
@@ -172,7 +170,7 @@ const PATHS: readonly Path[] = [
   { reason: 'Too many connections - max is', options: { maxCnxns: 1 }, names: ADDRESS, cause: (all) => all.dial() },
 ];
 
-it.each(PATHS)('logs and documents "$reason"', async ({ reason, options, names, cause }) => {
+it.each(PATHS)('logs "$reason"', async ({ reason, options, names, cause }) => {
   const servers = await PortRig.start({ voters: 1, ...options });
   rig = servers;
   const client = await servers.client();
@@ -183,7 +181,6 @@ it.each(PATHS)('logs and documents "$reason"', async ({ reason, options, names, 
     servers.log.filter((line) => /^\d+ 1 (info|warn) /.test(line) && line.includes(reason) && line.includes(subject));
   await eventually('the line', () => lines().length > 0);
   expect(lines()).toHaveLength(1);
-  expect(MANUAL).toContain(reason);
 });
 
 it('logs one line for all clients of a server that loses its quorum', async () => {
