@@ -1,11 +1,11 @@
+import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { posix, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { brotliCompress } from 'node:zlib';
 import { type BuildOptions, type BuildResult, build, type Plugin } from 'esbuild';
 import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
-import { writeApiReference } from './test/package/build/api-reference.ts';
 import { compacted } from './test/package/build/compacted.ts';
 import { licenceNotices } from './test/package/build/notices.ts';
 
@@ -44,9 +44,6 @@ const external = (filter: RegExp, path: string): Plugin => ({
   name: path,
   setup: ({ onResolve }) => onResolve({ filter }, () => ({ path, external: true })),
 });
-
-/** It stays a CommonJS file, so that node-forge is read only when a PKCS12 store is. */
-const forgeLoader = external(/\/load-forge\.cjs$/, './load-forge.cjs');
 
 const packageFiles = external(/\/package-files\.ts$/, './package-files.cjs');
 
@@ -103,23 +100,10 @@ async function buildPage(): Promise<void> {
   embed('page', Object.fromEntries(names.map((name) => [name, readFileSync(`dist/page/${name}`, 'utf8')])));
 }
 
-async function buildForge(): Promise<void> {
-  await bundle({
-    entryPoints: ['src/tls/node-forge.cjs'],
-    outfile: 'dist/node-forge.cjs',
-    target: TARGET,
-    // Leaves out its `require('crypto')`, which fails in an application that is bundled as an ES module.
-    platform: 'browser',
-    format: 'cjs',
-    minify: true,
-  });
-}
-
-/** Gives the worker script the built node-forge and page, but no copy of itself. */
+/** Gives the worker script the built page, but no copy of itself. */
 const builtFiles: Plugin = {
   name: 'built files',
   setup({ onResolve }) {
-    onResolve({ filter: /\/node-forge\.cjs$/ }, () => ({ path: resolve('dist/node-forge.cjs') }));
     onResolve({ filter: /\/package-files\.ts$/ }, () => ({ path: resolve('dist/package-files.cjs') }));
     onResolve({ filter: /\/embedded\/worker\.cjs$/ }, () => ({ external: true }));
   },
@@ -162,13 +146,9 @@ async function buildDeclarations(silent: boolean | undefined): Promise<void> {
   }
 }
 
-function buildApiReference(): void {
-  const specifierOf = (entry: string): string => posix.join('zab-ensemble', posix.dirname(entry));
-  writeApiReference(
-    'docs/api',
-    new Map(Object.keys(PUBLISHED).map((entry) => [specifierOf(entry), `dist/${entry}.d.ts`])),
-  );
-}
+/** TypeDoc has its options in tsconfig.json. */
+const buildApiReference = (): Promise<unknown> =>
+  promisify(execFile)(process.execPath, ['node_modules/typedoc/bin/typedoc']);
 
 /** Source maps would be larger than the rest of the package. Instead, the code keeps its names and line breaks. */
 const library: Options = {
@@ -177,30 +157,28 @@ const library: Options = {
   platform: 'node',
   removeNodeProtocol: false,
   banner: { js: DISPOSE_SYMBOLS },
-  esbuildPlugins: [notices, forgeLoader, packageFiles, playerScript, runtimeImports],
+  esbuildPlugins: [notices, packageFiles, playerScript, runtimeImports],
   // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,
   // One copy of each class for all entry points, so that `instanceof` works, also in CJS.
   splitting: true,
-  // p-queue is published as ESM only: a CJS build that required it would fail. The runtime dependencies stay outside.
-  noExternal: ['croner', 'p-queue', 'p-timeout', 'snappyjs'],
 };
 
 const BUILDS: Options[] = [
   // The replica thread's entry point sits next to the library that starts it, also from CJS.
   { ...library, entry: { ...PUBLISHED, worker: 'src/worker.ts', cli: 'src/cli.ts' }, format: ['esm'] },
   // `treeshake` lets Rollup write the CommonJS modules. tsup's own way replaces private fields and `??` by slower code.
-  { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true },
+  // p-queue is published only as an ES module, which Node.js 20 cannot require.
+  { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true, noExternal: ['p-queue', 'p-timeout'] },
 ];
 
 export default defineConfig(async ({ dts, silent }) => {
   // The builds write there concurrently, so none of them may clean it.
   rmSync('dist', { recursive: true, force: true });
-  cpSync('src/tls/load-forge.cjs', 'dist/load-forge.cjs');
   cpSync('src/nodejs/package-files.cjs', 'dist/package-files.cjs');
   await Promise.all([
-    Promise.all([buildPage(), buildForge()]).then(buildWorkerScript),
-    dts === false ? undefined : buildDeclarations(silent).then(buildApiReference),
+    buildPage().then(buildWorkerScript),
+    ...(dts === false ? [] : [buildDeclarations(silent), buildApiReference()]),
   ]);
   return BUILDS;
 });

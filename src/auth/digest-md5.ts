@@ -1,5 +1,4 @@
 import type { Random } from '../seams/random.ts';
-import { base64 } from '../tree/sha1.ts';
 import { type Octets, octetsFromText } from '../util/bytes.ts';
 import { md5, md5Hex } from './md5.ts';
 
@@ -54,5 +53,5 @@ const hashed = (text: string): Octets => (/^[\0-\xff]*$/.test(text) ? (text as O
 
 /** A nonce: 30 random bytes in base64. */
 export function newNonce(random: Random): Octets {
-  return octetsFromText(base64(Uint8Array.from({ length: 30 }, () => random.below(256))));
+  return octetsFromText(btoa(String.fromCharCode(...Array.from({ length: 30 }, () => random.below(256)))));
 }

@@ -1,5 +1,5 @@
-import { octetsFromText, octetsToBytes } from '../util/bytes.ts';
-import { base64, sha1 } from './sha1.ts';
+import { sha1 } from '@noble/hashes/legacy';
+import { octetsFromBytes, octetsFromText, octetsToBytes } from '../util/bytes.ts';
 
 /* Ids of the scheme `digest` (docs/internals/protocol/access.md). */
 
@@ -40,7 +40,7 @@ export function algorithmOf(javaName: string): { readonly name: string; readonly
  */
 export function digestIdBy(hash: Hash | undefined, userPassword: string): string {
   const [user] = userPassword.split(':', 1);
-  return `${user}:${base64(hash === undefined ? sha1(userPassword) : hash(octetsToBytes(octetsFromText(userPassword))))}`;
+  return `${user}:${btoa(octetsFromBytes((hash ?? sha1)(octetsToBytes(octetsFromText(userPassword)))))}`;
 }
 
 /** The length in bytes of the hash in a digest id; undefined if the text is not a valid digest id. */

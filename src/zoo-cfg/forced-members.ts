@@ -1,9 +1,9 @@
+import { sha1 } from '@noble/hashes/legacy';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { formatZxid, longOf, maxZxid, nextZxid } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Recovered, RecoverySink, Storage } from '../seams/storage.ts';
-import { sha1 } from '../tree/sha1.ts';
 import { toHex } from '../util/bytes.ts';
 import { type ConfigServer, configText, EnsembleConfig } from '../zab/ensemble-config.ts';
 import { FORCED_EPOCHS, formatIdentity, type IdentityRecord, parseIdentity } from '../zab/identity.ts';

@@ -5,7 +5,7 @@ import { type BuildOptions, build } from 'esbuild';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import webpack, { type Configuration, type Stats } from 'webpack';
 import { freePorts } from '../../examples/support/ports.ts';
-import { NODE, root, run, temporaryFolder } from './project.ts';
+import { NODE, root, run, runtimePackages, temporaryFolder } from './project.ts';
 
 /* The built package inside an application's single-file bundle. Needs `npm run build` first. */
 
@@ -55,7 +55,7 @@ beforeAll(async () => {
     cpSync(join(root, name), join(modules, 'zab-ensemble', name), { recursive: true });
   // The package has only the embedded page.
   rmSync(join(modules, 'zab-ensemble/dist/page'), { recursive: true });
-  for (const name of ['eventemitter3', 'long'])
+  for (const name of runtimePackages())
     cpSync(join(root, 'node_modules', name), join(modules, name), { recursive: true });
   cpSync(join(root, 'test/package/bundled-app.mjs'), APP);
   unbundled = await runApp(APP);

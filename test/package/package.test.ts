@@ -31,6 +31,9 @@ beforeAll(() => {
 
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
+const packageOf = (specifier: string): string => specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
+const PORTABLE = ['@noble/hashes', 'croner', 'eventemitter3', 'long', 'p-queue', 'snappyjs'];
+
 const files = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' });
 
 test('the tarball holds the build, its types and the documentation, and nothing else', () => {
@@ -75,7 +78,8 @@ test.each([
   expect(readFileSync(join(root, source), 'utf8')).toContain('function createEnsembleNode');
 });
 
-test('no script runs when it is installed', () => {
+test('no script runs when it is installed, and npm warns of nothing', () => {
+  expect(printed).not.toMatch(/warn/i);
   // npm names each script before it runs it.
   expect(printed).not.toMatch(/^> /m);
 });
@@ -114,7 +118,7 @@ test('the links of its pages lead to files that are in it', () => {
   expect(dead).toEqual([]);
 });
 
-test('p-queue is inside the build, the dependencies are not', () => {
+test('the build imports exactly the declared dependencies', () => {
   // The ES modules have their imports in double quotes; single quotes are in comments of what they hold.
   const imports = files(join(installed, 'dist'))
     .filter((name) => /\.c?js$/.test(name))
@@ -125,34 +129,28 @@ test('p-queue is inside the build, the dependencies are not', () => {
     ])
     .map((match) => match[1]);
   const outside = imports.filter((name) => !name.startsWith('node:'));
-  expect([...new Set(outside)].sort()).toEqual(['eventemitter3', 'long']);
+  const { dependencies } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
+  expect([...new Set(outside.map(packageOf))].sort()).toEqual(Object.keys(dependencies));
 });
 
 const READ_STORES = `
-const FORGE = /node-forge\\.cjs$/;
-const isLoaded = () => Object.keys(cache).some((file) => FORGE.test(file));
-const before = isLoaded();
 nodeSockets({ connectTls: { pfx: readFileSync(process.argv[2]), passphrase: 'secret' } });
-console.log(before, isLoaded());
+console.log('read');
 `;
 
 test.each([
-  [
-    'stores.mjs',
-    'esm',
-    `import { readFileSync } from 'node:fs'; import Module from 'node:module'; import { nodeSockets } from 'zab-ensemble'; const cache = Module._cache;`,
-  ],
+  ['stores.mjs', 'esm', `import { readFileSync } from 'node:fs'; import { nodeSockets } from 'zab-ensemble'; `],
   [
     'stores.cjs',
     'cjs',
-    `const { readFileSync } = require('node:fs'); const { nodeSockets } = require('zab-ensemble'); const cache = require('node:module')._cache;`,
+    `const { readFileSync } = require('node:fs'); const { nodeSockets } = require('zab-ensemble'); `,
   ],
-])('%s loads the PKCS12 reader on demand, and finds it in a bundle', (file, format, load) => {
-  const store = join(root, 'test/vectors/stores/server.p12');
+])('%s reads a PKCS12 store, also in a bundle', (file, format, load) => {
+  const store = join(root, 'test/vectors/stores/server-legacy.p12');
   writeFileSync(join(project, file), load + READ_STORES);
-  expect(node(file, store)).toBe('false true\n');
+  expect(node(file, store)).toBe('read\n');
   tool('esbuild', file, '--bundle', '--platform=node', `--format=${format}`, `--outfile=bundle/${file}`);
-  expect(node(`bundle/${file}`, store)).toBe('false false\n');
+  expect(node(`bundle/${file}`, store)).toBe('read\n');
 });
 
 test('the command runs, from where npm puts it', () => {
@@ -267,7 +265,7 @@ test('the testing entry point imports no Node built-in, directly or transitively
       for (const [, es, cjs] of text.matchAll(/^(?:\} from |import [^"\n]*)"([^"\n]+)"|\brequire\('([^'\n]+)'\)/gm)) {
         const name = es ?? cjs;
         if (name.startsWith('.')) visit(join(path, '..', name));
-        else expect(['eventemitter3', 'long'], `${path} imports ${name}`).toContain(name);
+        else expect(PORTABLE, `${path} imports ${name}`).toContain(packageOf(name));
       }
     };
     visit(join(dist, entry));

@@ -49,3 +49,11 @@ export async function runFirstExample(folder: string, installed: string): Promis
   writeFileSync(join(folder, 'example.js'), example);
   return run(folder, NODE, 'example.js');
 }
+
+/** The packages that npm installs with this one. */
+export function runtimePackages(): string[] {
+  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
+  return Object.entries<{ dev?: boolean; devOptional?: boolean }>(packages).flatMap(([path, { dev, devOptional }]) =>
+    path === '' || dev || devOptional ? [] : path.replace('node_modules/', ''),
+  );
+}

@@ -207,11 +207,14 @@ export const noDeadFiles: Rule = (files) => {
 
 export const declaredPackages: Rule = (files) => {
   const manifest = JSON.parse(files.get('package.json') ?? '{}') as { dependencies?: object; devDependencies?: object };
-  // These are bundled into the build, so they are development dependencies on purpose.
-  const bundled = ['croner', 'node-forge', 'p-queue', 'snappyjs', 'uplot'];
+  // It runs only in the browser, as part of the admin page.
+  const bundled = ['uplot'];
   const shipped = new Set([...Object.keys(manifest.dependencies ?? {}), ...bundled]);
   return sourceImports(files)
-    .filter(({ target, specifier }) => target === undefined && !isBuiltin(specifier) && !shipped.has(specifier))
+    .filter(
+      ({ target, specifier }) =>
+        target === undefined && !isBuiltin(specifier) && !shipped.has(/^(?:@[^/]+\/)?[^/]*/.exec(specifier)![0]),
+    )
     .map(({ from, specifier }) => `${from}: imports ${specifier}, which is no dependency`);
 };
 
@@ -254,10 +257,9 @@ export const noSkippedTests: Rule = (files) =>
   findLines(files, (path) => /^(?:test|examples)\/.*\.ts$/.test(path), SKIPPED_TESTS);
 
 const READERS_OF_MESSAGES = new Set([
-  // Errors of V8, Node.js, OpenSSL and node-forge that have no field for it.
+  // Errors of V8, Node.js and OpenSSL that have no field for it.
   'src/cli/subtree/file-format.ts',
   'src/tls/key-store.ts',
-  'src/tls/pkcs12.ts',
   'src/worker.ts',
   // The simulator groups an application's errors, and watches a server's log.
   'src/testing/explore/explore.ts',

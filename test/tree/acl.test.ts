@@ -4,7 +4,6 @@ import type { Acl, Id } from '../../src/model/records.ts';
 import { digestId } from '../../src/nodejs/digest.ts';
 import { checkAcl, fixAcl, hideDigests, ipMatches, OPEN_ACL, parseAddress } from '../../src/tree/acl.ts';
 import { AclTable, OPEN_KEY } from '../../src/tree/acl-table.ts';
-import { base64, sha1 } from '../../src/tree/sha1.ts';
 
 const acl = (scheme: string, id: string, perms = 31): Acl => ({ perms, scheme, id });
 
@@ -13,15 +12,6 @@ describe('digest ids', () => {
     expect(digestId('alice:secret')).toBe('alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=');
     expect(digestId('nocolon')).toBe(`nocolon:${createHash('sha1').update('nocolon').digest('base64')}`);
     expect(digestId('a:b:c').startsWith('a:')).toBe(true);
-  });
-
-  it('use a correct SHA-1, at every length around a block boundary', () => {
-    for (let n = 0; n <= 200; n++) {
-      const text = 'é'.repeat(n % 7) + 'x'.repeat(n);
-      expect(Buffer.from(sha1(text)).toString('hex'), `${n}`).toBe(createHash('sha1').update(text).digest('hex'));
-    }
-    for (let n = 0; n < 6; n++)
-      expect(base64(new Uint8Array(n).fill(0xfe))).toBe(Buffer.alloc(n, 0xfe).toString('base64'));
   });
 });
 

@@ -1,3 +1,4 @@
+import { sha1 } from '@noble/hashes/legacy';
 import type { TlsFault } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import {
@@ -9,7 +10,6 @@ import {
   WITH_SECRETS,
 } from '../../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
-import { sha1 } from '../../tree/sha1.ts';
 import { type Octets, octetsFromBytes, octetsToBytes, toHex } from '../../util/bytes.ts';
 
 /*

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { build } from 'tsup';
+import { runtimePackages } from '../../package/project.ts';
 import { checkFleet } from './fleet.ts';
 import { provideRuntime } from './runtimes.ts';
 
@@ -21,8 +22,7 @@ function installPackage(): void {
   const modules = join(project, 'node_modules');
   const copy = (from: string, to: string): void => cpSync(from, to, { recursive: true, dereference: true });
   for (const name of ['package.json', 'dist']) copy(name, join(modules, 'zab-ensemble', name));
-  for (const name of Object.keys(JSON.parse(readFileSync('package.json', 'utf8')).dependencies))
-    copy(join('node_modules', name), join(modules, name));
+  for (const name of runtimePackages()) copy(join('node_modules', name), join(modules, name));
   // Without it, Deno ignores the directory.
   writeFileSync(join(project, 'package.json'), '{}');
 }
