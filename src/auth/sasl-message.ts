@@ -14,7 +14,7 @@ const DIRECTIVE = /[\s,]*([^\s=,"]+)\s*=\s*(?:"((?:[^"\\]|\\[\0-\xff])*)"|([^\s,
 /** Parses `name="value",name=value`. If a directive is repeated, the first one wins. */
 export function readDirectives(message: Uint8Array): Directives {
   if (message.length > MAX_BYTES)
-    throw new SaslError(`a message of ${message.length} bytes is too long to parse its directives`);
+    throw new SaslError(`a message of ${message.length} bytes exceeds the limit of ${MAX_BYTES} for its directives`);
   const text = octetsFromBytes(message);
   const found = new Map<string, Octets>();
   DIRECTIVE.lastIndex = 0;

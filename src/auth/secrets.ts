@@ -47,6 +47,7 @@ export function warnIfWeak(
 
 function weaknessOf(secret: string, names: readonly string[]): string | undefined {
   if (secret === '') return 'is blank';
+  if (/^#\s/.test(secret) && !secret.includes('\n')) return 'looks like a comment';
   if (names.includes(secret)) return 'is the name of the fleet';
   if (secret.length < MIN_LENGTH) return `has fewer than ${MIN_LENGTH} characters`;
   // A random secret can have a descriptive prefix.

@@ -6,7 +6,7 @@ export type Logger = (level: LogLevel, message: string, fields?: Readonly<Record
 
 /**
  * A logger with a method for each level, such as pino's or Fastify's. It is called as `info(fields, message)`, with an
- * error in the field `err`. One that has a method `log` and is not pino, such as `console` or winston, is called as
- * `info(message, fields)`.
+ * error in the field `err`. One whose methods have a single parameter, or that has a method `log` and is not pino,
+ * such as `console` or winston, is called as `info(message, fields)`.
  */
 export type ObjectLogger = Readonly<Record<LogLevel, (fields: object, message: string) => void>>;

@@ -1,4 +1,4 @@
-import type { Logger, ObjectLogger } from '../seams/logger.ts';
+import type { Logger, LogLevel, ObjectLogger } from '../seams/logger.ts';
 import { detached } from '../util/detached.ts';
 
 type Fields = NonNullable<Parameters<Logger>[2]>;
@@ -24,10 +24,17 @@ export function loggerOf(option: Logger | ObjectLogger | undefined): Logger | un
 /** Looks up the method for each line, because pino replaces its methods when its level changes. */
 function writerTo(target: ObjectLogger): Logger {
   // winston would drop a message that comes second. It and `console` have `log`; pino only as a custom level.
-  if ('log' in target && !('bindings' in target))
-    return (level, message, fields) =>
-      Reflect.apply(target[level], target, fields === undefined ? [message] : [message, withStacks(fields)]);
-  return (level, message, fields = {}) => target[level](withErr(fields), message);
+  const isPinoLike = 'bindings' in target || ('child' in target && !('log' in target));
+  const wantsMessage = (level: LogLevel): boolean => !isPinoLike && ('log' in target || target[level].length === 1);
+  return (level, message, fields) => {
+    if (wantsMessage(level))
+      return Reflect.apply(target[level], target, fields === undefined ? [message] : [message, withStacks(fields)]);
+    const first = withErr(fields ?? {});
+    // Its parameters might as well be a message and further values.
+    if (!isPinoLike)
+      Object.defineProperty(first, 'toString', { value: () => message, configurable: true, writable: true });
+    target[level](first, message);
+  };
 }
 
 /** pino serialises an error only under the name `err`. */

@@ -95,3 +95,13 @@ test('pino keeps its order with a custom level log, and can change its level', (
   logger?.('debug', 'hidden');
   expect(target.calls).toEqual([['debug', { error: 'text' }, 'shown']]);
 });
+
+test('a plain object gets the message first, or something that reads as the message', () => {
+  const lines: unknown[] = [];
+  const loggerWith = (write: (...line: never[]) => unknown) =>
+    loggerOf({ debug: write, info: write, warn: write, error: write } as ObjectLogger)!;
+  loggerWith((message) => lines.push(message))('info', 'one', { server: 1 });
+  loggerWith((message, _more) => lines.push(`${message}`))('info', 'two', { server: 1 });
+  loggerWith((fields, message) => lines.push([fields, message]))('info', 'three', { server: 1 });
+  expect(lines).toEqual(['one', 'two', [{ server: 1 }, 'three']]);
+});

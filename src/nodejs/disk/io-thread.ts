@@ -77,7 +77,8 @@ class IoThread {
   #failure: Error | null = null;
 
   constructor(name: string) {
-    this.#worker = new Worker(PROGRAM, { eval: true, name });
+    // Preloaded modules, and the variable of `node --watch`, would make the thread post messages that are no replies.
+    this.#worker = new Worker(PROGRAM, { eval: true, name, execArgv: [], env: {} });
     // Node.js delivers messages for as long as new ones arrive, so a chain of calls would starve timers and sockets.
     this.#worker.on('message', (reply: Reply) => setImmediate(() => this.#replied(reply)));
     this.#worker.on('error', (error) => this.#ended(error.message));

@@ -102,6 +102,8 @@ class WorkerLink implements ReplicaLink {
   listen(received: (message: ToApplication) => void, died: (error: Error) => void): void {
     const worker = this.#worker;
     worker.on('message', (message: ToApplication | OptionWarning) => {
+      // The runtime and preloaded modules post messages too, as under `node --watch`.
+      if (typeof message?.kind !== 'string') return;
       if (message.kind === 'optionWarning') this.#warn(message.text);
       else received(message);
     });

@@ -1,11 +1,19 @@
 import { readFileSync } from 'node:fs';
 import { readTextFile } from '../../util/text-file.ts';
 
+/** Other styles of comments need a space, which a generated secret does not have. */
+const COMMENT = /^(?:#|(?:;+|\/\/+|--+|!)(?:\s|$))/;
+
 /**
- * The secrets in a file, one per line. An error does not name the path, because that might be the secret
+ * The secrets in a file, one per line. A line that starts with `#` is a comment, unless it is a single word and the
+ * only line. An error does not name the path, because that might be the secret
  * itself, given by mistake.
  */
-export function secretsInFile(path: string, errorOf: (problem: string) => Error): string[] {
+export function secretsInFile(
+  path: string,
+  errorOf: (problem: string) => Error,
+  warn?: (problem: string) => void,
+): string[] {
   let bytes: Uint8Array;
   try {
     bytes = readFileSync(path);
@@ -13,7 +21,11 @@ export function secretsInFile(path: string, errorOf: (problem: string) => Error)
     throw errorOf(`cannot read the file (${(error as NodeJS.ErrnoException).code})`);
   }
   const { text } = readTextFile(bytes);
-  const secrets = text.split(/[\r\n]/).flatMap((line) => line.trim() || []);
+  const lines = text.split(/[\r\n]/).flatMap((line) => line.trim() || []);
+  const isWord = (line: string): boolean => /^#\S*\w\S*$/.test(line);
+  if (lines.length === 1 && isWord(lines[0])) return lines;
+  if (lines.some(isWord)) warn?.('a word that starts with # is skipped as a comment, so it is no secret');
+  const secrets = lines.filter((line) => !COMMENT.test(line));
   if (secrets.length === 0) throw errorOf('the file contains no secret');
   return secrets;
 }

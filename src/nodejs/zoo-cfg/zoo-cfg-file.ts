@@ -111,6 +111,7 @@ function clientSecretFrom({ secretFile }: ClientAuthSettings, warnings: string[]
   const clientSecret = secretsInFile(
     secretFile,
     (problem) => new ZabError('BAD_OPTIONS', `clientSecretFile: ${problem}`),
+    (problem) => warnings.push(`clientSecretFile: ${problem}`),
   );
   warnIfWeak('clientSecretFile', clientSecret, (text) => warnings.push(text));
   return { clientSecret };
