@@ -18,6 +18,7 @@ import type { SavedState } from '../replica/restore.ts';
 import type { Surveyed } from '../replica/survey.ts';
 import type { MemoryMeter } from '../seams/memory-meter.ts';
 import { Access } from '../session/access.ts';
+import { warnOfOthers } from '../session/arguments.ts';
 import { Authentication } from '../session/authentication.ts';
 import { CallSettler } from '../session/call-settler.ts';
 import { abortError, Call, CallKind, lostError, nextCxid, notServing, stoppedError } from '../session/calls.ts';
@@ -213,6 +214,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       fleet: () => this.#engine.surveyed,
       isCutOff: () => this.#engine.contact?.isCutOff === true,
       isStopping: () => this.isStopping,
+      eachChild: (path) => this.#engine.tree.eachChild(path),
       listening: this.#listening,
       openSession: (ids, call) => this.#openSessionAs(ids, call),
       restore,
@@ -463,6 +465,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   // ---- calls ----
 
   sync(options?: CallOptions): Promise<Long> {
+    warnOfOthers('node.sync', options);
     return inSteps(options, this.#options.clock, undefined, (steps) => this.#sync(steps?.signal));
   }
 
@@ -541,6 +544,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   async leave(options?: CallOptions): Promise<void> {
+    warnOfOthers('node.leave', options);
     const configChanged = (): void => {
       this.#port.isLeaving = !this.#members.servers.some(({ id }) => id === this.id);
     };

@@ -1,5 +1,6 @@
 import type { Logger, LogLevel } from '../seams/logger.ts';
 import { printable } from '../util/printable.ts';
+import { warnOfUnknown } from '../util/unknown-options.ts';
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 const LEVEL_LABELS: Readonly<Record<LogLevel, string>> = {
@@ -24,11 +25,9 @@ export interface LineLoggerOptions {
 }
 
 /** Creates a {@link Logger} that writes lines with time, level, message and fields. Control characters are escaped. */
-export function lineLogger({
-  level: lowest = 'info',
-  format = 'text',
-  write = toConsole,
-}: LineLoggerOptions = {}): Logger {
+export function lineLogger(options: LineLoggerOptions = {}): Logger {
+  const { level: lowest = 'info', format = 'text', write = toConsole } = options;
+  warnOfUnknown('lineLogger', options, ['level', 'format', 'write']);
   const minLevelIndex = LEVELS.indexOf(lowest);
   const lineOf = format === 'json' ? jsonLine : textLine;
   return (level, message, fields = {}) => {

@@ -36,16 +36,17 @@ export async function reconfigureWithRetry(
   change: MembersChange,
   options?: ReconfigureOptions,
 ): Promise<Members> {
+  const call = { signal: options?.signal };
   let unanswered = null as LostRequest | null;
   for (;;) {
     let sentFor: Long | null = null;
     let session: Session | null = null;
     try {
-      await host.ready(options);
-      session = await host.openSuperSession(options);
+      await host.ready(call);
+      session = await host.openSuperSession(call);
       // This also waits for a reconfiguration in progress.
-      await session.sync('/', options);
-      const before = await session.getConfig(options);
+      await session.sync('/', call);
+      const before = await session.getConfig(call);
       if (unanswered !== null && !zxidEquals(before.version, unanswered.version)) {
         if (isApplied(before, change)) return before;
         throw unanswered.error;

@@ -32,6 +32,8 @@ export interface ServiceHost {
   isCutOff(): boolean;
   /** Whether a stop or a shutdown has begun. */
   isStopping(): boolean;
+  /** The children of a znode, newest first, each with its number of children. The tree can change between two steps. */
+  eachChild(path: string): Iterable<readonly [name: string, children: number]>;
   /** Reports the port that the service has opened. */
   listening(name: PortName, port: number): void;
   /** Opens a session of this process whose requests have the rights of `ids`. */

@@ -1,7 +1,7 @@
 import { abortable, until } from '../async/waits.ts';
 import type { ZabError } from '../model/errors.ts';
 import { awaitCleanup } from '../recipes/cleanup.ts';
-import { checkedWait, onState } from '../recipes/waits.ts';
+import { checkedWait, onState, WAIT_OPTIONS } from '../recipes/waits.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { badArgument } from '../session/arguments.ts';
 import { ShutdownError } from '../session/drain.ts';
@@ -51,7 +51,11 @@ export class Shutdown {
 
   /** Rejects only for invalid options. */
   async run(options: { readonly timeout?: number } | undefined): Promise<void> {
-    const { timeout = DEFAULT_TIMEOUT, signal } = checkedWait<{ timeout?: number; signal?: AbortSignal }>(options);
+    const { timeout = DEFAULT_TIMEOUT, signal } = checkedWait<{ timeout?: number; signal?: AbortSignal }>(
+      options,
+      undefined,
+      { call: 'shutdown', takes: WAIT_OPTIONS },
+    );
     if (signal !== undefined) throw badArgument('a shutdown cannot be cancelled: bound it with timeout');
     // An abort listener can call this again before the sequence has returned its promise.
     if (this.#done === null && this.#host.sessions.drain.signal.aborted) await null;

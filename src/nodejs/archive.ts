@@ -16,6 +16,7 @@ import { badArgument } from '../session/arguments.ts';
 import { WAIT_FILE } from '../storage/layout.ts';
 import { isMarker } from '../storage/quarantine.ts';
 import { FILE_MODE_RULE, isFileMode } from '../util/file-mode.ts';
+import { warnOfUnknown } from '../util/unknown-options.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
 import { meteredFileSystem } from './disk/metered-file-system.ts';
@@ -35,6 +36,8 @@ export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> 
   readonly fileMode?: number | undefined;
 }
 
+const OPTIONS: readonly string[] = ['dataLogDir', 'signal', 'onProgress', 'fileMode'];
+
 /**
  * Reads a data directory at a point in time: after the transaction `zxid`, or at `time`, which means before the first
  * transaction with a later timestamp. A moment after the end of the log returns the latest tree. The files are only
@@ -44,6 +47,7 @@ export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> 
  * Rejects with BAD_ARGUMENTS if the moment precedes the oldest files, or if `dataDir` is not a data directory.
  */
 export function openAt(dataDir: string, moment: Moment, options: ArchiveOptions = {}): Promise<PastTree> {
+  warnOfUnknown('openAt', options, OPTIONS);
   return portableOpenAt(dataDir, moment, { ...options, ...hostParts(options) });
 }
 
@@ -63,6 +67,7 @@ export function history(
   path: string,
   options: HistoryOptions = {},
 ): AsyncGenerator<ZnodeChange, void, undefined> {
+  warnOfUnknown('history', options, ['recursive', ...OPTIONS]);
   return portableHistory(dataDir, path, { ...options, ...hostParts(options) });
 }
 
@@ -77,6 +82,7 @@ export interface BackupOptions extends Omit<PortableBackupOptions, HostParts>, A
  * Rejects with BAD_ARGUMENTS if `dataDir` is not a data directory, and with a DataError if data is corrupt or missing.
  */
 export async function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
+  warnOfUnknown('backup', options, ['moment', ...OPTIONS]);
   return portableBackup(dataDir, withSlashes(target), { ...options, ...hostParts(options, [target]) });
 }
 
@@ -90,6 +96,7 @@ export async function backup(dataDir: string, target: string, options: BackupOpt
  * the process, if the directory is in use.
  */
 export async function restore(source: string, dataDir: string, options: ArchiveOptions = {}): Promise<Backup> {
+  warnOfUnknown('restore', options, OPTIONS);
   return portableRestore(withSlashes(source), dataDir, {
     ...options,
     ...hostParts(options, [dataDir, options.dataLogDir]),

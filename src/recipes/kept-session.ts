@@ -12,6 +12,7 @@ import { Drain, ShutdownError } from '../session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, type ListenerErrors, silent } from '../session/listeners.ts';
 import { detached } from '../util/detached.ts';
+import { warnOfUnknown } from '../util/unknown-options.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { checkedOptions } from './options.ts';
 import { SessionClock } from './session-clock.ts';
@@ -49,6 +50,8 @@ export function keepSession<Procedures = any>(
 ): KeptSession<Procedures> {
   if (typeof open !== 'function')
     throw badArgument(`keepSession takes a function that opens a session, not ${show(open)}`);
+  warnOfUnknown('keepSession', options, ['backoff', 'clock']);
+  warnOfUnknown('The backoff of keepSession', options?.backoff, ['min', 'max']);
   return new SessionLoop(open, checkedOptions(options));
 }
 

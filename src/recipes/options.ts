@@ -1,5 +1,4 @@
-import { badArgument, isSignal, show } from '../session/arguments.ts';
-import { emitHostWarning } from '../util/host-warning.ts';
+import { badArgument, checkedPath, isSignal, show } from '../session/arguments.ts';
 
 /**
  * Throws BAD_ARGUMENTS if `options` is a value that would be silently ignored, such as a number or a signal. Missing
@@ -19,25 +18,17 @@ export function refuseLookalikes(options: object, names: Readonly<Record<string,
   }
 }
 
-const warned = new Set<string>();
+/** The longest path of a recipe, and the longest id or name that becomes part of a path, in UTF-16 code units. */
+export const MAX_NAME_LENGTH = 65_536;
 
-/**
- * Warns once about each of these options that is set. Programs of earlier releases can pass them, so they are no error.
- * `advice` says what to do instead.
- */
-export function warnOfIgnored(
-  call: string,
-  options: object | undefined,
-  names: readonly string[],
-  advice: string,
-): void {
-  for (const name of names) {
-    if ((options as Readonly<Record<string, unknown>> | undefined)?.[name] === undefined) continue;
-    const message = `${call} ignores the option ${name}: ${advice}`;
-    if (!warned.has(message)) emitHostWarning(message);
-    warned.add(message);
-  }
+/** Throws BAD_ARGUMENTS for a string that is too long to be part of a path. Other values are left to the caller. */
+export function checkedLength<T>(what: string, text: T): T {
+  if (typeof text !== 'string' || text.length <= MAX_NAME_LENGTH) return text;
+  throw badArgument(`${what} of ${text.length} characters exceeds the limit of ${MAX_NAME_LENGTH}`);
 }
+
+/** Validates the path of a recipe, and returns a copy that is safe to retain. */
+export const recipePath = (path: string): string => checkedPath(checkedLength('a path', path));
 
 /** Throws BAD_ARGUMENTS unless a recipe's first argument is a session or a kept session. */
 export function checkSession(source: { readonly on: unknown }): void {

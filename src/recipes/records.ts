@@ -13,3 +13,12 @@ export const recordCodec = <T>(): Codec<T> => ({
   encode: json<T>().encode,
   decode: (data) => parseRecord(text.decode(data)) as T,
 });
+
+/** Empty for a record that is missing or corrupt. */
+export function fieldsIn(data: string | undefined): Readonly<Record<string, unknown>> {
+  try {
+    return Object(data && parseRecord(data));
+  } catch {
+    return {};
+  }
+}

@@ -8,6 +8,7 @@ import type { Random } from '../seams/random.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
+import { warnOfUnknown } from '../util/unknown-options.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';
 import { acceptWrite } from './shutdown.ts';
 
@@ -23,13 +24,28 @@ export interface WaitSubject {
   readonly interrupt?: AbortSignal;
   /** Whether the shutdown of `source` finishes the call instead of ending it. */
   readonly isWrite?: boolean;
+  /** The call and its options, for the warning about others. @default a call that takes only those of a wait */
+  readonly usage?: Usage;
 }
+
+export interface Usage {
+  readonly call: string;
+  readonly takes: readonly string[];
+  readonly advice?: Readonly<Record<string, string>>;
+}
+
+export const WAIT_OPTIONS: readonly string[] = Object.freeze(['signal', 'timeout']);
+export const WRITE_OPTIONS: readonly string[] = Object.freeze([...WAIT_OPTIONS, 'fence']);
+const PLAIN_WAIT: Usage = { call: 'A call of a recipe', takes: WAIT_OPTIONS };
 
 /** Other libraries' names for the options of a wait. */
 const LOOKALIKES = Object.freeze({ timeoutMs: 'timeout', timeoutMillis: 'timeout', abortSignal: 'signal' } as const);
 
-/** Throws BAD_ARGUMENTS for options that would be ignored, so that the call would wait forever. */
-export function checkedWait<O extends WaitOptions>(options: O | undefined, path?: string): Partial<O> {
+/**
+ * Throws BAD_ARGUMENTS for options that would be ignored, so that the call would wait forever. With `usage`, warns of
+ * any other that is unknown.
+ */
+export function checkedWait<O extends WaitOptions>(options: O | undefined, path?: string, usage?: Usage): Partial<O> {
   const checked = checkedOptions(options, path);
   const { signal, timeout } = checked;
   if (signal && !isSignal(signal)) throw badArgument(`the signal must be an AbortSignal, not ${show(signal)}`, path);
@@ -37,6 +53,7 @@ export function checkedWait<O extends WaitOptions>(options: O | undefined, path?
     throw badArgument(`the timeout must be a non-negative number of ms, not ${show(timeout)}`, path);
   }
   refuseLookalikes(checked, LOOKALIKES, path);
+  if (usage !== undefined) warnOfUnknown(usage.call, checked, usage.takes, usage.advice);
   return checked;
 }
 
@@ -68,7 +85,7 @@ export class Wait implements Abortable {
   #hasTimedOut = false;
 
   constructor(subject: WaitSubject, options?: WaitOptions) {
-    const { signal, timeout } = checkedWait(options, subject.path);
+    const { signal, timeout } = checkedWait(options, subject.path, subject.usage ?? PLAIN_WAIT);
     this.#clock = subject.clock;
     this.#caller = signal;
     this.#interrupt = subject.interrupt;

@@ -6,6 +6,7 @@ import { ZabError } from '../model/errors.ts';
 import { type LongInput, longOf } from '../model/zxid.ts';
 import { pathProblem } from '../tree/paths.ts';
 import { detached } from '../util/bytes.ts';
+import { warnOfUnknown } from '../util/unknown-options.ts';
 
 /*
  * Argument validation for the public calls. It throws BAD_ARGUMENTS, before anything is sent, for values that cannot be
@@ -44,6 +45,33 @@ const USAGES = {
 } as const;
 
 export type CallName = keyof typeof USAGES;
+
+const OF_ANY_CALL = ['signal', 'timeout'] as const;
+const OF_READS = ['watch', ...OF_ANY_CALL] as const;
+const OF_CHANGES = ['version', ...OF_ANY_CALL] as const;
+
+/** The options of the calls that do not take just those of any call. Null if they are checked elsewhere. */
+const TAKES: Readonly<Partial<Record<CallName, readonly string[] | null>>> = {
+  create: ['mode', 'acl', 'ttl', ...OF_ANY_CALL],
+  set: null,
+  delete: OF_CHANGES,
+  setData: OF_CHANGES,
+  setAcl: OF_CHANGES,
+  reconfigure: OF_CHANGES,
+  exists: OF_READS,
+  getData: OF_READS,
+  getChildren: OF_READS,
+  watch: ['recursive', 'capacity', 'signal'],
+  changes: ['since', 'copyIfLost', 'signal'],
+  openSession: null,
+  connect: null,
+};
+
+const ADVICE = Object.freeze({ fence: 'only the writes of recipes take it' });
+
+/** Warns of unknown options, for a call that takes only `signal` and `timeout`. */
+export const warnOfOthers = (call: string, options: object | undefined): void =>
+  warnOfUnknown(call, options, OF_ANY_CALL);
 
 export function badArgument(what: string, path?: string): ZabError {
   const about = path === undefined ? '' : ` ${path}`;
@@ -128,6 +156,10 @@ export function checkOptions(call: CallName, options: object | undefined, path?:
   const { signal } = options as CallOptions;
   if (signal && !isSignal(signal)) throw badArgument(`the signal must be an AbortSignal, not ${show(signal)}`, path);
   if (call === 'getData' || call === 'exists' || call === 'getChildren') checkWatch(call, options, path);
+  const takes = TAKES[call];
+  // An operation of a multi serves as its own options, and so does a Stat for its version.
+  const isData = (options as { type?: unknown }).type === call || 'mzxid' in options;
+  if (takes !== null && !isData) warnOfUnknown(call, options, takes ?? OF_ANY_CALL, ADVICE);
 }
 
 function checkWatch(call: CallName, options: ReadOptions, path: string | undefined): void {

@@ -22,7 +22,9 @@ import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import { CONFIG_PATH, parentsOf } from '../tree/paths.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
-import { type CallName, checkedKind, checkedPath, checkOptions } from './arguments.ts';
+import { hostProcess } from '../util/host-process.ts';
+import { monotonicNow } from '../util/host-timers.ts';
+import { type CallName, checkedKind, checkedPath, checkOptions, warnOfOthers } from './arguments.ts';
 import { CallSettler } from './call-settler.ts';
 import { abortError, type Call, CallKind, type CallKindCode, untilAborted } from './calls.ts';
 import type { Contact } from './contact.ts';
@@ -125,6 +127,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       lease: this.lease,
       contact: options.contact,
       hasZnode: options.hasZnode,
+      processName: options.clock.now === monotonicNow ? hostProcess() : undefined,
       staleness: () => this.staleness(),
       isEmbargoed: () => this.isEmbargoed(),
       withReserve: (call) => this.#withReserve(call),
@@ -355,6 +358,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   // ---- closing ----
 
   close(options?: CallOptions): Promise<void> {
+    warnOfOthers('close', options);
     return this.#inSteps(options, (steps) => {
       const isFirst = this.#queuedEnds === 0;
       const closing = this.#end(() => this.startClose());
@@ -365,6 +369,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   detach(options?: CallOptions): Promise<void> {
+    warnOfOthers('detach', options);
     return this.#inSteps(options, (steps) =>
       untilAborted(
         this.#end(() => this.startDetach()),

@@ -28,6 +28,8 @@ export interface SessionInternals {
   isEmbargoed(): boolean | Promise<boolean>;
   /** Whether a znode exists now, in the replica of this process. A network session has none. */
   readonly hasZnode?: (path: string) => boolean;
+  /** The process that has it, as `host:pid`. Undefined with a custom clock, so that a simulation is reproducible. */
+  readonly processName?: string;
   /** Undefined if the application has set none. */
   readonly logger?: Logger;
   /** Admits the requests that `call` makes before it returns up to twice the limits on calls in flight. */

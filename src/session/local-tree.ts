@@ -6,7 +6,7 @@ import { compareZxid, frozenLong, type LongInput } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
-import { checkedLong, checkedPath } from './arguments.ts';
+import { checkedLong, checkedPath, warnOfOthers } from './arguments.ts';
 import { abortError } from './calls.ts';
 import { signalOf } from './deadline.ts';
 import { fail } from './settling.ts';
@@ -106,6 +106,7 @@ export class LocalTree extends TreeView implements TreeReader {
   }
 
   reached(wanted: LongInput, options?: CallOptions): Promise<void> {
+    warnOfOthers('reached', options);
     if (this.#stopped !== null) return Promise.reject(this.#stopped());
     return new Promise((resolve, reject) => {
       const signal = signalOf(options, this.#clock);

@@ -66,7 +66,7 @@ export async function reconfigure(
   const options = copyOfOptions(given);
   const change = copyOfChange(wanted);
   for (;;) {
-    const before = await session.getConfig(options);
+    const before = await session.getConfig({ signal: options.signal });
     const version = options.version === undefined ? before.version : checkedLong('the version', options.version);
     const newMembers = configText(membersAfter(before.servers, change));
     try {

@@ -20,7 +20,7 @@ import type {
 import { OPEN_ACL } from '../tree/acl.ts';
 import { MAX_TTL } from '../tree/store/row.ts';
 import { detached, type Octets, octetsFromBytes, octetsFromText } from '../util/bytes.ts';
-import { emitHostWarning } from '../util/host-warning.ts';
+import { warnOfUnknown } from '../util/unknown-options.ts';
 import { requestBody } from '../wire/requests.ts';
 import {
   badArgument,
@@ -49,12 +49,10 @@ const FLAGS: Readonly<Record<CreateMode, number>> = {
   persistentSequentialTtl: CreateFlag.persistentSequentialTtl,
 };
 
-/** Calls ignore unknown options, but this one would leave a znode open. */
-function warnOfMisspeltAcl(options: object): void {
-  const { ACL, Acl, acls, ACLs } = options as Readonly<Record<string, unknown>>;
-  if ((ACL ?? Acl ?? acls ?? ACLs) !== undefined)
-    emitHostWarning('the option acl of a create is misspelt, so the znode gets the default ACL');
-}
+const OPERATION_FIELDS = Object.freeze({
+  create: ['type', 'path', 'data', 'mode', 'acl', 'ttl'],
+  other: ['type', 'path', 'data', 'version'],
+});
 
 function checkedVersion(options: VersionOptions | undefined, path: string): number {
   const version = options?.version;
@@ -102,7 +100,6 @@ export function createRequest(
 ): CreateRequest {
   checkOptions('create', options, path);
   if (options) rejectForeignOptions('create', options, 'mode', FOREIGN_MODES, path);
-  if (options && options.acl === undefined) warnOfMisspeltAcl(options);
   const mode = options?.mode ?? 'persistent';
   const flags = FLAGS[mode];
   if (flags === undefined)
@@ -160,6 +157,11 @@ export function multiOps(
 
 function multiOp(operation: MultiOperation, defaultAcl: readonly Acl[]): MultiOp {
   const { type, path } = operation;
+  warnOfUnknown(
+    'An operation of a multi',
+    operation,
+    type === 'create' ? OPERATION_FIELDS.create : OPERATION_FIELDS.other,
+  );
   switch (type) {
     case 'create':
       return createRequest(path, operation.data, operation, Op.create, defaultAcl);

@@ -87,3 +87,20 @@ it('competing consumers skip no element for one of a lower priority', async () =
   };
   expect((await run(Promise.all(queues.map(take)))).flat()).toEqual(Array(30).fill('urgent'));
 });
+
+it('elements that were claimed together become separate dead letters, in their order', async () => {
+  const queue = queueOf(await open());
+  const stop = new AbortController();
+  let left = 20;
+  queue.on('deadLetter', () => --left === 0 && stop.abort());
+  await run(queue.putAll(numbered(20)));
+  await run(
+    queue.work(({ value }) => Promise.reject(new Error(value)), { concurrency: 20, attempts: 1, signal: stop.signal }),
+  );
+  const errors: unknown[] = [];
+  const read = async () => {
+    for await (const { error } of queue.deadLetters()) errors.push(error);
+  };
+  await run(read());
+  expect(errors).toEqual(numbered(20));
+});

@@ -4,6 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import { checkedTarget } from '../../session/arguments.ts';
 import { fencedMulti, fenceOf, type WriteOptions } from '../fence.ts';
+import { checkedLength } from '../options.ts';
 import { split } from '../own-znode.ts';
 import { withParent } from '../parents.ts';
 import { hasCode, retried } from '../retry.ts';
@@ -32,24 +33,28 @@ export class Barrier {
 
   constructor(source: Session | KeptSession, path: string, options: BarrierOptions = {}) {
     this.#calls = new BarrierCalls(source, path, options);
-    this.#path = checkedTarget(path);
+    this.#path = checkedTarget(checkedLength('a path', path));
   }
 
   /** Sets the barrier. Has no effect if it is already set. */
   async set(options: SetBarrierOptions = {}): Promise<void> {
     const mode = checkedWait(options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
     const fence = fenceOf(options.fence, this.#path);
-    return this.#calls.write(options, async (session, signal) => {
-      try {
-        const create = (): Promise<void> =>
-          fencedMulti(session, fence, [{ type: 'create', path: this.#path, mode }], signal);
-        if (fence === undefined)
-          await retried(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
-        else await withParent(session, split(this.#path)[0], () => retried(session, signal, create), signal);
-      } catch (error) {
-        if (!hasCode(error, 'NODE_EXISTS')) throw error;
-      }
-    });
+    return this.#calls.write(
+      options,
+      async (session, signal) => {
+        try {
+          const create = (): Promise<void> =>
+            fencedMulti(session, fence, [{ type: 'create', path: this.#path, mode }], signal);
+          if (fence === undefined)
+            await retried(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
+          else await withParent(session, split(this.#path)[0], () => retried(session, signal, create), signal);
+        } catch (error) {
+          if (!hasCode(error, 'NODE_EXISTS')) throw error;
+        }
+      },
+      'ephemeral',
+    );
   }
 
   /** Releases all waiting clients. Has no effect if the barrier is not set. */

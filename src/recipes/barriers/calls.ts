@@ -1,10 +1,11 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { admitted } from '../admission.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { clockOf, type WaitSubject, WRITE_OPTIONS, withWaitOptions } from '../waits.ts';
 
 /** Options of all barriers. */
 export interface BarrierOptions {
@@ -23,8 +24,9 @@ export class BarrierCalls {
   readonly #source: Session | KeptSession;
   readonly #path: string;
 
-  constructor(source: Session | KeptSession, path: string, options: BarrierOptions) {
+  constructor(source: Session | KeptSession, path: string, options: BarrierOptions, takes = ['clock']) {
     checkSession(source);
+    warnOfUnknown('A barrier', checkedOptions(options), takes);
     this.#source = source;
     this.#path = path;
     this.clock = checkedOptions(options).clock ?? clockOf(source);
@@ -35,9 +37,12 @@ export class BarrierCalls {
     return this.#run(options, work, { cause });
   }
 
-  /** For a call that a shutdown finishes. */
-  write<T>(options: WaitOptions | undefined, work: Work<T>): Promise<T> {
-    return this.#run(options, work, { isWrite: true });
+  /** For a call that a shutdown finishes. `own` is an option of this call alone. */
+  write<T>(options: WaitOptions | undefined, work: Work<T>, ...own: string[]): Promise<T> {
+    return this.#run(options, work, {
+      isWrite: true,
+      usage: { call: 'A write of a barrier', takes: [...own, ...WRITE_OPTIONS] },
+    });
   }
 
   #run<T>(options: WaitOptions | undefined, work: Work<T>, subject: Partial<WaitSubject>): Promise<T> {

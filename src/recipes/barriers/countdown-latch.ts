@@ -5,6 +5,7 @@ import { ZabError } from '../../model/errors.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { type Fence, fencedMulti, fenceOf, type WriteOptions } from '../fence.ts';
+import { checkedLength } from '../options.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
 import { createParent } from '../parents.ts';
 import { hasCode, isTransient, retried, sentOnce } from '../retry.ts';
@@ -46,7 +47,7 @@ export class CountdownLatch {
 
   constructor(source: Session | KeptSession, path: string, count: number, options: BarrierOptions = {}) {
     this.#calls = new BarrierCalls(source, path, options);
-    this.#path = checkedTarget(path);
+    this.#path = checkedTarget(checkedLength('a path', path));
     if (!Number.isInteger(count) || count < 1)
       throw badArgument(`the count must be a positive integer, not ${show(count)}`, path);
     this.#count = count;
@@ -55,19 +56,23 @@ export class CountdownLatch {
   /** Decrements the count and resolves to the remaining count. Has no effect at zero. */
   async countDown(options: CountOptions = {}): Promise<number> {
     const { name } = checkedWait(options, this.#path);
-    if (name !== undefined) this.#markOf(name);
+    if (name !== undefined) this.#markOf(checkedLength('a name', name));
     let mark: string | undefined;
     const attempts: Attempts = { mayHaveCounted: false, fence: fenceOf(options.fence, this.#path) };
-    const counting = this.#calls.write(options, (session, signal) => {
-      mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
-      const own = mark;
-      return compareAndSet(session, {
-        queue: queueUnder(this.#path),
-        signal,
-        read: () => this.#readOrCreate(session, signal),
-        write: (state) => this.#decrement(session, state, own, attempts, signal),
-      });
-    });
+    const counting = this.#calls.write(
+      options,
+      (session, signal) => {
+        mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
+        const own = mark;
+        return compareAndSet(session, {
+          queue: queueUnder(this.#path),
+          signal,
+          read: () => this.#readOrCreate(session, signal),
+          write: (state) => this.#decrement(session, state, own, attempts, signal),
+        });
+      },
+      'name',
+    );
     return counting.catch((error: unknown) => {
       if (!attempts.mayHaveCounted || !(error instanceof ZabError) || error.outcome === 'unknown') throw error;
       const message = `${error.message}; an earlier attempt may have counted`;

@@ -2,10 +2,11 @@ import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { badArgument, checkedPath, show } from '../../session/arguments.ts';
+import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { cleanUpInBackground } from '../cleanup.ts';
 import { ZnodeHold } from '../locks/hold.ts';
+import { recipePath } from '../options.ts';
 import type { OwnZnode } from '../own-znode.ts';
 import { DeletedError, Presence } from '../presence.ts';
 import { checkedWait } from '../waits.ts';
@@ -42,8 +43,8 @@ export class DoubleBarrier {
   readonly #label: DataInput;
 
   constructor(source: Session | KeptSession, path: string, size: number, options: DoubleBarrierOptions = {}) {
-    this.#calls = new BarrierCalls(source, path, options);
-    this.#path = checkedPath(path);
+    this.#calls = new BarrierCalls(source, path, options, ['label', 'clock']);
+    this.#path = recipePath(path);
     if (!Number.isInteger(size) || size < 1)
       throw badArgument(`the size must be a positive integer, not ${show(size)}`, path);
     this.#size = size;

@@ -4,10 +4,10 @@ import { Waiters } from '../../async/waiters.ts';
 import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, checkedPath } from '../../session/arguments.ts';
+import { badArgument } from '../../session/arguments.ts';
 import { GuardedEmitter } from '../../session/listeners.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { checkSession } from '../options.ts';
+import { checkSession, recipePath } from '../options.ts';
 import { childPath } from '../own-znode.ts';
 import { clockOf, isLive, onContact, onState, withWaitOptions } from '../waits.ts';
 import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
@@ -58,7 +58,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
   protected constructor(source: Session | KeptSession, parent: string, clock: Clock = clockOf(source)) {
     super(listenerErrorsOf(source));
     checkSession(source);
-    this.folder = checkedPath(parent);
+    this.folder = recipePath(parent);
     this.clock = clock;
     this.#source = source;
     this.#done = this.#run(source);

@@ -2,6 +2,8 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
+import { checkedLength } from '../options.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
 import { clockOf } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
@@ -23,18 +25,15 @@ export interface MembershipOptions extends RegistrationOptions {
 export class Membership extends KeptZnode {
   readonly id: string;
 
-  constructor(
-    source: Session | KeptSession,
-    path: string,
-    id: string,
-    { data, layout, clock = clockOf(source) }: MembershipOptions = {},
-  ) {
+  constructor(source: Session | KeptSession, path: string, id: string, options: MembershipOptions = {}) {
+    const { data, layout, clock = clockOf(source) } = options;
+    warnOfUnknown('Membership', options, ['data', 'layout', 'clock']);
     const { nameOf, isIdData, hasContainers } = memberLayoutOf(layout);
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`);
     if (isIdData && data !== undefined) throw badArgument('option data is not supported in the layout kazoo');
-    const name = nameOf(id, 'unique');
+    const name = nameOf(checkedLength('an id', id), 'unique');
     if (name.includes('/')) throw badArgument(`the id must not contain a slash: ${show(id)}`);
-    checkedTarget(childPath(path, name));
+    checkedTarget(childPath(checkedLength('a path', path), name));
     const pathIn = (session: Session): string => childPath(path, nameOf(id, uniqueId(session, clock.wall())));
     super(source, pathIn, isIdData ? id : (data ?? ''), clock, { path, hasContainers });
     this.id = id;

@@ -2,15 +2,18 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { checkedTarget } from '../../session/arguments.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
+import { checkedLength } from '../options.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 
 /** Announces this process to others through an ephemeral znode at `path`. Missing parents are created. */
 export class Registration extends KeptZnode {
   readonly path: string;
 
-  constructor(source: Session | KeptSession, path: string, data: DataInput = '', { clock }: RegistrationOptions = {}) {
-    checkedTarget(path);
-    super(source, () => path, data, clock, { path });
+  constructor(source: Session | KeptSession, path: string, data: DataInput = '', options: RegistrationOptions = {}) {
+    checkedTarget(checkedLength('a path', path));
+    warnOfUnknown('Registration', options, ['clock']);
+    super(source, () => path, data, options.clock, { path });
     this.path = path;
   }
 

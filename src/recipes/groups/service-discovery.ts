@@ -1,8 +1,8 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { checkedPath } from '../../session/arguments.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { sessionOf } from '../kept-session.ts';
-import { checkSession } from '../options.ts';
+import { checkSession, recipePath } from '../options.ts';
 import { hasCode, retried } from '../retry.ts';
 import { clockOf, withWaitOptions } from '../waits.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
@@ -23,14 +23,15 @@ export class ServiceDiscovery<Payload = unknown> {
 
   constructor(source: Session | KeptSession, basePath: string, options: ServiceDiscoveryOptions = {}) {
     checkSession(source);
+    warnOfUnknown('ServiceDiscovery', options, ['clock', 'random']);
     this.#source = source;
-    this.#basePath = checkedPath(basePath);
+    this.#basePath = recipePath(basePath);
     this.#options = { clock: options.clock, random: options.random };
   }
 
   /** Registers an instance until the returned registration is closed. */
   register(service: NewService<Payload>): ServiceRegistration<Payload> {
-    return new ServiceRegistration(this.#source, this.#basePath, service, this.#options);
+    return new ServiceRegistration(this.#source, this.#basePath, service, { clock: this.#options.clock });
   }
 
   /** Watches the instances of a service until the returned list is closed. */

@@ -1,5 +1,6 @@
 import { badArgument, show } from '../../session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { checkedLength } from '../options.ts';
 import { buildUri, type UriPart, uriParts, uriSpecOf } from './uri-spec.ts';
 
 /** Curator's lifetime of an instance. This library registers `DYNAMIC` instances, which end with their session. */
@@ -30,7 +31,8 @@ export interface ServiceInstance<Payload = unknown> extends Required<ServiceDeta
 
 /** Checks that a service's name or id is a valid znode name. */
 export function checkedName(field: 'name' | 'id', value: string): string {
-  if (typeof value === 'string' && value !== '' && !value.includes('/')) return value;
+  if (typeof value === 'string' && value !== '' && !value.includes('/'))
+    return checkedLength(`a service's ${field}`, value);
   throw badArgument(`the ${field} of a service must be a non-empty string without a slash, not ${show(value)}`);
 }
 

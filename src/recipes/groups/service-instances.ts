@@ -3,6 +3,7 @@ import type { Session } from '../../api/session.ts';
 import type { Random } from '../../seams/random.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { childPath } from '../own-znode.ts';
 import { randomOf } from '../waits.ts';
 import { type Choice, type ChoiceName, choiceOf } from './choices.ts';
@@ -39,6 +40,7 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     name: string,
     options: ServiceInstancesOptions<Payload> = {},
   ) {
+    warnOfUnknown('ServiceInstances', options, ['choice', 'random', 'clock']);
     const choice = choiceOf(options.choice ?? 'round-robin', options.random ?? randomOf(source));
     super(source, childPath(basePath, checkedName('name', name)), options.clock);
     this.name = name;

@@ -2,6 +2,8 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { checkedTarget } from '../../session/arguments.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
+import { checkedLength } from '../options.ts';
 import { childPath } from '../own-znode.ts';
 import { clockOf } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
@@ -23,10 +25,14 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     source: Session | KeptSession,
     basePath: string,
     service: NewService<Payload>,
-    { clock = clockOf(source) }: RegistrationOptions = {},
+    options: RegistrationOptions = {},
   ) {
+    const { clock = clockOf(source) } = options;
+    warnOfUnknown('ServiceRegistration', options, ['clock']);
     const { name, id } = service;
-    const path = checkedTarget(childPath(childPath(basePath, checkedName('name', name)), checkedName('id', id)));
+    const path = checkedTarget(
+      childPath(childPath(checkedLength('a path', basePath), checkedName('name', name)), checkedName('id', id)),
+    );
     const registered = { name, id, registrationTimeUTC: clock.wall(), serviceType: 'DYNAMIC' } as const;
     const instance = { ...registered, ...changed(NO_DETAILS, service) };
     super(source, () => path, encodeInstance(instance), clock, { path });

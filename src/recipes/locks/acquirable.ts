@@ -9,10 +9,16 @@ import { sessionOf } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
 import { DeletedError } from '../presence.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
-import { clockOf, Wait, withWaitOptions } from '../waits.ts';
+import { clockOf, type Usage, WAIT_OPTIONS, Wait, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, type Hold, ZnodeHold } from './hold.ts';
 import type { Report } from './ticket.ts';
+
+const ACQUIRING: Usage = {
+  call: 'Acquiring',
+  takes: WAIT_OPTIONS,
+  advice: { ttl: 'a hold lasts until it is released' },
+};
 
 /** The base class of locks and semaphores: something that clients wait for, hold and release. */
 export abstract class Acquirable<H extends Held = Hold> {
@@ -97,6 +103,7 @@ export abstract class Acquirable<H extends Held = Hold> {
         path: this.#path,
         cause: () => cause?.(),
         interrupt: shutdownSignal(this.source),
+        usage: ACQUIRING,
       },
       options,
     );

@@ -31,19 +31,30 @@ export async function contendersIn(
   kinds: readonly EntryKind[],
   signal?: AbortSignal,
 ): Promise<Contender[]> {
-  const kindOf = (name: string): EntryKind | undefined => {
-    const entry = entryOf(name);
-    return entry && kinds.find(({ mark }) => hasMark(entry, [mark]));
-  };
-  const names = (await namesIn(session, parent, signal)).filter(kindOf);
+  const names = (await namesIn(session, parent, signal)).filter((name) => kindOf(name, kinds));
+  return inTurn(await readAll(session, parent, names, signal), kinds).map(({ znode, holds }) =>
+    contenderOf(znode, holds),
+  );
+}
+
+export function kindOf(name: string, kinds: readonly EntryKind[]): EntryKind | undefined {
+  const entry = entryOf(name);
+  return entry && kinds.find(({ mark }) => hasMark(entry, [mark]));
+}
+
+/** Judges which of the first children of a wait queue hold it. They must be of `kinds`, and oldest first. */
+export function inTurn(
+  children: readonly (readonly [name: string, znode: ZnodeData])[],
+  kinds: readonly EntryKind[],
+): { readonly name: string; readonly znode: ZnodeData; readonly holds: boolean }[] {
   const marks = new Set<string>();
-  return (await readAll(session, parent, names, signal))
+  return children
     .filter(([name, { stat }]) => isEntry(name, stat))
     .map(([name, znode]) => {
-      const { mark, waitsFor } = kindOf(name)!;
+      const { mark, waitsFor } = kindOf(name, kinds)!;
       const holds = !waitsFor.some((other) => marks.has(other));
       marks.add(mark);
-      return contenderOf(znode, holds);
+      return { name, znode, holds };
     });
 }
 

@@ -4,15 +4,14 @@ import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
-import { checkedOptions } from '../options.ts';
 import { delayShutdown, isShuttingDown } from '../shutdown.ts';
-import { checkedWait, clockOf } from '../waits.ts';
+import { checkedWait, clockOf, WAIT_OPTIONS } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';
 import { LeaderObserver, type Leadership } from './leader-observer.ts';
 import { QueuedLock } from './lock.ts';
-import { type LockOptions, layoutOf } from './wait-queue.ts';
+import { type LockOptions, layoutOf, lockOptions } from './wait-queue.ts';
 
 /** Options of {@link Election}. */
 export interface ElectionOptions extends Omit<LockOptions, 'layout'> {
@@ -40,7 +39,7 @@ export class Election {
   readonly #clock: Clock;
 
   constructor(source: Session | KeptSession, path: string, options: ElectionOptions = {}) {
-    const { layout = 'curator', label, clock = clockOf(source) } = checkedOptions(options);
+    const { layout = 'curator', label, clock = clockOf(source) } = lockOptions('Election', options);
     const named = layout === 'curator-selector' ? 'curator' : layout;
     const kind = layout === 'curator' ? LATCH : layoutOf(named).lock;
     this.#lead = new QueuedLock(source, path, { label, clock, layout: named }, kind);
@@ -59,7 +58,7 @@ export class Election {
    * wait for the first term.
    */
   async lead<T>(work: (term: Term) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
-    const { signal, timeout } = checkedWait(options, this.#path);
+    const { signal, timeout } = checkedWait(options, this.#path, { call: 'Election.lead', takes: WAIT_OPTIONS });
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     for (let limit = timeout; ; ) {
       const hold = await this.#lead.acquire({ signal, timeout: limit });
@@ -97,6 +96,6 @@ export class Election {
    */
   observe(options?: WaitOptions): AsyncIterableIterator<Leadership> {
     const observer = new LeaderObserver(this.#source, this.#path, this.#mark, this.#clock);
-    return observer.states(checkedWait(options, this.#path));
+    return observer.states(checkedWait(options, this.#path, { call: 'Election.observe', takes: WAIT_OPTIONS }));
   }
 }

@@ -13,6 +13,9 @@ import { type Contender, contenderOf, namesIn, readAll, unlessMissing } from './
 import type { Ticket } from './ticket.ts';
 import type { LockOptions } from './wait-queue.ts';
 
+/** Whether this is the name of a lease in Curator's layout. Only Curator's own have a sequence number. */
+export const isLease = (name: string): boolean => /^_c_.*-lease-\d*$/.test(name);
+
 /** The names of leases in kazoo's layout: its own, and ours. */
 const KAZOO_LEASE = /^(?:[\da-f]{32}|-?[\da-f]+-[-\da-z.]+-\d+)$/;
 

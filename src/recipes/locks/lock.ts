@@ -1,12 +1,11 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { checkedOptions } from '../options.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
 import type { Report } from './ticket.ts';
-import { type LockOptions, layoutOf, WaitQueue } from './wait-queue.ts';
+import { type LockOptions, layoutOf, lockOptions, WaitQueue } from './wait-queue.ts';
 
 /**
  * A lock that is held by the head of a wait queue.
@@ -51,7 +50,7 @@ export class QueuedLock extends Acquirable {
  */
 export class Lock extends QueuedLock {
   constructor(source: Session | KeptSession, path: string, options: LockOptions = {}) {
-    const checked = checkedOptions(options);
+    const checked = lockOptions('Lock', options);
     super(source, path, checked, layoutOf(checked.layout).lock);
   }
 }
@@ -65,7 +64,7 @@ export class ReadWriteLock {
   readonly write: Acquirable;
 
   constructor(source: Session | KeptSession, path: string, options: LockOptions = {}) {
-    const checked = checkedOptions(options);
+    const checked = lockOptions('ReadWriteLock', options);
     const { read, write } = layoutOf(checked.layout);
     this.read = new QueuedLock(source, path, checked, read, [read, write]);
     this.write = new QueuedLock(source, path, checked, write, [read, write]);

@@ -10,7 +10,7 @@ import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, ZnodeHold } from './hold.ts';
 import type { Report, Ticket } from './ticket.ts';
-import { type LockOptions, layoutOf, WaitQueue } from './wait-queue.ts';
+import { type LockOptions, layoutOf, lockOptions, WaitQueue } from './wait-queue.ts';
 
 /** Several locks, held together. */
 export interface MultiHold extends Held {
@@ -26,7 +26,7 @@ export class MultiLock extends Acquirable<MultiHold> {
 
   constructor(source: Session | KeptSession, paths: readonly string[], options: LockOptions = {}) {
     super(source, checkedOptions(options).clock, Array.isArray(paths) ? paths[0] : undefined);
-    const checked = checkedOptions(options);
+    const checked = lockOptions('MultiLock', options);
     if (!Array.isArray(paths) || paths.length === 0)
       throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the paths must be a non-empty array');
     const sorted = [...paths].sort();

@@ -2,17 +2,17 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { anySignal, until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
-import { checkedPath } from '../../session/arguments.ts';
 import { awaitCleanup, cleanUpInBackground } from '../cleanup.ts';
-import { checkedOptions } from '../options.ts';
-import { childPath, remove, uniqueId } from '../own-znode.ts';
+import { checkedOptions, recipePath } from '../options.ts';
+import { childPath, remove } from '../own-znode.ts';
 import { Presence } from '../presence.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
 import { LeasePool } from './lease-pool.ts';
+import { signedId } from './signature.ts';
 import type { Report, Ticket } from './ticket.ts';
-import { type LockOptions, layoutOf, WaitQueue } from './wait-queue.ts';
+import { type LockOptions, layoutOf, lockOptions, WaitQueue } from './wait-queue.ts';
 
 /**
  * A fair counting semaphore: at most `limit` clients hold it at a time, in request order. Each holder has a lease
@@ -33,8 +33,8 @@ export class Semaphore extends Acquirable {
         path,
       );
     }
-    const checked = checkedOptions(options);
-    const queue = checked.layout === 'kazoo' ? `${checkedPath(path)}-__lock__` : childPath(checkedPath(path), 'locks');
+    const checked = lockOptions('Semaphore', options);
+    const queue = checked.layout === 'kazoo' ? `${recipePath(path)}-__lock__` : childPath(recipePath(path), 'locks');
     this.#limit = limit;
     this.#queue = new WaitQueue(queue, { ...checked, clock: this.clock }, layoutOf(checked.layout).lock);
     this.#pool = new LeasePool(path, limit, checked);
@@ -88,7 +88,7 @@ export class Semaphore extends Acquirable {
 
   /** The token is the ticket's, because leases are granted in queue order. */
   async #takeLease(session: Session, ticket: Ticket, signal: AbortSignal): Promise<Hold> {
-    const path = this.#pool.pathOf(uniqueId(session, this.clock.wall()));
+    const path = this.#pool.pathOf(signedId(session, this.clock.wall()));
     const exchanged = this.#pool.exchange(session, ticket, path);
     try {
       await until(signal, exchanged);

@@ -11,6 +11,7 @@ export interface Neighbour {
 }
 
 const queues = new WeakMap<Session, Map<string, SharedWaitQueue>>();
+const ticketCounts = new WeakMap<Session, number>();
 
 /**
  * State shared by one session's tickets in one wait queue, while there are any. Without it, each of a thousand
@@ -38,7 +39,13 @@ export class SharedWaitQueue {
     const all = getOrAdd(queues, session, () => new Map<string, SharedWaitQueue>());
     const queue = getOrAdd(all, parent, () => new SharedWaitQueue(session, parent));
     queue.#tickets++;
+    ticketCounts.set(session, SharedWaitQueue.ticketsOf(session) + 1);
     return queue;
+  }
+
+  /** In all wait queues. */
+  static ticketsOf(session: Session): number {
+    return ticketCounts.get(session) ?? 0;
   }
 
   get isShared(): boolean {
@@ -46,6 +53,7 @@ export class SharedWaitQueue {
   }
 
   leave(): void {
+    ticketCounts.set(this.#session, SharedWaitQueue.ticketsOf(this.#session) - 1);
     if (--this.#tickets === 0) queues.get(this.#session)?.delete(this.#parent);
   }
 

@@ -2,12 +2,13 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { checkedPath } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
-import { uniqueId } from '../own-znode.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
+import { checkedOptions, recipePath } from '../options.ts';
 import { type Contender, contendersIn } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
 import { LAYOUTS, type Layout, type QueueLayout } from './layouts.ts';
+import { signedId } from './signature.ts';
 import { type Report, Ticket } from './ticket.ts';
 
 /** Options of locks and semaphores. */
@@ -18,6 +19,12 @@ export interface LockOptions {
   readonly layout?: Layout | undefined;
   /** @default the session's clock */
   readonly clock?: Clock | undefined;
+}
+
+/** Validates the options of a constructor. */
+export function lockOptions<Options extends Omit<LockOptions, 'layout'>>(recipe: string, options: Options): Options {
+  warnOfUnknown(recipe, checkedOptions(options), ['label', 'layout', 'clock'], { timeout: 'pass it to each call' });
+  return checkedOptions(options);
 }
 
 /** The naming scheme of a layout. Throws BAD_ARGUMENTS for an unknown layout. */
@@ -44,7 +51,7 @@ export class WaitQueue {
     kind: EntryKind,
     kinds: readonly EntryKind[] = [kind],
   ) {
-    this.path = checkedPath(path);
+    this.path = recipePath(path);
     // Curator fails to list contenders if the data of one is null.
     this.#label = copyOfData(label ?? '');
     this.#clock = clock;
@@ -60,7 +67,7 @@ export class WaitQueue {
    */
   async take(session: Session, signal: AbortSignal, isBlocking: boolean, report?: Report): Promise<Ticket | undefined> {
     const { before, after, hasContainers } = this.#layout;
-    const prefix = `${before}${uniqueId(session, this.#clock.wall())}${after}${this.#kind.mark}`;
+    const prefix = `${before}${signedId(session, this.#clock.wall())}${after}${this.#kind.mark}`;
     const ticket = await Ticket.take(session, this.path, prefix, this.#label, signal, hasContainers);
     return (await ticket.turn(this.#kind, this.#family, signal, isBlocking, report)) ? ticket : undefined;
   }

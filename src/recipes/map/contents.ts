@@ -11,7 +11,7 @@ import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { childPath } from '../own-znode.ts';
 import { type Codec, decoded, isThenable } from '../values/codecs.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
-import type { Layout } from './layout.ts';
+import { deadlineIn, type Layout } from './layout.ts';
 
 /** The change of one key of a {@link SharedMap}. */
 export interface MapChange<T> {
@@ -293,15 +293,13 @@ export class Contents<T> {
     },
   };
 
-  /** The data is `+` and a duration from the write, or an absolute time, in ms. Other data never expires. */
   #applyExpiry(key: string | undefined, znode: ZnodeData | undefined): Entry<T> | undefined {
     if (key === undefined) return undefined;
     let expiry: Expiry | undefined;
     if (znode === undefined) this.expiries.delete(key);
     else {
       const { mzxid, mtime, version } = znode.stat;
-      const [, plus, digits = 'Infinity'] = /^(\+?)(\d+)$/.exec(znode.text()) ?? [];
-      expiry = { mzxid, mtime, version, deadline: Number(digits) + (plus ? mtime : 0) };
+      expiry = { mzxid, mtime, version, deadline: deadlineIn(znode) };
       this.expiries.set(key, expiry);
       this.time.saw(mtime);
     }

@@ -1,4 +1,5 @@
 import { badArgument, show } from '../../session/arguments.ts';
+import type { ZnodeData } from '../../tree/znode-data.ts';
 import { detached } from '../../util/bytes.ts';
 import { childPath } from '../own-znode.ts';
 
@@ -56,6 +57,12 @@ function hashOf(key: string): number {
 }
 
 export const counterIndexOf = (key: string): number => hashOf(key) % COUNTERS;
+
+/** An expiry znode has `+` and a duration from its write, or an absolute time, in ms. Other data never expires. */
+export function deadlineIn(expiry: ZnodeData): number {
+  const [, plus, digits = 'Infinity'] = /^(\+?)(\d+)$/.exec(expiry.text()) ?? [];
+  return Number(digits) + (plus ? expiry.stat.mtime : 0);
+}
 
 export class Layout {
   readonly path: string;

@@ -4,19 +4,20 @@ import type { Session } from '../../api/session.ts';
 import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, checkedPath, show } from '../../session/arguments.ts';
+import { badArgument, show } from '../../session/arguments.ts';
 import { GuardedEmitter } from '../../session/listeners.ts';
 import { bound } from '../../util/detached.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import type { WriteOptions } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
-import { checkedOptions, warnOfIgnored } from '../options.ts';
+import { checkedOptions, recipePath } from '../options.ts';
 import { repeatably } from '../repeatable.ts';
 import { bytesOf, type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
 import { withUnknownFields } from '../values/unknown-fields.ts';
-import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { clockOf, type Usage, WAIT_OPTIONS, type WaitSubject, WRITE_OPTIONS, withWaitOptions } from '../waits.ts';
 import { listenerErrorsOf, warn, warnOfUnheard } from '../warnings.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
@@ -25,6 +26,14 @@ import { checkKey, Layout } from './layout.ts';
 import { Sweeper } from './sweeper.ts';
 import { MAP_PARTS, type MapTransaction, type MapWriteOptions, requiredExpiry, Transaction } from './transaction.ts';
 import { Writer } from './writer.ts';
+
+const OPEN: Usage = {
+  call: 'SharedMap.open',
+  takes: ['codec', 'clock', ...WAIT_OPTIONS],
+  advice: { ttl: 'pass it to each write' },
+};
+const SET_OPTIONS: readonly string[] = ['ttl', 'keepTtl', ...WRITE_OPTIONS];
+const SET_ADVICE = Object.freeze({ version: 'use trySet', NX: 'use trySet', nx: 'use trySet' });
 
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
 export interface SharedMapOptions<T, Input = T> extends WaitOptions {
@@ -75,7 +84,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   private constructor(from: EnsembleNode | Session | KeptSession, path: string, options: SharedMapOptions<T, Input>) {
     super(listenerErrorsOf(from));
-    this.path = checkedPath(path) || '/';
+    this.path = recipePath(path) || '/';
     const codec = definiteCodec(options.codec);
     const isNode = 'tree' in from;
     // A node replaces its session if the application closes it.
@@ -130,10 +139,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     options: SharedMapOptions<T, Input>,
   ): Promise<SharedMap<T, Input>> {
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a node or a session');
-    warnOfIgnored('SharedMap.open', options, ['ttl'], 'pass it to each write');
     const map = new this(source, path, checkedOptions(options, path));
     try {
-      await withWaitOptions(map.#subject, options, ({ signal }) => map.#load(signal));
+      await withWaitOptions({ ...map.#subject, usage: OPEN }, options, ({ signal }) => map.#load(signal));
       return map;
     } catch (error) {
       await map.close();
@@ -255,6 +263,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Creates or replaces an entry. A key is any string of up to 1024 UTF-16 code units. */
   async set(key: string, value: Input, options?: MapWriteOptions): Promise<void> {
     const put = putOf(this.#parts, key, value, options);
+    warnOfUnknown('SharedMap.set', options, SET_OPTIONS, SET_ADVICE);
     const keepsExpiry = options?.keepTtl === true;
     const body = (attempt: Attempt): void => attempt.draftOf(this.#parts).set(key, put, keepsExpiry);
     await this.#writer.submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, body }, options);
@@ -263,6 +272,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Deletes an entry, and resolves to whether it existed. Rejects with NOT_EMPTY if its znode has children. */
   async delete(key: string, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
+    warnOfUnknown('SharedMap.delete', options, WRITE_OPTIONS);
     return this.#writer.submit(
       { key, isBlind: true, body: (attempt) => attempt.draftOf(this.#parts).discard(key) },
       options,
@@ -272,6 +282,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Makes a key expire `ttl` ms from now, or never with `Infinity`. Resolves to false if it does not exist. */
   async expire(key: string, ttl: number, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
+    warnOfUnknown('SharedMap.expire', options, WRITE_OPTIONS);
     const expiry = requiredExpiry(ttl, this.path);
     return this.#writer.submit({ key, body: (attempt) => attempt.draftOf(this.#parts).expire(key, expiry) }, options);
   }
@@ -282,6 +293,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    */
   async trySet(key: string, value: Input, version: string | undefined, options?: MapWriteOptions): Promise<boolean> {
     const put = putOf(this.#parts, key, value, options);
+    warnOfUnknown('SharedMap.trySet', options, SET_OPTIONS);
     if (version !== undefined && typeof version !== 'string')
       throw badArgument(`the version must be a result of versionOf, not ${show(version)}`, this.path);
     const keepsExpiry = options?.keepTtl === true;
@@ -316,6 +328,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     this.#checkFunction(change);
     const parts = this.#parts;
     const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.keepTtl ?? options?.ttl === undefined];
+    warnOfUnknown('SharedMap.update', options, SET_OPTIONS);
     const inContext = bound(change);
     const body = (attempt: Attempt): T | undefined => {
       const draft = attempt.draftOf(parts);
@@ -337,7 +350,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    */
   async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WriteOptions): Promise<Result> {
     this.#checkFunction(body);
-    warnOfIgnored('SharedMap.transaction', options, ['ttl'], 'pass it to tx.set');
+    warnOfUnknown('SharedMap.transaction', options, WRITE_OPTIONS, { ttl: 'pass it to tx.set' });
     const inContext = bound(body);
     const run = (attempt: Attempt): Result =>
       this.#synchronous(repeatably(this.path, () => Transaction.run(attempt, this.#parts, inContext)));

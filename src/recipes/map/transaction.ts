@@ -2,10 +2,12 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { isSameSession } from '../../session/internals.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { checkFence, type Fence, fenceOf, type WriteOptions } from '../fence.ts';
 import type { Delivery } from '../queues/delivery.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
 import { QUEUE_PARTS } from '../queues/transacted.ts';
+import { PUT_ADVICE } from '../queues/usages.ts';
 import type { Attempt } from './attempt.ts';
 import { type Draft, expiryOf, type MapParts, putOf } from './draft.ts';
 import { checkKey } from './layout.ts';
@@ -100,6 +102,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
 
   set(key: string, value: Input, options?: MapWriteOptions): void {
     this.#refuseFence(options);
+    warnOfUnknown('tx.set', options, ['ttl', 'keepTtl']);
     this.#draftFor(key).set(key, putOf(this.#parts, key, value, options), options?.keepTtl);
   }
 
@@ -126,6 +129,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     this.#refuseFence(options);
     const part = this.#partOf(QUEUE_PARTS.get(queue), 'a Queue', queue);
     this.#checkSource(part.source, part.path);
+    warnOfUnknown('tx.put', options, ['priority', 'delay', 'id', 'keepId'], PUT_ADVICE);
     this.#attempt.put(part, part.batchOf(element, options));
   }
 

@@ -3,6 +3,7 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { clockOf } from '../waits.ts';
 import { CopiedMirror } from './copied-mirror.ts';
 import type { TreeMirror } from './mirror-view.ts';
@@ -32,6 +33,7 @@ export function mirrorTree(
   options: MirrorOptions = {},
 ): TreeMirror {
   const { maxDelay = 1000, clock = clockOf(source) } = options;
+  warnOfUnknown('mirrorTree', options, ['maxDelay', 'clock']);
   if (typeof source?.on !== 'function') {
     throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the first argument must be a node or a session');
   }

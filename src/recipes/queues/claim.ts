@@ -40,6 +40,8 @@ interface Claimed {
   readonly element: ZnodeData;
   /** The czxid of the znode in `taken`. */
   readonly token: Long;
+  /** Among the claims with that czxid. */
+  readonly position: number;
   /** The czxid of `entries`. */
   readonly generation: Long;
   readonly link: Link | undefined;
@@ -76,6 +78,7 @@ export class Claim {
   /** The id that the element was put with. */
   readonly callerId: string | undefined;
   readonly #link: Link | undefined;
+  readonly #position: number;
   readonly #generation: string;
   readonly #loss = new LightSignal();
   #isWriting = false;
@@ -84,7 +87,8 @@ export class Claim {
   /** The deletion of the znode in `taken`, once it has begun. */
   #deletion: Promise<void> | undefined;
 
-  constructor(context: QueueContext, { entry, element, token, generation, link }: Claimed) {
+  constructor(context: QueueContext, { entry, element, token, position, generation, link }: Claimed) {
+    this.#position = position;
     this.context = context;
     this.entry = entry;
     this.token = token;
@@ -169,7 +173,7 @@ export class Claim {
   /** Moves the element to the dead letters with a record of its failure. Resolves to its new name. */
   async deadLetter(failure: Failure): Promise<string> {
     const { parents } = this.context;
-    const name = deadLetterName(this.entry.priority, this.token.toString());
+    const name = deadLetterName(this.entry.priority, this.token.toString(), this.#position);
     const path = childPath(parents.deadLetters, name);
     try {
       await this.#move((id) => [...this.#creation(path, id), failureRecord(parents, name, failure)]);

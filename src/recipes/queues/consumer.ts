@@ -2,6 +2,7 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { LightSignal } from '../../async/abort.ts';
 import { abortable } from '../../async/waits.ts';
+import { internalsOf } from '../../session/internals.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Backlog } from './backlog.ts';
 import type { Claim } from './claim.ts';
@@ -16,7 +17,7 @@ const MAX_TRIES = 5;
 /** How many elements a client skips at most, so that clients do not all contend for the same ones. */
 const mostSkipped = (count: number): number => Math.max(31, 7 * Math.min(count, 16));
 
-/** The most elements that one transaction claims. */
+/** The most elements that one transaction claims. The name of a dead letter has two digits for their position. */
 const MAX_WIDTH = 64;
 
 /** The result of a search: empty if there are no elements, undefined if a retry might find some. */
@@ -39,7 +40,7 @@ const searching = new WeakMap<Session, Map<string, Consumer>>();
  * objects, so they do not contend for the same elements. A search runs no application code.
  */
 export class Consumer {
-  readonly #label: DataInput;
+  readonly #label: DataInput | undefined;
   readonly #rejections: Rejections;
   readonly #requests = new Set<TakeRequest>();
   #backlog: Backlog | undefined;
@@ -54,7 +55,7 @@ export class Consumer {
   #losses = 0;
 
   /** `label` is the data of its claims. It skips the elements in `rejections`. */
-  constructor(label: DataInput, rejections: Rejections) {
+  constructor(label: DataInput | undefined, rejections: Rejections) {
     this.#label = label;
     this.#rejections = rejections;
   }
@@ -151,9 +152,10 @@ export class Consumer {
     const chosen = entries.slice(from, from + count);
     // One lost race fails a whole transaction, so they shrink until one succeeds.
     const width = Math.max(1, Math.min(chosen.length, MAX_WIDTH) >> Math.min(6, Math.max(0, this.#losses - 1)));
+    const label = this.#label === undefined ? (internalsOf(context.session).processName ?? '') : this.#label;
     const claiming: Promise<ClaimResults>[] = [];
     for (let at = 0; at < chosen.length; at += width)
-      claiming.push(claimElements(context, chosen.slice(at, at + width), this.#label));
+      claiming.push(claimElements(context, chosen.slice(at, at + width), label));
     const results = (await Promise.all(claiming)).flat();
     const answers = results.filter((result) => result.status === 'fulfilled');
     const found = answers.flatMap(({ value }) => value ?? []);

@@ -14,6 +14,7 @@ import { isTransient, isUnknown } from '../retry.ts';
 import { delayShutdown } from '../shutdown.ts';
 import { checkedWait, clockOf, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
+import { USAGES } from './usages.ts';
 
 /**
  * An element held by one consumer until `done()`, `release()` or `setAside()`. If the consumer's session ends first,
@@ -174,7 +175,11 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   async release(options?: { readonly delay?: number }): Promise<void> {
     const claim = this.#claim;
-    const { delay = 0 } = checkedWait<{ readonly delay?: number; readonly timeout?: never }>(options, claim.path);
+    const { delay = 0 } = checkedWait<{ readonly delay?: number; readonly timeout?: never }>(
+      options,
+      claim.path,
+      USAGES.release,
+    );
     const pause = checkedDelay(delay);
     if (this.#isOver || this.#claim.lost.aborted) return;
     try {

@@ -2,7 +2,7 @@ import type { MultiOperation } from '../../api/operations.ts';
 import { messageOf } from '../attempts.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove } from '../own-znode.ts';
-import { parseRecord } from '../records.ts';
+import { fieldsIn } from '../records.ts';
 import { retried } from '../retry.ts';
 import type { QueueContext } from './context.ts';
 import { failuresOf, isMissing, type QueueParents } from './layout.ts';
@@ -40,12 +40,17 @@ export async function readFailure(
     const record = await retried(session, signal, () =>
       session.getData(childPath(failuresOf(parents), name), { signal }),
     );
-    const { attempts, error } = Object(parseRecord(record.text())) as Partial<Failure>;
-    return typeof attempts === 'number' && typeof error === 'string' ? { attempts, error } : undefined;
+    return parseFailure(record.text());
   } catch (error) {
-    if (isMissing(error) || error instanceof SyntaxError) return undefined;
+    if (isMissing(error)) return undefined;
     throw error;
   }
+}
+
+/** Undefined if the record is corrupt. */
+export function parseFailure(record: string): Failure | undefined {
+  const { attempts, error } = fieldsIn(record);
+  return typeof attempts === 'number' && typeof error === 'string' ? { attempts, error } : undefined;
 }
 
 /** Deletes a record in the background. If that fails, {@link sweepFailures} finds it. */

@@ -3,7 +3,7 @@ import type { MultiOperation } from '../../api/operations.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { unlessMissing } from '../locks/contenders.ts';
 import { childPath } from '../own-znode.ts';
-import { parseRecord } from '../records.ts';
+import { fieldsIn } from '../records.ts';
 import { readNow, retried } from '../retry.ts';
 import type { QueueContext } from './context.ts';
 import { notDone } from './generation.ts';
@@ -73,7 +73,7 @@ export function unlink(parents: QueueParents, own: CallerId | undefined, element
 
 /** The link of the element at `element`. Pass it through {@link ownLink}, because it can be stale. */
 export async function linkAt(context: QueueContext, element: string, signal?: AbortSignal): Promise<Link | undefined> {
-  const { id } = fieldsOf(await read(context, tagPath(context.parents, element), signal));
+  const { id } = fieldsIn((await read(context, tagPath(context.parents, element), signal))?.text());
   const found = typeof id === 'string' ? await linkOf(context, id, signal) : undefined;
   return found?.element === element ? found : undefined;
 }
@@ -125,7 +125,7 @@ export const isFree = (found: Link | FreeId | 'kept'): found is FreeId => found 
 async function linkOf(context: QueueContext, id: string, signal?: AbortSignal): Promise<Link | undefined> {
   const index = await read(context, indexPath(context.parents, id), signal);
   if (index === undefined) return undefined;
-  const { tag, keep } = fieldsOf(index);
+  const { tag, keep } = fieldsIn(index.text());
   const element = typeof tag === 'string' ? taggedElement(context.parents, tag) : undefined;
   return { id, keep: typeof keep === 'number' ? keep : 0, element, index: index.stat };
 }
@@ -142,12 +142,3 @@ export const read = ({ session }: QueueContext, path: string, signal?: AbortSign
 
 export const statOf = ({ session }: QueueContext, path: string, signal?: AbortSignal): Promise<Link['index'] | null> =>
   readNow(session, signal, () => session.exists(path, { signal }));
-
-/** Empty for a znode that is missing or corrupt. */
-function fieldsOf(znode: ZnodeData | undefined): Readonly<Record<string, unknown>> {
-  try {
-    return Object(znode && parseRecord(znode.text()));
-  } catch {
-    return {};
-  }
-}

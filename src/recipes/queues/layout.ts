@@ -70,9 +70,12 @@ export const entryPrefix = (priority: number, attempts = 0): string => `entry-${
 export const delayedPrefix = (now: number, delay: number, priority: number, attempts = 0): string =>
   `due-${digits(now + delay, 15)}-${delay}-${suffix(priority, attempts)}`;
 
-/** A dead letter is numbered by the zxid of its claim, because its record needs the name in the same transaction. */
-export const deadLetterName = (priority: number, zxid: string): string =>
-  entryPrefix(priority) + zxid.padStart(20, '0');
+/**
+ * A dead letter is numbered by the zxid of its claim and its position in that transaction, because its record needs the
+ * name in the transaction that creates it.
+ */
+export const deadLetterName = (priority: number, zxid: string, position: number): string =>
+  entryPrefix(priority) + zxid.padStart(20, '0') + digits(position, 2);
 
 /** Sequence numbers can be negative where the counter reaches its ceiling. */
 const NAME = /^(?:entry|due-(\d{15})-(\d+))-(\d{3})-(0*(?=\d{10}$|-)|)(-?\d+)$/;

@@ -4,15 +4,16 @@ import type { Session } from '../../api/session.ts';
 import { until } from '../../async/waits.ts';
 import type { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, checkedPath, isTooLarge, show } from '../../session/arguments.ts';
+import { badArgument, isTooLarge, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { GuardedEmitter } from '../../session/listeners.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { checkedDelay } from '../attempts.ts';
 import { checkFence, fenceOf, type WriteOptions } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { mayHold } from '../lease.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { checkSession, warnOfIgnored } from '../options.ts';
+import { checkedLength, checkSession, recipePath } from '../options.ts';
 import { split } from '../own-znode.ts';
 import { retried } from '../retry.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
@@ -42,10 +43,11 @@ import { Producer, type PutResult } from './producer.ts';
 import { Rejections } from './rejections.ts';
 import { removeElement } from './removal.ts';
 import { QUEUE_PARTS } from './transacted.ts';
+import { USAGES } from './usages.ts';
 import { type Decoding, Worker, type WorkerHost, type WorkOptions } from './worker.ts';
 
 /** For a call that a shutdown finishes. */
-const WRITE = Object.freeze({ isWrite: true });
+const WRITE = Object.freeze({ isWrite: true, usage: USAGES.write });
 
 /** Options of {@link Queue}. */
 export interface QueueOptions<T, Input = T> {
@@ -65,7 +67,7 @@ export interface QueueOptions<T, Input = T> {
    * @default 5 minutes
    */
   readonly unreadableTimeout?: number | undefined;
-  /** Identifies this consumer: the data of its claims. @default '' */
+  /** Identifies this consumer: the data of its claims. @default its `host:pid` */
   readonly label?: DataInput | undefined;
   /** @default the session's clock */
   readonly clock?: Clock | undefined;
@@ -159,9 +161,10 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   constructor(source: Session | KeptSession, path: string, options: QueueOptions<T>);
   constructor(source: Session | KeptSession, path: string, options: QueueOptions<T, Input>) {
     super(listenerErrorsOf(source));
-    const { codec, limit = Number.POSITIVE_INFINITY, label = '', clock = clockOf(source) } = options ?? {};
+    const { codec, limit = Number.POSITIVE_INFINITY, label, clock = clockOf(source) } = options ?? {};
     checkSession(source);
-    warnOfIgnored('Queue', options, ['keepId'], 'pass it to put');
+    const advice = { keepId: 'pass it to put', attempts: 'pass it to work', concurrency: 'pass it to work' };
+    warnOfUnknown('Queue', options, ['codec', 'limit', 'unreadableTimeout', 'label', 'clock'], advice);
     if (limit !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(limit) && limit > 0)) {
       throw badArgument(`the limit must be a positive integer, not ${show(limit)}`, path);
     }
@@ -169,13 +172,13 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     if (!(typeof timeout === 'number' && timeout >= 0))
       throw badArgument(`unreadableTimeout must be a non-negative number of ms, not ${show(timeout)}`, path);
     this.#source = source;
-    this.#path = checkedPath(path);
+    this.#path = recipePath(path);
     this.#parents = parentsOf(path);
     this.#codec = checkedCodec(codec);
     this.#limit = limit;
     this.#clock = clock;
     this.#rejections = new Rejections({ source, path: this.#path, codec, clock, timeout });
-    this.#consumer = new Consumer(copyOfData(label), this.#rejections);
+    this.#consumer = new Consumer(label === undefined ? undefined : copyOfData(label), this.#rejections);
     QUEUE_PARTS.set(this, {
       source,
       path: this.#path,
@@ -200,8 +203,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /** Appends all elements in one transaction, in order. Waits until all of them fit. */
   async putAll(elements: readonly Input[], options?: PutOptions & WriteOptions): Promise<void> {
-    const { priority, delay, signal, timeout, fence } = checkedWait(options, this.#path);
-    warnOfIgnored('putAll', options, ['id', 'ids', 'keepId'], 'call put for each element');
+    const { priority, delay, signal, timeout, fence } = checkedWait(options, this.#path, USAGES.putAll);
     await this.#put(elements, { priority, delay, signal, timeout, fence }, true);
   }
 
@@ -345,7 +347,6 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   /** Throws BAD_ARGUMENTS. */
   #batchOf(elements: readonly Input[], options: (Partial<PutWithIdOptions> & WriteOptions) | undefined): Batch {
     const { priority = 100, delay = 0, id, keepId } = checkedWait(options, this.#path);
-    warnOfIgnored('put', options, ['jobId', 'callerId'], 'it is called id');
     if (id !== undefined && typeof id !== 'string')
       throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
     if (id === undefined && keepId !== undefined) throw badArgument('keepId requires an id', this.#path);
@@ -359,7 +360,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       elements: elements.map((element) => encoded(this.#codec, element, this.#path)),
       priority,
       delay: checkedDelay(delay),
-      id: id === undefined ? undefined : { id, keep: checkedDelay(keepId ?? 0, 'keepId') },
+      id: id === undefined ? undefined : { id: checkedLength('an id', id), keep: checkedDelay(keepId ?? 0, 'keepId') },
     };
   }
 
@@ -379,7 +380,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       const store = (): Promise<PutResult> => Producer.put((where = context), terms, batch, wait);
       return id === undefined ? store() : inCallOrder(context, { id: id.id, isRemoval: false }, signal, store);
     };
-    return this.#work(options, put, { ...WRITE, cause });
+    return this.#work(options, put, { ...WRITE, usage: USAGES.put, cause });
   }
 
   /** After `stop`, ending the deliveries waits only briefly. */
@@ -472,7 +473,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   ): Promise<R> {
     const fence = subject.isWrite ? fenceOf(options?.fence, this.#path) : undefined;
     return withWaitOptions(
-      { clock: this.#clock, source: this.#source, path: this.#path, ...subject },
+      { clock: this.#clock, source: this.#source, path: this.#path, usage: USAGES.wait, ...subject },
       options,
       (wait) =>
         inSession(

@@ -39,8 +39,8 @@ export async function claimElements(
   }
   const parentStats = readParents(context);
   return Promise.allSettled(
-    entries.map((entry) =>
-      readClaim(context, entry, parentStats).catch((error: unknown) => failed(context, entry, error, true)),
+    entries.map((entry, position) =>
+      readClaim(context, entry, position, parentStats).catch((error: unknown) => failed(context, entry, error, true)),
     ),
   );
 }
@@ -75,6 +75,7 @@ async function readParents(context: QueueContext): Promise<Parents> {
 async function readClaim(
   context: QueueContext,
   entry: ElementName,
+  position: number,
   parentStats: Promise<Parents>,
 ): Promise<Claim | undefined> {
   const { session, parents } = context;
@@ -87,7 +88,7 @@ async function readClaim(
   ]);
   if (generation !== undefined && element !== null && claim?.stat.ephemeralOwner.equals(session.id)) {
     const link = hasIds ? ownLink(await linkAt(context, path), element.stat.czxid) : undefined;
-    return new Claim(context, { entry, element, token: claim.stat.czxid, generation, link });
+    return new Claim(context, { entry, element, token: claim.stat.czxid, position, generation, link });
   }
   await deleteClaim(session, claimPath);
   return undefined;

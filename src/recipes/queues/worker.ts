@@ -9,6 +9,7 @@ import { checkedWait } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { awaitClaimCleanup, awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
+import { USAGES } from './usages.ts';
 
 /** Options of {@link Queue.work}. */
 export interface WorkOptions {
@@ -78,7 +79,7 @@ export class Worker<T> {
 
   constructor(host: WorkerHost<T>, handler: Handler<T>, options: WorkOptions | undefined) {
     const { path } = host;
-    const { signal, concurrency = 1, timeout } = checkedWait(options, path);
+    const { signal, concurrency = 1, timeout } = checkedWait(options, path, USAGES.work);
     if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
     refuseLookalikes(options ?? {}, Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'attempts'])), path);
     const { attempts, backoff } = checkedRetries(options ?? {}, 5, path);

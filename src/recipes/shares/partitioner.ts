@@ -2,10 +2,11 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, checkedPath, show } from '../../session/arguments.ts';
+import { badArgument, show } from '../../session/arguments.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { sessionOf } from '../kept-session.ts';
 import type { Term } from '../locks/election.ts';
-import { checkedOptions, checkSession } from '../options.ts';
+import { checkedLength, checkedOptions, checkSession, recipePath } from '../options.ts';
 import { uniqueId } from '../own-znode.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
 import { checkedWait, clockOf } from '../waits.ts';
@@ -47,15 +48,16 @@ export class Partitioner {
   constructor(source: Session | KeptSession, path: string, items: readonly string[], options: PartitionerOptions = {}) {
     checkSession(source);
     const { id, clock = clockOf(source) } = checkedOptions(options, path);
+    warnOfUnknown('Partitioner', options, ['id', 'clock']);
     this.#source = source;
-    this.#path = checkedPath(path);
+    this.#path = recipePath(path);
     this.#items = checkedItems(items);
-    this.#id = id;
+    this.#id = checkedLength('an id', id);
     this.#clock = clock;
     this.#hasSlots = lockBytes(path, items) > LOCK_BUDGET;
     if (this.#hasSlots && lockBytes(slotsPath(path), SLOTS) > LOCK_BUDGET) {
       throw badArgument(
-        `the path is too long for ${items.length} items: their locks would take more than ${LOCK_BUDGET} bytes`,
+        `the path is too long for ${items.length} items: their locks would take ${lockBytes(slotsPath(path), SLOTS)} bytes, which exceeds the limit of ${LOCK_BUDGET}`,
         path,
       );
     }
@@ -71,7 +73,7 @@ export class Partitioner {
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
-    const { signal } = checkedWait(options, this.#path);
+    const { signal } = checkedWait(options, this.#path, { call: 'Partitioner.run', takes: ['signal'] });
     const failure = new AbortController();
     const end = anySignal([signal, failure.signal, shutdownSignal(this.#source)]);
     const fail = (error: unknown): void => {
@@ -101,7 +103,7 @@ function checkedItems(items: readonly string[]): readonly string[] {
     if (typeof item !== 'string' || item === '' || /\p{Surrogate}/u.test(item))
       throw badArgument(`an item must be a non-empty, well-formed string, not ${show(item)}`);
     if (seen.has(item)) throw badArgument(`the item ${show(item)} is listed twice`);
-    seen.add(item);
+    seen.add(checkedLength('an item', item));
   }
   return [...seen];
 }

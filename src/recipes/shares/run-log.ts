@@ -21,6 +21,8 @@ export interface LogReading {
 }
 
 export const electionPath = (path: string): string => childPath(path, 'leader');
+export const lastPath = (path: string): string => childPath(path, 'last');
+export const historyPath = (path: string): string => childPath(path, 'history');
 
 /**
  * The two znodes that record a schedule's runs. All releases advance `last` before they start a job. This one writes
@@ -36,8 +38,8 @@ export class RunLog {
 
   constructor(session: Session, path: string, clock: Clock) {
     this.#session = session;
-    this.#lastPath = childPath(path, 'last');
-    this.#historyPath = childPath(path, 'history');
+    this.#lastPath = lastPath(path);
+    this.#historyPath = historyPath(path);
     this.#last = new SharedValue(session, this.#lastPath, { codec: recordCodec<number>(), initial: 0, clock });
     this.#election = new Election(session, electionPath(path), { clock });
     this.#clock = clock;

@@ -2,16 +2,17 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { anySignal } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, checkedPath, show } from '../../session/arguments.ts';
+import { badArgument, show } from '../../session/arguments.ts';
 import { GuardedEmitter } from '../../session/listeners.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout } from '../attempts.ts';
 import { inSession } from '../in-session.ts';
 import { sessionOf } from '../kept-session.ts';
 import { Election, type Term } from '../locks/election.ts';
-import { checkedOptions, refuseLookalikes, warnOfIgnored } from '../options.ts';
+import { checkedOptions, recipePath, refuseLookalikes } from '../options.ts';
 import { childPath } from '../own-znode.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
-import { checkedWait, clockOf, withWaitOptions } from '../waits.ts';
+import { checkedWait, clockOf, type Usage, withWaitOptions } from '../waits.ts';
 import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
 import type { Occurrence } from './attempt.ts';
 import { ClockPoll } from './clock-poll.ts';
@@ -19,7 +20,7 @@ import { nextDue, Pacer } from './pacer.ts';
 import { electionPath, type LogReading, RunLog } from './run-log.ts';
 import { Runner, type RunnerHost } from './runner.ts';
 import { MAX_KEPT, MAX_LABEL, recordsOf, runOf, type ScheduledRun } from './runs.ts';
-import { storedTimetable, timetableOf } from './timetable.ts';
+import { storedTimetable, timetableOf, warnOfBothDays } from './timetable.ts';
 
 /** Options of a {@link Schedule} with a fixed interval. */
 export interface ScheduleOptions {
@@ -81,6 +82,14 @@ export interface ScheduleEvents {
   listenerError: [error: unknown, listener: string];
 }
 
+const OPTIONS = ['every', 'offset', 'cron', 'timeZone', 'attempts', 'backoff', 'timeout', 'keep', 'label', 'clock'];
+const ADVICE = Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'it is called attempts']));
+const RUN: Usage = {
+  call: 'Schedule.run',
+  takes: ['signal'],
+  advice: Object.fromEntries(OPTIONS.map((name) => [name, 'pass it to the constructor'])),
+};
+
 function lossOf(event: 'interrupted' | 'missed', { due, lastDue, status }: ScheduledRun): string {
   const times = lastDue > due ? `${due.toISOString()} to ${lastDue.toISOString()}` : due.toISOString();
   if (event === 'missed') return `the job was not started for ${times}`;
@@ -103,14 +112,14 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     const checked = checkedOptions(options, path);
     const { label, keep = 20, clock = clockOf(source) } = checked;
     if ('cron' in checked) refuseLookalikes(checked, { timezone: 'timeZone', tz: 'timeZone' }, path);
-    warnOfIgnored('Schedule', checked, ['timeoutMs'], 'it is called timeout');
-    warnOfIgnored('Schedule', checked, ATTEMPTS_LOOKALIKES, 'it is called attempts');
+    warnOfUnknown('Schedule', checked, OPTIONS, ADVICE);
+    if ('cron' in checked) warnOfBothDays(checked.cron);
     const timeout = checkedTimeout(checked.timeout, path);
     if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEPT)
       throw badArgument(`keep must be an integer from 1 to ${MAX_KEPT}, not ${show(keep)}`, path);
     const times = timetableOf(checked);
     this.#source = source;
-    this.#election = new Election(source, electionPath(checkedPath(path)), { label, clock });
+    this.#election = new Election(source, electionPath(recipePath(path)), { label, clock });
     this.#poll = new ClockPoll(source, childPath(path, 'clocks'), clock);
     this.#terms = {
       ...checkedRetries(checked, 1, path),
@@ -146,8 +155,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   ): Promise<void> {
     const { path } = this.#terms;
     if (typeof job !== 'function') throw badArgument('the job must be a function');
-    const { signal } = checkedWait(options, path);
-    warnOfIgnored('Schedule.run', options, ['attempts', 'backoff', 'timeout'], 'pass it to the constructor');
+    const { signal } = checkedWait(options, path, RUN);
     const over = new AbortController();
     const end = anySignal([signal, over.signal]);
     const stop = anySignal([signal, shutdownSignal(this.#source)]);

@@ -1,5 +1,6 @@
 import { Cron } from 'croner';
 import { badArgument, show } from '../../session/arguments.ts';
+import { warnOnce } from '../../util/unknown-options.ts';
 import { parseRecord } from '../records.ts';
 
 /** The times at which a job is due, in ms since the Unix epoch. */
@@ -30,8 +31,11 @@ export function timetableOf({ every, offset, cron, timeZone }: Times): Timetable
 }
 
 /** The timetable with this `definition`, or `fallback` if it is invalid. */
-export function storedTimetable(definition: string, fallback: Timetable): Timetable {
-  if (definition === fallback.definition) return fallback;
+export function storedTimetable<Fallback extends Timetable | undefined>(
+  definition: string,
+  fallback: Fallback,
+): Timetable | Fallback {
+  if (definition === fallback?.definition) return fallback;
   try {
     return timetableOf(parseRecord(definition) as Times);
   } catch {
@@ -79,4 +83,15 @@ function checkedZone(timeZone: string): string {
   } catch {
     throw badArgument(`timeZone must be an IANA name such as "Europe/Berlin", not ${show(timeZone)}`);
   }
+}
+
+/** In cron a day needs to match only one of the two day fields. In node-cron it must match both. */
+export function warnOfBothDays(expression: string): void {
+  const fields = String(expression).trim().split(/\s+/);
+  const [ofMonth, , ofWeek] = fields.slice(-3);
+  if (fields.length < 5 || ofWeek.startsWith('+') || [ofMonth, ofWeek].some((field) => /^[*?]$/.test(field))) return;
+  const both = [...fields.slice(0, -1), `+${ofWeek}`].join(' ');
+  warnOnce(
+    `the cron expression "${expression}" is due on days that match either its day of the month or its day of the week. For days that match both, as in node-cron, write "${both}"`,
+  );
 }

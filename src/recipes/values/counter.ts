@@ -2,6 +2,7 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import type { WriteOptions } from '../fence.ts';
 import { checkedOptions } from '../options.ts';
 import { clockOf } from '../waits.ts';
@@ -34,6 +35,7 @@ export class Counter {
 
   constructor(source: Session | KeptSession, path: string, options: CounterOptions = {}) {
     const { codec = decimal, initial = 0, clock = clockOf(source) } = checkedOptions(options, path);
+    warnOfUnknown('Counter', options, ['codec', 'initial', 'clock']);
     this.#source = source;
     this.#value = new SharedValue(source, path, { codec, initial, clock });
     this.#znode = new ValueZnode(path, codec, initial, clock);

@@ -5,6 +5,7 @@ import { until } from '../../async/waits.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
@@ -50,6 +51,7 @@ export class IdAllocator {
   constructor(source: Session | KeptSession, path: string, options: IdAllocatorOptions = {}) {
     checkSession(source);
     const { block = 1000, codec = decimal, clock = clockOf(source) } = checkedOptions(options, path);
+    warnOfUnknown('IdAllocator', options, ['block', 'codec', 'clock']);
     if (!Number.isSafeInteger(block) || block < 1)
       throw badArgument(`option block must be a positive integer, not ${show(block)}`, path);
     this.#source = source;

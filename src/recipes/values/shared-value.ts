@@ -3,6 +3,7 @@ import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { bound } from '../../util/detached.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import type { WriteOptions } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
@@ -51,6 +52,7 @@ export class SharedValue<T, Input = T> {
   constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T, Input>) {
     checkSession(source);
     const { codec, initial, clock = clockOf(source) } = checkedOptions(options, path);
+    warnOfUnknown('SharedValue', options, ['codec', 'initial', 'clock']);
     this.#source = source;
     this.#subject = { clock, source, path };
     this.#znode = new ValueZnode(path, codec, initial, clock);

@@ -3,8 +3,10 @@ import type { Session } from '../../api/session.ts';
 import { abortable } from '../../async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
+import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import type { WriteOptions } from '../fence.ts';
+import { WRITE_OPTIONS } from '../waits.ts';
 import { Batcher, type Target } from '../writes/batcher.ts';
 import type { Round } from '../writes/round.ts';
 import type { Stored } from './codecs.ts';
@@ -28,6 +30,7 @@ export async function submitChange<T, Input>(
   options: WriteOptions | undefined,
 ): Promise<unknown> {
   const { path, clock } = znode;
+  warnOfUnknown('A write of a value', options, WRITE_OPTIONS);
   const paths = getOrAdd(running, source, () => new Map<string, Updates>());
   const updates = paths.get(path) ?? new Updates(source, path, clock);
   const call = new PendingUpdate(

@@ -2,9 +2,9 @@ import type Long from 'long';
 import type { Session } from '../../api/session.ts';
 import { ZXID_NONE } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { checkedPath } from '../../session/arguments.ts';
 import { type Octets, octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
 import { type Conditions, ExactlyOnce } from '../exactly-once.ts';
+import { recipePath } from '../options.ts';
 import { createParent } from '../parents.ts';
 import { hasCode, retried } from '../retry.ts';
 import {
@@ -72,7 +72,7 @@ export class ValueZnode<T, Input = T> {
   readonly #initialData: Data;
 
   constructor(path: string, codec: Codec<T, Input>, initial: Input, clock: Clock) {
-    this.path = checkedPath(path);
+    this.path = recipePath(path);
     this.#codec = checkedCodec(codec);
     this.clock = clock;
     this.#initial = initial;

@@ -308,6 +308,7 @@ export const bursts: Rule = (options) =>
           breach ??= `Attempts: ${value} has ${attempt} again`;
         begun.add(`${value}/${attempt}`);
         if (chance.chance(0.2)) await sleep(chance.between(0, 20));
+        if (attempt !== undefined && value.endsWith('7')) throw new Error('poison');
         finished.add(value);
         turn();
       };
@@ -321,7 +322,8 @@ export const bursts: Rule = (options) =>
         for (const result of await Promise.allSettled(done)) if (result.status === 'rejected') expected(result.reason);
       };
       const produce = (): Promise<void> => queue.putAll(Array.from({ length: 12 }, () => `job ${count++}`));
-      const work = (): Promise<void> => queue.work(handle, { concurrency: 8, attempts: 100 });
+      const work = (): Promise<void> => queue.work(handle, { concurrency: 8, attempts: 2, backoff: () => 10 });
+      queue.on('deadLetter', () => {});
       await Promise.all([
         repeat(produce, () => sleep(chance.between(500, 2000))),
         repeat(label === 'first' ? takeSome : work, () => sleep(10)),

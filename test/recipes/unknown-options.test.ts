@@ -1,0 +1,137 @@
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { createEnsembleNode, type EnsembleNode, lineLogger, memoryStorage } from 'zab-ensemble';
+import * as recipes from 'zab-ensemble/recipes';
+
+/* No option is ignored in silence, and no string becomes part of a path without a limit. */
+
+const { Barrier, CountdownLatch, Counter, Election, Group, Lock, Queue, Schedule, SharedMap, SharedValue, text } =
+  recipes;
+const warnings = vi.fn();
+const codec = text;
+let node: EnsembleNode;
+let session: EnsembleNode['session'];
+let map: recipes.SharedMap<string>;
+let queue: recipes.Queue<string>;
+
+beforeAll(async () => {
+  vi.spyOn(process, 'emitWarning').mockImplementation(warnings);
+  node = await createEnsembleNode({ storage: memoryStorage() });
+  ({ session } = node);
+  map = await SharedMap.open(node, '/map', { codec });
+  queue = new Queue(session, '/queue', { codec });
+});
+
+afterAll(async () => {
+  await node.stop();
+  vi.restoreAllMocks();
+});
+
+async function warningsOf(call: () => unknown): Promise<string[]> {
+  warnings.mockClear();
+  await call();
+  return warnings.mock.calls.map(([message]) => message);
+}
+
+const aborted = { signal: AbortSignal.abort() };
+
+const CALLS: Record<string, (options: object) => unknown> = {
+  Lock: (options) => new Lock(session, '/lock', options),
+  ReadWriteLock: (options) => new recipes.ReadWriteLock(session, '/lock', options),
+  MultiLock: (options) => new recipes.MultiLock(session, ['/lock'], options),
+  Semaphore: (options) => new recipes.Semaphore(session, '/pool', 1, options),
+  Election: (options) => new Election(session, '/leader', options),
+  'lock.run': (options) => new Lock(session, '/lock').run(() => {}, options),
+  'lock.contenders': (options) => new Lock(session, '/lock').contenders(options),
+  'election.lead': (options) => new Election(session, '/leader').lead(() => {}, options),
+  'election.observe': (options) => new Election(session, '/leader').observe(options),
+  Queue: (options) => new Queue(session, '/queue', { codec, ...options }),
+  'queue.put': (options) => queue.put('a', options),
+  'queue.putAll': (options) => queue.putAll(['a'], options),
+  'queue.remove': (options) => queue.remove('a', options),
+  'queue.counts': (options) => queue.counts(options),
+  'queue.work': (options) => queue.work(() => {}, { ...aborted, ...options }),
+  'delivery.release': async (options) => (await queue.put('a').then(() => queue.take())).release(options),
+  'SharedMap.open': async (options) => (await SharedMap.open(node, '/map', { codec, ...options })).close(),
+  'map.set': (options) => map.set('a', 'b', options),
+  'map.trySet': (options) => map.trySet('a', 'b', undefined, options),
+  'map.update': (options) => map.update('a', () => 'b', options),
+  'map.expire': (options) => map.expire('a', 1000, options),
+  'map.delete': (options) => map.delete('a', options),
+  'map.transaction': (options) => map.transaction(() => {}, options),
+  'tx.set': (options) => map.transaction((tx) => tx.set('a', 'b', options)),
+  'tx.put': (options) => map.transaction((tx) => tx.put(queue, 'a', options)),
+  Schedule: (options) => new Schedule(session, '/job', { every: 1000, ...options }),
+  'schedule.run': (options) => new Schedule(session, '/job', { every: 1000 }).run(() => {}, { ...aborted, ...options }),
+  Partitioner: (options) => new recipes.Partitioner(session, '/parts', ['a'], options),
+  Counter: (options) => new Counter(session, '/count', options),
+  'counter.add': (options) => new Counter(session, '/count').add(1, options),
+  SharedValue: (options) => new SharedValue(session, '/value', { codec, initial: '', ...options }),
+  IdAllocator: (options) => new recipes.IdAllocator(session, '/ids', options),
+  Barrier: (options) => new Barrier(session, '/barrier', options),
+  'barrier.set': (options) => new Barrier(session, '/barrier').set(options),
+  'latch.countDown': (options) => new CountdownLatch(session, '/latch', 1).countDown(options),
+  Group: (options) => new Group(session, '/group', options).close(),
+  Membership: (options) => new recipes.Membership(session, '/group', 'a', options).close(),
+  Registration: (options) => new recipes.Registration(session, '/registered', '', options).close(),
+  ServiceDiscovery: (options) => new recipes.ServiceDiscovery(session, '/services', options),
+  mirrorTree: (options) => recipes.mirrorTree(node, '/map', options).close(),
+  'session.create': (options) => session.create('/znode-', '', { mode: 'persistentSequential', ...options }),
+  'session.set': (options) => session.set('/set', '', options),
+  'session.setData': (options) => session.setData('/', '', options),
+  'session.getData': (options) => session.getData('/', options),
+  'session.sync': (options) => session.sync('/', options),
+  'session.watch': (options) => session.watch('/', () => {}, options)(),
+  'an operation': (options) => session.multi([{ type: 'check', path: '/', ...options }]),
+  'node.sync': (options) => node.sync(options),
+  lineLogger: (options) => lineLogger(options),
+};
+
+test.each(Object.entries(CALLS))('%s warns once of an unknown option', async (name, call) => {
+  const option = `of_${name.replaceAll(/\W/g, '_')}`;
+  expect(await warningsOf(() => call({ [option]: undefined }))).toEqual([]);
+  expect(await warningsOf(() => call({ [option]: 1 }))).toEqual([
+    expect.stringContaining(`ignores the option ${option}: the closest match is `),
+  ]);
+  expect(await warningsOf(() => call({ [option]: 1 }))).toEqual([]);
+});
+
+test.each([
+  [() => queue.put('a', { delayMs: 1 }), 'the closest match is delay,'],
+  [() => queue.put('a', { attempts: 1 }), 'pass it to work'],
+  [() => map.set('a', 'b', { version: '1' }), 'use trySet'],
+  [() => map.set('a', 'b', { TTL: 1 }), 'the closest match is ttl,'],
+  [() => session.setData('/', '', { fence: {} }), 'only the writes of recipes take it'],
+])('the warning says what to do instead (%#)', async (call, advice) => {
+  expect(await warningsOf(call)).toEqual([expect.stringContaining(advice)]);
+});
+
+test.each([
+  ['0 9 1-7 * 1', 1],
+  ['0 0 9 1,15 * MON', 1],
+  ['0 9 1-7 * +1', 0],
+  ['0 9 * * 1#1', 0],
+  ['0 9 1 * ?', 0],
+  ['@daily', 0],
+])('the cron expression %s causes %i warnings about its days', async (cron, count) => {
+  expect(await warningsOf(() => new Schedule(session, '/job', { cron }))).toHaveLength(count);
+});
+
+const long = 'x'.repeat(65_537);
+
+test.each<[string, () => unknown]>([
+  ['the path of a lock', () => new Lock(session, `/${long.slice(1)}`)],
+  ['the path of a map', () => SharedMap.open(node, `/${long.slice(1)}`, { codec })],
+  ['the id of an element', () => queue.put('a', { id: long })],
+  ['the id of an element in a transaction', () => map.transaction((tx) => tx.put(queue, 'a', { id: long }))],
+  ['the name of a count', () => new CountdownLatch(session, '/latch', 1).countDown({ name: long })],
+  ['the id of a member', () => new recipes.Membership(session, '/group', long)],
+  ['the name of a service', () => new recipes.ServiceDiscovery(session, '/services').register({ name: long, id: 'a' })],
+  ['an item', () => new recipes.Partitioner(session, '/parts', [long])],
+])('%s has a limit', async (_what, call) => {
+  await expect(async () => call()).rejects.toThrow('of 65537 characters exceeds the limit of 65536');
+});
+
+test('an id at the limit is stored', async () => {
+  const id = 'x'.repeat(65_536);
+  expect([await queue.put('a', { id }), await queue.remove(id)]).toEqual([true, true]);
+});
