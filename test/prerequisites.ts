@@ -35,6 +35,7 @@ const PREREQUISITES = {
   git: program('git'),
   mkfifo: program('mkfifo'),
   openssl: program('openssl'),
+  promtool: program('promtool'),
   spin: program('spin'),
   tar: program('tar'),
   chromium: () => findBrowser() !== undefined,
@@ -45,7 +46,6 @@ const PREREQUISITES = {
     spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'true']).status === 0,
   'permission to mount a tmpfs': () =>
     spawnSync('unshare', ['--map-root-user', '--mount', 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]).status === 0,
-  'Node.js with OpenSSL 3.0': () => process.versions.openssl.startsWith('3.0.'),
 };
 
 type Prerequisite = keyof typeof PREREQUISITES;

@@ -1,5 +1,5 @@
 import PQueue from 'p-queue';
-import { afterTurn } from '../util/host-timers.ts';
+import { afterTurn, monotonicNow } from '../util/host-timers.ts';
 
 /* Keeps HTTP requests from starving the replica, which shares their thread. */
 
@@ -31,5 +31,22 @@ export class LongRequests {
   /** Undefined, without running `work`, if the signal aborts while it waits. */
   run<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
     return this.#queue.add(async () => (signal.aborted ? undefined : work()));
+  }
+}
+
+/** How long a search runs before it yields, in ms, because it shares the thread with the application and the replica. */
+const SLICE = 5;
+
+/** Periodically yields to the event loop. */
+export class TimeSlice {
+  #until = monotonicNow() + SLICE;
+
+  get isDue(): boolean {
+    return monotonicNow() > this.#until;
+  }
+
+  async take(): Promise<void> {
+    await nextTurn();
+    this.#until = monotonicNow() + SLICE;
   }
 }

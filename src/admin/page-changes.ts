@@ -4,6 +4,10 @@ import { type ErrorCode, ZabError } from '../model/errors.ts';
 import type { Acl, Id } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
+import { checkedId, discardDeadLetter, retryDeadLetter } from '../recipes/queues/dead-letters.ts';
+import { parentsOf } from '../recipes/queues/layout.ts';
+import { clockOf } from '../recipes/waits.ts';
+import { checkedPath } from '../session/arguments.ts';
 import { allocBytes, writeOctets } from '../util/bytes.ts';
 import { PageError } from './page-error.ts';
 
@@ -18,7 +22,9 @@ export type PageChange =
     }
   | { readonly kind: 'setData'; readonly path: string; readonly data: string; readonly version: number }
   | { readonly kind: 'delete'; readonly path: string; readonly version: number }
-  | { readonly kind: 'setAcl'; readonly path: string; readonly acl: readonly Acl[]; readonly version: number };
+  | { readonly kind: 'setAcl'; readonly path: string; readonly acl: readonly Acl[]; readonly version: number }
+  /** `path` is that of a queue, and `id` that of one of its dead letters. */
+  | { readonly kind: 'retry' | 'discard'; readonly path: string; readonly id: string };
 
 const STATUS: Partial<Record<ErrorCode, number>> = {
   NO_AUTH: 403,
@@ -94,6 +100,16 @@ async function applyChange(change: PageChange, session: Session, signal: AbortSi
     case 'setAcl':
       await session.setAcl(path, change.acl, { version: change.version, signal });
       return path;
+    case 'retry':
+    case 'discard': {
+      const context = { session, parents: parentsOf(checkedPath(path)), clock: clockOf(session) };
+      const settle = change.kind === 'retry' ? retryDeadLetter : discardDeadLetter;
+      if (!(await settle(context, checkedId(change.id, path), signal)))
+        throw new PageError(404, 'The dead letter no longer exists.');
+      // Its failure record is deleted in the background.
+      await session.sync().catch(() => {});
+      return path;
+    }
   }
 }
 
@@ -127,6 +143,8 @@ const REQUIRED_FIELDS: Readonly<Record<PageChange['kind'], Readonly<Record<strin
   setData: { data: isBase64, version: isVersion },
   delete: { version: isVersion },
   setAcl: { acl: isAcl, version: isVersion },
+  retry: { id: isText },
+  discard: { id: isText },
 };
 
 function readChange(requested: unknown): PageChange {

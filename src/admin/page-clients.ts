@@ -1,5 +1,7 @@
 import { formatZxid } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
+import { signerOf } from '../recipes/locks/signature.ts';
+import { split } from '../recipes/own-znode.ts';
 import type { Caller } from './caller.ts';
 import { checkHasTree } from './page-error.ts';
 import { operators } from './policy.ts';
@@ -18,17 +20,24 @@ export function sessions(host: ServiceHost, caller: Caller): unknown {
   const clients = new Map(connections.map((connection) => [connection.sessionId.toString(), connection]));
   const owned = new Map(visibleEphemerals(report, caller).map(([id, paths]) => [id.toString(), paths]));
   const all = report.allSessions();
+  // The id of a session is enough to take it over. A Stat reveals that of an ephemeral znode's owner anyway.
+  const seesAll = operators('dump')(caller, host) === undefined;
+  const listed = seesAll ? all : all.filter(({ id }) => owned.has(id.toString()));
   return {
     total: all.length,
     server: node.id,
     seesClients,
-    sessions: all.slice(0, MAX_ROWS).map(({ id, timeout }) => {
+    sessions: listed.slice(0, MAX_ROWS).map(({ id, timeout }) => {
       const client = clients.get(id.toString());
       const ephemerals = owned.get(id.toString()) ?? [];
       return {
         id: formatZxid(id),
         timeout,
         ephemerals: ephemerals.slice(0, MAX_ROWS),
+        process: ephemerals
+          .slice(0, MAX_ROWS)
+          .map((path) => signerOf(split(path)[1]))
+          .find(Boolean),
         ephemeralCount: ephemerals.length,
         client: client && {
           remote: client.remote,
@@ -41,10 +50,11 @@ export function sessions(host: ServiceHost, caller: Caller): unknown {
   };
 }
 
-export function watches({ report }: ServiceHost, caller: Caller): unknown {
-  const all = visibleWatches(report, caller, 'wchp');
+export function watches(host: ServiceHost, caller: Caller): unknown {
+  const all = visibleWatches(host.report, caller, 'wchp');
+  const idOf = operators('wchp')(caller, host) === undefined ? formatZxid : (): string => 'hidden';
   return {
     total: all.length,
-    watches: all.slice(0, MAX_ROWS).map(([path, ids]) => ({ path, sessions: ids.map(formatZxid) })),
+    watches: all.slice(0, MAX_ROWS).map(([path, ids]) => ({ path, sessions: ids.map(idOf) })),
   };
 }

@@ -6,9 +6,8 @@ import { formatZxid } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
 import { hideDigests } from '../tree/acl.ts';
 import { outer, parentOf } from '../tree/paths.ts';
-import { monotonicNow } from '../util/host-timers.ts';
 import type { Caller } from './caller.ts';
-import { nextTurn } from './pacing.ts';
+import { TimeSlice } from './pacing.ts';
 import { type PageArchive, PastTrees } from './page-archive.ts';
 import { submitChange } from './page-changes.ts';
 import { checkHasTree, PageError } from './page-error.ts';
@@ -18,11 +17,6 @@ import { currentRights, pastRights, type ReadRights, type Tree } from './read-ri
 
 /** The limits for one response. */
 const LIMITS = { children: 1000, found: 200, bytes: 1 << 20 } as const;
-
-/**
- * How long a search runs before it yields, in ms, because it shares the thread with the application and the replica.
- */
-const SLICE = 5;
 
 /** A request of the page that has passed the policy of its route. */
 export interface PageRequest {
@@ -215,20 +209,6 @@ const changeRights = (path: string, caller: Caller): unknown => ({
   delete: path !== '/' && caller.permitsAt(outer(parentOf(path)), Perms.DELETE),
   setAcl: caller.permitsAt(path, Perms.ADMIN),
 });
-
-/** Periodically yields to the event loop. */
-class TimeSlice {
-  #until = monotonicNow() + SLICE;
-
-  get isDue(): boolean {
-    return monotonicNow() > this.#until;
-  }
-
-  async take(): Promise<void> {
-    await nextTurn();
-    this.#until = monotonicNow() + SLICE;
-  }
-}
 
 const sessionText = (id: Long): string | null => (id.isZero() ? null : formatZxid(id));
 

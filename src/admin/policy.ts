@@ -47,6 +47,12 @@ export const operators =
     );
   };
 
+/** Also admits a holder of the client secret. The route must hide from it what only operators can see. */
+export const operatorsOrInsiders =
+  (word: string): Policy =>
+  (caller, host) =>
+    (caller.secretIndex === undefined ? operators(word) : clients)(caller, host);
+
 /** For a route that reads or replaces all znodes. As in ZooKeeper 3.9, it requires every permission on the root. */
 const wholeTree =
   (suffices: (caller: Caller, acl: readonly Acl[]) => boolean, need: string): Policy =>

@@ -183,6 +183,17 @@ const search = served(async (oracle) => {
     expect((await json(oracle, `/api/search?text=/${at}`)).found.sort()).toEqual([...oracle.listed].sort());
 });
 
+/** test/admin/recipes.test.ts has the ACLs of recipes. */
+const recipes = served(async (oracle) => expect((await json(oracle, '/api/recipes')).maps.total).toBe(0));
+
+const recipe: Row = async (oracle, route) => {
+  for (const path of ['/open', '/of-alice', '/of-bob', '/of-bob/BOB']) {
+    const { status } = await get(oracle, `${route}?kind=map&path=${path}`);
+    const mayRead = oracle.listed.includes(path) && (await orDenied(oracle.session!.getData(path))) !== undefined;
+    expect([path, status]).toEqual([path, oracle.session === null ? 401 : mayRead ? 200 : 403]);
+  }
+};
+
 const history = served(async (oracle, session) => {
   const seesSessions = (await get(oracle, '/api/sessions')).status === 200;
   for (const path of PATHS) {
@@ -277,6 +288,8 @@ const ROWS: Record<string, Row> = {
   '/api/watches': report('wchp', true),
   '/api/znode': znode,
   '/api/search': search,
+  '/api/recipes': recipes,
+  '/api/recipe': recipe,
   '/api/history': history,
   '/api/beginning': served(async () => {}),
   '/api/change': change,

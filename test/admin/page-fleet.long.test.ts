@@ -50,7 +50,7 @@ describe.each([false, true])('thread: %s', (thread) => {
       expect.poll(async () => (await page.locator(selector).allInnerTexts()).join().replace(/\s+/g, ' '), WAIT);
     await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
     await shown('#summary').toMatch(
-      /^failures tolerated 1 majority of votes in machine \S+ unhealthy 0 voters 3 observers 1 spares 1$/,
+      /^failures tolerated 1 can lose a machine no majority of votes in machine \S+ unhealthy 0 voters 3 observers 1 spares 1$/,
     );
     await shown('#instances').toMatch(/\(this\) observer, spare healthy 127\.0\.0\.1:\d+$/);
     expect(await askJson(own.ports.admin!, '/api/overview')).toMatchObject({
@@ -65,7 +65,7 @@ describe.each([false, true])('thread: %s', (thread) => {
     await shown('#instances').toMatch(new RegExp(`${others[1].id} voter down`));
     await others[2].stop();
     await shown('#summary').toMatch(
-      /has no quorum.* failures tolerated unknown majority of votes unknown unhealthy unknown/,
+      /has no quorum.* failures tolerated unknown can lose a machine unknown majority of votes unknown unhealthy unknown/,
     );
     expect(await page.textContent('#instances')).not.toMatch(/healthy|leader/);
   });

@@ -112,6 +112,13 @@ export type PageChange =
   | { readonly kind: 'delete'; readonly path: string; readonly version: number }
   | { readonly kind: 'setAcl'; readonly path: string; readonly acl: readonly AclEntry[]; readonly version: number };
 
+export interface DeadLetterChange {
+  readonly kind: 'retry' | 'discard';
+  /** Of the queue. */
+  readonly path: string;
+  readonly id: string;
+}
+
 /**
  * The path that was changed or, after a version conflict, the current state of the znode. In that case nothing was
  * changed.
@@ -144,6 +151,8 @@ export interface SessionView {
   /** The first of `ephemeralCount` paths. */
   readonly ephemerals: readonly string[];
   readonly ephemeralCount: number;
+  /** As `host:pid`, if one of its locks says so. */
+  readonly process?: string;
   readonly client?: {
     readonly remote: string;
     readonly isSecure: boolean;
@@ -203,7 +212,7 @@ export function fetchApi<T>(
 }
 
 export function requestChange(
-  change: PageChange & { readonly czxid?: unknown },
+  change: (PageChange & { readonly czxid?: unknown }) | DeadLetterChange,
   signal: AbortSignal,
 ): Promise<ChangeResponse> {
   const headers = { ...authHeaders(), 'Content-Type': 'application/json' };

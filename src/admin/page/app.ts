@@ -1,4 +1,5 @@
 import { AccessDeniedError, fetchApi, type Status, UnreachableError } from './api.ts';
+import { showApplication } from './application.ts';
 import { showSessions, showWatches } from './clients.ts';
 import { credentialsForm, logoutButton } from './credentials.ts';
 import { fill, h } from './dom.ts';
@@ -11,6 +12,7 @@ import { showTree } from './tree.ts';
 
 const PAGES = [
   ['', 'Ensemble'],
+  ['application', 'Application'],
   ['tree', 'Tree'],
   ['sessions', 'Sessions'],
   ['watches', 'Watches'],
@@ -56,6 +58,7 @@ async function show(): Promise<void> {
   document.title = `${PAGES.find(([name]) => name === page)?.[1] ?? 'zab-ensemble'} · zab-ensemble`;
   try {
     if (page === 'tree') await showTree(main, signal, `/${rest.map(decodeURIComponent).join('/')}`, momentIn(query));
+    else if (page === 'application') await showApplication(main, signal, rest, new URLSearchParams(query));
     else if (page === 'sessions') await showSessions(main, signal);
     else if (page === 'watches') await showWatches(main, signal);
     else {

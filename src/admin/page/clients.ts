@@ -24,8 +24,8 @@ function lines(items: readonly HTMLElement[], total = items.length): HTMLElement
 
 export async function showSessions(main: HTMLElement, signal: AbortSignal): Promise<void> {
   const { total, server, seesClients, sessions } = await fetchApi<Sessions>('sessions', {}, signal);
-  const rows = sessions.map(({ id, timeout, client, ephemerals, ephemeralCount }) => [
-    id,
+  const rows = sessions.map(({ id, timeout, client, ephemerals, ephemeralCount, ...more }) => [
+    h('span', {}, id, more.process !== undefined && h('div', { class: 'soft' }, more.process)),
     `${count(timeout)} ms`,
     client === undefined
       ? h('span', { class: 'soft' }, seesClients ? 'no connection' : 'hidden')
@@ -35,10 +35,8 @@ export async function showSessions(main: HTMLElement, signal: AbortSignal): Prom
   ]);
   const heads = ['session', 'timeout', `client at server ${server}`, 'latency', 'ephemeral znodes'];
   const title =
-    total > sessions.length
-      ? `The first ${count(sessions.length)} of ${count(total)}`
-      : `${count(total)} in the ensemble`;
-  const omitted = note('Znodes that these credentials cannot see are not listed.');
+    total > sessions.length ? `${count(sessions.length)} of ${count(total)}` : `${count(total)} in the ensemble`;
+  const omitted = note('Sessions and znodes that these credentials cannot see are not listed.');
   fill(main, h('h1', {}, 'Sessions'), card(title, table(heads, rows)), omitted);
 }
 

@@ -43,12 +43,20 @@ function summaryFacts({ state, instances, failuresTolerated, majorityIn, targetV
   const [voters, unhealthy] = [withRole('voter'), instances.filter(isUnhealthy).length];
   return [
     ['failures tolerated', failuresTolerated === null ? unknown() : judged(failuresTolerated, failuresTolerated > 0)],
+    ['can lose a machine', machineLoss(failuresTolerated, majorityIn)],
     ['majority of votes', spreadOf(majorityIn)],
     ['unhealthy', state === 'current' ? judged(unhealthy, unhealthy === 0) : unknown()],
     ['voters', (targetVoters ?? voters) === voters ? `${voters}` : `${voters}, target ${targetVoters}`],
     ['observers', `${withRole('observer')}`],
     ['spares', state === 'current' ? `${instances.filter(({ isSpare }) => isSpare).length}` : unknown()],
   ];
+}
+
+/** A majority in one zone says nothing about its machines. */
+function machineLoss(tolerated: number | null, majorityIn: FleetView['majorityIn']): HTMLElement {
+  if (tolerated === null) return unknown();
+  if (tolerated < 1 || majorityIn?.startsWith('machine')) return h('span', { class: 'warn' }, 'no');
+  return majorityIn === null ? h('span', { class: 'good' }, 'yes') : unknown();
 }
 
 function spreadOf(majorityIn: FleetView['majorityIn']): HTMLElement {

@@ -19,3 +19,7 @@ export function momentIn(query: string | undefined): Moment | undefined {
 
 /** The parameter `at` of the server's routes. */
 export const atParameter = (at: Moment | undefined): string | number | undefined => at?.zxid ?? at?.time;
+
+/** The URL of a recipe on this page. */
+export const linkToRecipe = (kind: string, path: string): string =>
+  `#/application/${kind}${path.split('/').map(encodeURIComponent).join('/')}`;

@@ -7,7 +7,8 @@ import { sessions, watches } from '../../admin/page-clients.ts';
 import { PageError } from '../../admin/page-error.ts';
 import { overview, status } from '../../admin/page-overview.ts';
 import { PageTree } from '../../admin/page-tree.ts';
-import { anyone, clients, operators, type Policy } from '../../admin/policy.ts';
+import { anyone, clients, operators, operatorsOrInsiders, type Policy } from '../../admin/policy.ts';
+import { PageRecipes } from '../../admin/recipes/page-recipes.ts';
 import { isStorageError, ZabError } from '../../model/errors.ts';
 import { JsonLimitError, type JsonLimits, parseLimitedJson } from '../../util/json.ts';
 import { installedFile } from '../installed-file.ts';
@@ -40,10 +41,11 @@ const READ_ONLY = 'This page is read-only: enable changes with admin.page.change
 /** The routes of the admin page and of its API. */
 export function pageRoutes(archive: PageArchive | undefined, allowsChanges: boolean): Route[] {
   const tree = new PageTree(archive, allowsChanges);
+  const recipes = new PageRecipes(allowsChanges);
   const queue = new LongRequests();
   const probes = new MemberProbes();
   const queued = (exchange: HttpExchange, work: () => Promise<unknown>): Promise<unknown> => {
-    if (queue.isFull) throw new PageError(429, 'Too many history and search requests are queued. Try again later.');
+    if (queue.isFull) throw new PageError(429, 'Too many long requests are queued. Try again later.');
     return queue
       .run(work, exchange.signal)
       .catch((error: unknown) => Promise.reject(withoutFileNames(error, exchange)));
@@ -56,8 +58,10 @@ export function pageRoutes(archive: PageArchive | undefined, allowsChanges: bool
     apiRoute('overview', clients, ({ host, caller, url }) =>
       overview(host, caller, archive, (server) => probes.query(server), url.searchParams.has('brief')),
     ),
-    apiRoute('sessions', operators('dump'), ({ host, caller }) => sessions(host, caller)),
-    apiRoute('watches', operators('wchp'), ({ host, caller }) => watches(host, caller)),
+    apiRoute('sessions', operatorsOrInsiders('dump'), ({ host, caller }) => sessions(host, caller)),
+    apiRoute('watches', operatorsOrInsiders('wchp'), ({ host, caller }) => watches(host, caller)),
+    apiRoute('recipes', clients, (exchange) => queued(exchange, () => recipes.list(exchange))),
+    apiRoute('recipe', clients, (exchange) => queued(exchange, () => recipes.recipe(exchange))),
     apiRoute('znode', clients, znode),
     apiRoute('search', clients, (exchange) => queued(exchange, () => tree.search(exchange))),
     apiRoute('history', clients, (exchange) => queued(exchange, () => tree.history(exchange))),
@@ -122,7 +126,8 @@ async function readJson(request: IncomingMessage): Promise<unknown> {
   let size = 0;
   for await (const piece of bodyOf(request)) {
     size += piece.length;
-    if (size > MAX_CHANGE) throw new PageError(413, `A change is limited to ${MAX_CHANGE} bytes.`);
+    if (size > MAX_CHANGE)
+      throw new PageError(413, `A change is limited to ${MAX_CHANGE} bytes, and this one has at least ${size}.`);
     pieces.push(piece);
   }
   try {

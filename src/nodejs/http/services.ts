@@ -2,6 +2,7 @@ import { createServer } from 'node:net';
 import type { PageArchive } from '../../admin/page-archive.ts';
 import { anyone } from '../../admin/policy.ts';
 import { readiness } from '../../admin/readiness.ts';
+import { RecipeMetrics } from '../../admin/recipes/metrics.ts';
 import { prometheusText } from '../../metrics/prometheus.ts';
 import type { Service } from '../../node/service.ts';
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
@@ -65,20 +66,19 @@ export function adminService(options: AdminOptions, { archive, ...access }: Serv
 }
 
 /** All routes of the Prometheus port. */
-export const prometheusRoutes = ({ processMetrics = true }: PrometheusOptions): Route[] => [
-  ...PROBES,
-  {
-    paths: ['/metrics'],
-    policy: anyone,
-    isCrossSite: true,
-    answer: ({ url, caller, host: { report } }) => {
-      const wanted = new Set(url.searchParams.getAll('name[]'));
-      const all = [...caller.visibleMetrics(report.families()), ...(processMetrics ? report.processFamilies() : [])];
-      const families = wanted.size === 0 ? all : all.filter(({ name }) => wanted.has(name));
-      return { type: 'text/plain; version=0.0.4; charset=utf-8', body: prometheusText(families) };
-    },
-  },
-];
+export function prometheusRoutes({ processMetrics = true }: PrometheusOptions): Route[] {
+  const recipes = new RecipeMetrics();
+  const answer: Route['answer'] = async ({ url, caller, host }) => {
+    const { report } = host;
+    const wanted = new Set(url.searchParams.getAll('name[]'));
+    const ofRecipes = await recipes.families(host, caller);
+    const ofProcess = processMetrics ? report.processFamilies() : [];
+    const all = [...caller.visibleMetrics(report.families()), ...ofRecipes, ...ofProcess];
+    const families = wanted.size === 0 ? all : all.filter(({ name }) => wanted.has(name));
+    return { type: 'text/plain; version=0.0.4; charset=utf-8', body: prometheusText(families) };
+  };
+  return [...PROBES, { paths: ['/metrics'], policy: anyone, isCrossSite: true, answer }];
+}
 
 export function prometheusService(
   options: PrometheusOptions,

@@ -1,0 +1,24 @@
+# Prometheus alerting rules for one fleet. Every instance reports the same facts, so each rule aggregates over them.
+groups:
+  - name: zab-ensemble
+    rules:
+      - alert: FleetCannotLoseAVoter
+        expr: max(failures_tolerated) < 1 or absent(failures_tolerated)
+        for: 5m
+      - alert: FleetCannotLoseAMachine
+        expr: max(majority_in_one_domain) > 0
+        for: 30m
+      - alert: BackupIsOld
+        expr: min(backup_age_seconds) > 4 * 3600
+      - alert: TreeIsNearItsBudget
+        expr: max(memory_budget_used_bytes / memory_budget_bytes) > 0.8
+        for: 5m
+      - alert: QueueIsBackedUp
+        expr: min by (path) (queue_oldest_age_seconds) > 600
+        for: 5m
+      - alert: QueueHasDeadLetters
+        expr: min by (path) (queue_dead_letters) > 0
+      - alert: ScheduledJobFailed
+        expr: min by (path) (schedule_last_run_failed) > 0
+      - alert: ScheduledJobIsOverdue
+        expr: min by (path) (schedule_overdue_seconds) > 600

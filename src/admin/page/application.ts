@@ -1,0 +1,121 @@
+import type { LockView, RecipeList } from '../recipes/views.ts';
+import { fetchApi } from './api.ts';
+import { fill, h } from './dom.ts';
+import { clock, count } from './format.ts';
+import { linkToRecipe } from './links.ts';
+import { recipeCards } from './recipe.ts';
+import { listCard, nextOf, relative, soft, statusOf, timesOf, who } from './recipe-parts.ts';
+
+/* The application's queues, schedules, locks and maps. */
+
+/** How long after a keystroke the filter is applied, in ms. */
+const TYPING = 200;
+
+/** `address` is empty for the list, and otherwise has the kind of a recipe and the names of its path. */
+export async function showApplication(
+  main: HTMLElement,
+  signal: AbortSignal,
+  address: readonly string[],
+  query: URLSearchParams,
+): Promise<void> {
+  const [kind = '', ...names] = address.map(decodeURIComponent);
+  const path = `/${names.join('/')}`;
+  const placeholder = kind === '' ? 'Filter by path' : 'Filter by key';
+  const filter = h('input', { type: 'search', placeholder, 'aria-label': placeholder });
+  const [cards, state] = [h('div', { class: 'stack' }), h('span', { class: 'soft', role: 'status' })];
+  let loads = 0;
+  const load = async (): Promise<void> => {
+    const [own, text] = [++loads, filter.value];
+    const content =
+      kind === ''
+        ? listCards(await fetchApi<RecipeList>('recipes', { text }, signal))
+        : await recipeCards({ kind, path, text, from: Number(query.get('from')) || 0 }, signal, reload);
+    if (own !== loads) return;
+    fill(cards, ...content);
+    fill(state, `as of ${clock(Date.now())}`);
+  };
+  const reload = (): void =>
+    void load().catch((error: Error) => fill(state, h('span', { class: 'bad' }, error.message)));
+  await load();
+  let timer = 0;
+  filter.addEventListener('input', () => {
+    clearTimeout(timer);
+    timer = setTimeout(reload, TYPING);
+  });
+  const title = kind === '' ? h('h1', {}, 'Application') : h('h1', {}, soft(`${kind} `), path);
+  const tools = h(
+    'div',
+    { class: 'row tools' },
+    (kind === '' || kind === 'map') && filter,
+    h('button', { type: 'button', onclick: reload }, 'Refresh'),
+    state,
+  );
+  fill(main, title, tools, cards);
+}
+
+const link = ({ kind, path }: { readonly kind: string; readonly path: string }): HTMLElement =>
+  h('a', { href: linkToRecipe(kind, path) }, path);
+
+function listCards({ now, searched, queues, schedules, locks, maps }: RecipeList): HTMLElement[] {
+  const cards = [
+    listCard('Queues', queues, ['path', 'waiting', 'oldest', 'running', 'delayed', 'dead letters'], (queue) => [
+      link(queue),
+      count(queue.waiting),
+      relative(queue.oldest?.since, now),
+      count(queue.running),
+      count(queue.delayed),
+      h('span', { class: queue.deadLetters > 0 && 'bad' }, count(queue.deadLetters)),
+    ]),
+    listCard('Schedules', schedules, ['path', 'times', 'next run', 'last run', 'last success'], (schedule) => {
+      const [run] = schedule.runs.items;
+      const last =
+        run &&
+        h(
+          'span',
+          {},
+          statusOf(run),
+          ' ',
+          relative(run.started ?? run.due, now),
+          run.error !== undefined && h('div', { class: 'soft' }, run.error),
+        );
+      return [
+        link(schedule),
+        timesOf(schedule),
+        nextOf(schedule, now),
+        last ?? soft('–'),
+        relative(schedule.lastSuccess, now),
+      ];
+    }),
+    listCard('Locks and elections', locks, ['path', 'kind', 'held by', 'requested', 'waiting'], (lock) =>
+      lockCells(lock, now),
+    ),
+    listCard('Maps', maps, ['path', 'keys'], (map) => [link(map), count(map.size)]),
+  ];
+  const age =
+    now - searched > 2000 ? ` The tree was searched at ${clock(searched)}, so newer recipes are missing.` : '';
+  return [
+    ...cards,
+    h(
+      'p',
+      { class: 'soft' },
+      `A lock is listed only while it is held. What these credentials cannot see is not listed.${age}`,
+    ),
+  ];
+}
+
+function lockCells(lock: LockView, now: number): (HTMLElement | string)[] {
+  const { total, items } = lock.contenders;
+  const holders = items.filter(({ holds }) => holds);
+  // All that are shown hold it, so others might too.
+  const waiting =
+    holders.length === items.length && total > items.length
+      ? `up to ${count(total - holders.length)}`
+      : count(total - holders.length);
+  return [
+    link(lock),
+    lock.kind,
+    h('div', {}, ...holders.map((holder) => h('div', {}, who(holder)))),
+    relative(holders[0]?.requested, now),
+    waiting,
+  ];
+}
