@@ -1,40 +1,32 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { provideRuntime } from './platforms/smoke/runtimes.ts';
 
 /*
- * `npm run test:node -- 22 [files]`: the tests on another version of Node, which npm fetches. Processes that the tests
- * start run on it too. With `--package`, the tests of the built package run their programs on that version, which
- * can be older than vitest supports.
+ * `npm run test:node -- 24 [arguments]`: `npm test` on another version of Node.js, which micromamba installs. Processes
+ * that the tests start run on it too. `--long` runs the long tests instead. With `--package`, the tests of the built
+ * package run their programs on that version, which can be older than vitest supports.
  */
 
 const [version, ...args] = process.argv.slice(2);
-const files = args.filter((arg) => arg !== '--package');
-if (!/^\d+(?:\.\d+)*$/.test(version ?? ''))
-  throw new Error('which version of Node? For example: npm run test:node -- 22');
-const root = fileURLToPath(new URL('..', import.meta.url));
-// npm keeps it where other users cannot run it, and some tests start processes of another user.
+if (!/^\d+(?:\.\d+)*$/.test(version ?? '')) throw new Error('which version? For example: npm run test:node -- 24');
+const script = args.includes('--package') ? 'pack:check' : args.includes('--long') ? 'test:long' : 'test';
 const folder = mkdtempSync(join(tmpdir(), 'zab-node-'));
-const node = join(folder, 'node');
 try {
-  const fetched = execFileSync('npm', [
-    'exec',
-    '--yes',
-    `--package=node@${version}`,
-    '--',
-    'node',
-    '-p',
-    'process.execPath',
-  ]);
-  copyFileSync(fetched.toString().trim(), node);
+  // Some tests start processes of another user.
   chmodSync(folder, 0o755);
-  console.log(`Node ${execFileSync(node, ['--version'])}`);
-  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts'];
-  const [runner, project] = args.includes('--package') ? [process.execPath, 'package'] : [node, '!package'];
-  const options = { cwd: root, stdio: 'inherit', env: { ...process.env, TESTED_NODE: node } } as const;
-  process.exitCode = spawnSync(runner, [...vitest, `--project=${project}`, ...files], options).status ?? 1;
+  const { name, command } = await provideRuntime(`node@${version}`, folder);
+  console.log(name);
+  const [node] = command;
+  const env = script === 'pack:check' ? { TESTED_NODE: node } : { PATH: dirname(node) + delimiter + process.env.PATH };
+  const rest = args.filter((arg) => arg !== '--package' && arg !== '--long');
+  const cwd = fileURLToPath(new URL('..', import.meta.url));
+  process.exitCode =
+    spawnSync('npm', ['run', script, '--', ...rest], { cwd, stdio: 'inherit', env: { ...process.env, ...env } })
+      .status ?? 1;
 } finally {
   rmSync(folder, { recursive: true });
 }

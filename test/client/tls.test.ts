@@ -14,7 +14,6 @@ import {
   type TlsClientOptions,
   type TlsServerOptions,
 } from '../../src/index.ts';
-import { has } from '../prerequisites.ts';
 import { Authority } from '../tls/certificates.ts';
 
 const authority = new Authority('authority');
@@ -172,7 +171,7 @@ it('nothing is sent to a server that is not trusted', async () => {
   server.close();
 });
 
-it.runIf(has('Node.js with OpenSSL 3.0'))('a client offers no groups that make handshakes slow', async () => {
+it('a client offers no groups that make handshakes slow, with OpenSSL 3.0', async () => {
   const [port] = await freePorts(1);
   const server = createTcpServer();
   await new Promise<void>((resolve) => void server.listen(port, '127.0.0.1', resolve));
@@ -193,6 +192,8 @@ it.runIf(has('Node.js with OpenSSL 3.0'))('a client offers no groups that make h
     });
   });
   const [x25519AndP256, ffdhe2048And3072] = ['001d0017', '01000101'].map((hex) => Buffer.from(hex, 'hex'));
-  expect([(await hello).includes(x25519AndP256), (await hello).includes(ffdhe2048And3072)]).toEqual([true, false]);
+  expect((await hello).includes(x25519AndP256)).toBe(true);
+  // Later versions keep their own list.
+  if (process.versions.openssl.startsWith('3.0.')) expect((await hello).includes(ffdhe2048And3072)).toBe(false);
   server.close();
 });
