@@ -34,6 +34,7 @@ import { INSPECT, nodeSummary } from '../session/summary.ts';
 import { TreeEvents } from '../session/tree-events.ts';
 import { WatchOwner, watchOf } from '../session/watch-owner.ts';
 import { Watches } from '../session/watches.ts';
+import { eachChild } from '../tree/each-child.ts';
 import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
 import { detached } from '../util/detached.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
@@ -214,7 +215,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       fleet: () => this.#engine.surveyed,
       isCutOff: () => this.#engine.contact?.isCutOff === true,
       isStopping: () => this.isStopping,
-      eachChild: (path) => this.#engine.tree.eachChild(path),
+      eachChild: (path) => eachChild(this.#engine.tree, path),
       listening: this.#listening,
       openSession: (ids, call) => this.#openSessionAs(ids, call),
       restore,

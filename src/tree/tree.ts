@@ -213,10 +213,6 @@ export class ZnodeTree {
     return slot === 0 ? undefined : this.table.childNames(slot);
   }
 
-  eachChild(path: string): Iterable<[name: string, children: number]> {
-    return this.table.eachChild(this.table.find(inner(path)));
-  }
-
   /** How many znodes are below `path`. */
   getAllChildrenNumber(path: string): number | undefined {
     const slot = this.table.find(inner(path));

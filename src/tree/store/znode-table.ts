@@ -410,22 +410,6 @@ export class ZnodeTable {
     return names;
   }
 
-  /** Like {@link childNames}, newest first and with each child's number of children. The table can change in between. */
-  *eachChild(slot: number): Generator<[name: string, children: number]> {
-    if (slot === 0) return;
-    const skip = this.path(slot).length + 1;
-    const walk = this.walk(slot);
-    try {
-      for (this.step(walk); walk.slot !== 0; ) {
-        const child = walk.slot;
-        walk.slot = this.#after(child, slot);
-        yield [this.#texts.name(this.#textsOf(child), skip), this.get(child, CHILDREN)];
-      }
-    } finally {
-      this.close(walk);
-    }
-  }
-
   /**
    * Starts a walk over the subtree of `top`, parents before children. It must be closed or run to its end. For
    * `onEarly` see {@link visitEarly}.
