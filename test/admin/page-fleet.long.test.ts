@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, type FleetOptions } from '../../src/index.ts';
-import { Lock } from '../../src/recipes/index.ts';
+import { Lock, Queue, text } from '../../src/recipes/index.ts';
 import { openBrowser } from '../browser.ts';
 import { has } from '../prerequisites.ts';
 import { ask, askJson } from './http.ts';
@@ -39,6 +39,15 @@ test('the overview has the zxids of the other members unless it is brief', async
 });
 
 describe.each([false, true])('thread: %s', (thread) => {
+  test('an instance without a quorum has no metrics of queues', async () => {
+    const [own, ...others] = await startFleet(3, { thread });
+    await new Queue(own.session, '/mails', { codec: text }).put('a');
+    const metrics = async () => (await ask(own.ports.prometheus!, '/metrics')).text;
+    await expect.poll(metrics, WAIT).toContain('queue_depth{path="/mails"} 1');
+    await Promise.all(others.map((node) => node.stop()));
+    await expect.poll(metrics, WAIT).not.toContain('queue_depth');
+  });
+
   test.runIf(has('chromium'))('the page of an observer follows the fleet until it loses its quorum', async () => {
     const nodes = await startFleet(4, { thread });
     await expect.poll(() => nodes.map(({ role }) => role), WAIT).toContain('observing');

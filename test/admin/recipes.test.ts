@@ -214,6 +214,17 @@ test('the labels of the metrics are bounded', async () => {
   expect([lines?.length, lines?.at(-1)]).toEqual([101, 'queue_depth{path="other"} 20']);
 });
 
+test('idle queues leave their labels to those with elements or dead letters', async () => {
+  const { node, metrics } = await start();
+  await deadLetters(node, '/z/dead', ['a']);
+  await new Queue(node.session, '/z/long', { codec: text }).put('a');
+  const idle = Array.from({ length: 120 }, (_, i) => new Queue(node.session, `/q/${i}`, { codec: text }));
+  await Promise.all(idle.map((queue) => queue.put('a', { delay: 3_600_000 })));
+  const lines = (await metrics()).split('\n');
+  expect(lines).toContain('queue_dead_letters{path="/z/dead"} 1');
+  expect(lines).toContain('queue_depth{path="/z/long"} 1');
+});
+
 test('100,000 elements give a small response', async () => {
   const { node, port } = await start();
   const queue = new Queue(node.session, '/long', { codec: int });

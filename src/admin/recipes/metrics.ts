@@ -1,7 +1,6 @@
 import type { Family, Labels } from '../../metrics/families.ts';
 import type { ServiceHost } from '../../node/service.ts';
 import type { Caller } from '../caller.ts';
-import { hasTree } from '../page-error.ts';
 import { Catalogue } from './catalogue.ts';
 import { queueSummaryAt } from './queues.ts';
 import { Reader } from './reader.ts';
@@ -30,22 +29,28 @@ const OF_QUEUES: readonly Metric<QueueSummary>[] = [
 
 const isOver = ({ status }: { readonly status: string }): boolean => status !== 'running' && status !== 'retrying';
 
+const hasFailed = ({ runs }: ScheduleView): boolean =>
+  ['failed', 'interrupted', 'missed'].includes(runs.items.find(isOver)?.status ?? '');
+
 const OF_SCHEDULES: readonly Metric<ScheduleView>[] = [
   ['schedule_last_success_timestamp_seconds', ({ lastSuccess }) => (lastSuccess ?? 0) / 1000, Math.min],
-  [
-    'schedule_last_run_failed',
-    ({ runs }) => Number(['failed', 'interrupted', 'missed'].includes(runs.items.find(isOver)?.status ?? '')),
-    sum,
-  ],
+  ['schedule_last_run_failed', (schedule) => Number(hasFailed(schedule)), sum],
   ['schedule_overdue_seconds', ({ overdueSince }, now) => Math.max(0, now - (overdueSince ?? now)) / 1000, Math.max],
 ];
+
+/** Since when a recipe needs attention. The earliest get the labels. */
+const queueSince = ({ deadLetters, oldest }: QueueSummary, now: number): number =>
+  deadLetters > 0 ? 0 : (oldest?.since ?? now);
+const scheduleSince = (schedule: ScheduleView, now: number): number =>
+  hasFailed(schedule) ? 0 : (schedule.overdueSince ?? now);
 
 /** The metrics of the application's queues and schedules. Those that a caller may not name share the label `other`. */
 export class RecipeMetrics {
   readonly #catalogue = new Catalogue();
 
   async families(host: ServiceHost, caller: Caller): Promise<Family[]> {
-    if (!hasTree(host)) return [];
+    // Old values would hide those of the other instances from a rule that aggregates over them.
+    if (!host.node.serving || host.isCutOff()) return [];
     const reader = new Reader(host);
     const { recipes } = await this.#catalogue.find(host);
     const pathsOf = (wanted: RecipeKind): string[] =>
@@ -53,10 +58,10 @@ export class RecipeMetrics {
     const mayName = (path: string): boolean => path.length <= MAX_LABEL && caller.canSee(path);
     const queues = await reader.each(pathsOf('queue').sort(), (path) => queueSummaryAt(path, reader));
     const schedules = await reader.each(pathsOf('schedule').sort(), (path) => scheduleAt(path, 2, reader));
-    return [
-      ...familiesOf(OF_QUEUES, queues, mayName, reader.now),
-      ...familiesOf(OF_SCHEDULES, schedules, mayName, reader.now),
-    ];
+    const { now } = reader;
+    queues.sort((a, b) => queueSince(a, now) - queueSince(b, now));
+    schedules.sort((a, b) => scheduleSince(a, now) - scheduleSince(b, now));
+    return [...familiesOf(OF_QUEUES, queues, mayName, now), ...familiesOf(OF_SCHEDULES, schedules, mayName, now)];
   }
 }
 
