@@ -253,6 +253,14 @@ test('shows a tree that is protected by clientSecret once it has the secret', as
   await withoutScheme.getByLabel('user:password').fill(clientSecret);
   await withoutScheme.getByRole('button', { name: 'Use these credentials' }).click();
   await withoutScheme.locator('pre', { hasText: 'for clients only' }).waitFor();
+
+  const acl = [{ perms: 31, scheme: 'digest', id: digestId('ann:pass') }];
+  await guarded.session.create('/own', 'for ann only', { acl });
+  await visitor.goto(`http://127.0.0.1:${port}/#/tree/own`);
+  await visitor.getByText('The ACL restricts who can read this znode.').waitFor();
+  await visitor.getByLabel('user:password').first().fill('ann:pass');
+  await visitor.getByRole('button', { name: 'Use these credentials' }).first().click();
+  await visitor.locator('pre', { hasText: 'for ann only' }).waitFor();
 });
 
 test('has raised no browser error', () => {

@@ -162,17 +162,25 @@ export interface SessionView {
 
 /** The storage key for a credential such as `digest user:password`. The value is discarded with the tab. */
 const CREDENTIALS = 'authorization';
+/** That for the client secret, which a user needs in addition. */
+const SECRET = 'secret';
 
 export const credentials = {
   get: (): string => sessionStorage.getItem(CREDENTIALS) ?? '',
-  set: (text: string): void =>
-    text === '' ? sessionStorage.removeItem(CREDENTIALS) : sessionStorage.setItem(CREDENTIALS, text),
+  set(text: string): void {
+    if (text === '') for (const key of [CREDENTIALS, SECRET]) sessionStorage.removeItem(key);
+    else sessionStorage.setItem(CREDENTIALS, text);
+    if (text.startsWith('secret ')) sessionStorage.setItem(SECRET, text);
+  },
 };
 
 /** `Authorization` is left to the browser, which might need it for a proxy. */
 const authHeaders = (): Record<string, string> => {
-  const text = credentials.get();
-  return text === '' ? {} : { 'Zab-Authorization': encodeURIComponent(text) };
+  const [text, secret] = [credentials.get(), sessionStorage.getItem(SECRET)];
+  return {
+    ...(text !== '' && { 'Zab-Authorization': encodeURIComponent(text) }),
+    ...(secret !== null && secret !== text && { 'Zab-Authorization-2': encodeURIComponent(secret) }),
+  };
 };
 
 /** The server requires credentials, or different ones. */

@@ -27,7 +27,9 @@ export function requestCredentials(
   const standard = (headersDistinct.authorization ?? [])
     .map(credentialIn)
     .filter(({ scheme }) => customSchemes.includes(scheme) || !PROXY_SCHEMES.test(scheme));
-  const encoded = (headersDistinct['zab-authorization'] ?? []).map(percentDecoded).map(credentialIn);
+  // A browser cannot send a header twice.
+  const own = ['zab-authorization', 'zab-authorization-2'].flatMap((name) => headersDistinct[name] ?? []);
+  const encoded = own.map(percentDecoded).map(credentialIn);
   return { client, credentials: [...standard, ...encoded] };
 }
 
