@@ -33,6 +33,15 @@ const tree = () => sim.node(sim.leader!).tree;
 const jobs = (path = '/mails') =>
   (tree().getChildren(`${path}/entries`) ?? []).sort().map((name) => tree().getData(`${path}/entries/${name}`)!.text());
 
+it('a transaction is not repeated because its queue is new', async () => {
+  const node = sim.node(1);
+  const map = await open(node);
+  await sim.run(map.set('a', 1));
+  let runs = 0;
+  await sim.run(map.transaction((tx) => tx.put(new Queue(node.session, `/reply-${runs++}`, { codec: text }), 'a')));
+  expect([runs, jobs('/reply-0')]).toEqual([1, ['a']]);
+});
+
 async function shopAt(sourceAt, id = 1, options = {}) {
   const source = await sim.run(sourceAt(id));
   const mails = new Queue('tree' in source ? source.session : source, '/mails', { codec: text, ...options });

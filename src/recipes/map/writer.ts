@@ -206,7 +206,8 @@ export class Writer implements Target<MapCall> {
   }
 
   /** Resolves to false on a conflict. */
-  async #send({ attempt, calls, operations = [], incarnation }: Prepared, round: Round<MapCall>): Promise<boolean> {
+  async #send(prepared: Prepared, round: Round<MapCall>): Promise<boolean> {
+    const { attempt, calls, operations = [], incarnation } = prepared;
     const { session, drafts, delivery } = attempt;
     const { signal } = round;
     // A function can have aborted a call that precedes it.
@@ -230,8 +231,10 @@ export class Writer implements Target<MapCall> {
     } catch (error) {
       if (!(error instanceof ZabError) || error.outcome !== 'not-done') throw error;
       round.unsent();
+      // A queue that was missing is no conflict. Functions that ran again could name another one each time.
       if (error instanceof MultiError)
-        for (const part of puts) if (await part.repair(error).catch(notDone)) return false;
+        for (const part of puts)
+          if (await part.repair(error).catch(notDone)) return error.code === 'NO_NODE' && this.#send(prepared, round);
       if (error.code === 'BAD_VERSION') return false;
       if (!(error instanceof MultiError) || (error.code !== 'NO_NODE' && error.code !== 'NODE_EXISTS')) throw error;
       // The map omits a znode that the session may not read, so that conflict would recur forever.
