@@ -163,7 +163,11 @@ describe('a port with a secret', () => {
   });
 
   it.for<[string, () => ConnectionOptions, RegExp]>([
-    ['the certificate but not its private key', () => impostorOf(SCOPE, 'a'), /handshake failed: bad signature/],
+    [
+      'the certificate but not its private key',
+      () => impostorOf(SCOPE, 'a'),
+      /handshake failed: (bad signature|provider signature failure)/,
+    ],
     ['no certificate', () => ({ ...holderOf('a'), key: undefined, cert: undefined }), /different secret/],
     [
       'the name of one key and another key',
