@@ -19,6 +19,7 @@ beforeAll(async () => {
   ({ session } = node);
   map = await SharedMap.open(node, '/map', { codec });
   queue = new Queue(session, '/queue', { codec });
+  queue.on('deadLetter', () => {});
 });
 
 afterAll(async () => {
@@ -99,6 +100,8 @@ test.each([
   [() => queue.put('a', { delayMs: 1 }), 'the closest match is delay,'],
   [() => queue.put('a', { attempts: 1 }), 'pass it to work'],
   [() => map.set('a', 'b', { version: '1' }), 'use trySet'],
+  [() => map.set('a', 'b', { EX: 1 }), 'use ttl, in ms'],
+  [async () => (await queue.put('a').then(() => queue.take())).setAside('spam'), 'throw it from the handler of work'],
   [() => map.set('a', 'b', { TTL: 1 }), 'the closest match is ttl,'],
   [() => session.setData('/', '', { fence: {} }), 'only the writes of recipes take it'],
 ])('the warning says what to do instead (%#)', async (call, advice) => {

@@ -33,7 +33,13 @@ const OPEN: Usage = {
   advice: { ttl: 'pass it to each write' },
 };
 const SET_OPTIONS: readonly string[] = ['ttl', 'keepTtl', ...WRITE_OPTIONS];
-const SET_ADVICE = Object.freeze({ version: 'use trySet', NX: 'use trySet', nx: 'use trySet' });
+const SET_ADVICE = Object.freeze({
+  version: 'use trySet',
+  NX: 'use trySet',
+  nx: 'use trySet',
+  EX: 'use ttl, in ms',
+  PX: 'use ttl',
+});
 
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
 export interface SharedMapOptions<T, Input = T> extends WaitOptions {

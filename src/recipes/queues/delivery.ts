@@ -3,6 +3,7 @@ import { LightSignal } from '../../async/abort.ts';
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfOperation } from '../../session/copies.ts';
+import { warnOnce } from '../../util/unknown-options.ts';
 import { observerOf } from '../activity.ts';
 import { checkedDelay } from '../attempts.ts';
 import { awaitCleanup } from '../cleanup.ts';
@@ -190,7 +191,9 @@ export class ElementDelivery<T> implements Delivery<T> {
     }
   }
 
-  setAside(): Promise<void> {
+  setAside(reason?: unknown): Promise<void> {
+    if (reason !== undefined)
+      warnOnce('setAside ignores its argument: to record an error, throw it from the handler of work');
     return this.#end(() => {
       this.#relinquish();
       return awaitOutcome(this.#claim, this.#stop, (signal) => this.#setAside(this.#claim, signal));
