@@ -1,6 +1,9 @@
 import type { ZnodeTree } from '../tree/tree.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 
+/** A long round deletes up to this many times as much per call, to keep up with locks at ever new paths. */
+const MAX_PACE = 20;
+
 /**
  * Finds the znodes that the leader must delete: empty containers and expired TTL znodes
  * (docs/internals/protocol/znodes.md#types). There can be millions, so each call resumes where the last one stopped.
@@ -11,6 +14,7 @@ export class Cleaner {
   /** The rest of the current round; null between rounds. */
   #round: Iterator<number> | null = null;
   #nextRound: number;
+  #pace = 1;
 
   /** A round starts every `interval` ms. `now`: monotonic ms. */
   constructor(tree: ZnodeTree, interval: number, now: number) {
@@ -28,9 +32,11 @@ export class Cleaner {
       if (now < this.#nextRound) return [];
       this.#nextRound = now + this.#interval;
       this.#round = this.#tree.owners.disposable();
+      this.#pace = 1;
     }
     const paths: string[] = [];
-    for (let seen = 0; seen < THRESHOLDS.cleanerSeen && paths.length < THRESHOLDS.cleanerDeleted; seen++) {
+    const most = this.#pace * THRESHOLDS.cleanerDeleted;
+    for (let seen = 0; seen < THRESHOLDS.cleanerSeen && paths.length < most; seen++) {
       const { done, value: slot } = this.#round.next();
       if (done) {
         this.#round = null;
@@ -40,6 +46,7 @@ export class Cleaner {
       const path = this.#tree.table.path(slot);
       if (!isDeleted(path)) paths.push(path);
     }
+    if (paths.length === most) this.#pace = Math.min(MAX_PACE, this.#pace + 1);
     return paths;
   }
 }

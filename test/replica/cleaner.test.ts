@@ -27,8 +27,14 @@ test('a round finds each znode once, in batches', () => {
     for (const path of paths) deleted.add(path);
   }
   // It looks at 20,000 at a time.
-  expect(parts).toEqual([0, 0, 500, 500, 200]);
+  expect(parts).toEqual([0, 0, 500, 700]);
   expect(next(2 * INTERVAL - 1)).toEqual([]);
+});
+
+test('the batches grow with the backlog', () => {
+  const { rig, cleaner } = expired();
+  const sizes = Array.from({ length: 4 }, () => cleaner.next(INTERVAL, rig.time + 2e9, () => false).length);
+  expect(sizes).toEqual([500, 1000, 1500, 2000]);
 });
 
 test('a round continues while its znodes are deleted and others are created', () => {
