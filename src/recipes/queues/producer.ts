@@ -35,6 +35,9 @@ export interface PutTerms {
 /** Calls share a transaction up to about this many bytes. */
 const SHARED_BYTES = 64 * 1024;
 
+/** Only the first calls have their ids looked up, or a backlog would spend its time on lookups and store nothing. */
+const LOOKUPS = 512;
+
 /** A call that has not settled. */
 interface Put extends Batch {
   readonly fence: Fence | undefined;
@@ -44,6 +47,7 @@ interface Put extends Batch {
   readonly reject: (error: unknown) => void;
   /** A shared transaction failed, so this call is retried alone to find the culprit. */
   isAlone: boolean;
+  needsLookup: boolean;
   /** The lookup of its id, while that is in progress. It never rejects. */
   lookup?: Promise<void>;
   /** What the last lookup found left of an earlier element with its id. */
@@ -69,6 +73,8 @@ export class Producer {
   #sent = new Set<Put>();
   #isFull = false;
   readonly #latency = new Latency();
+  /** How long the next transaction has waited for its lookups, in ms. */
+  #lookupTime = 0;
 
   private constructor(context: QueueContext, terms: PutTerms) {
     this.#context = context;
@@ -118,12 +124,13 @@ export class Producer {
         resolve: settle(resolve),
         reject: settle(reject),
         isAlone: false,
+        needsLookup: batch.id !== undefined,
         cleanup: [],
       };
       this.#puts.add(put);
       if (signal.aborted) listener.aborted();
       else listenToAbort(signal, listener);
-      this.#lookUp(put);
+      if (this.#puts.size <= LOOKUPS || this.#isFull) this.#lookUp(put);
     });
   }
 
@@ -142,12 +149,23 @@ export class Producer {
         put.lookup = undefined;
       }
     };
+    put.needsLookup = false;
     put.lookup = lookUp();
   }
 
   async #awaitLookups(signal: AbortSignal): Promise<void> {
-    const lookups = [...this.#puts].flatMap(({ lookup }) => lookup ?? []);
+    const { clock } = this.#context;
+    const begin = clock.now();
+    const lookups: Promise<void>[] = [];
+    let count = 0;
+    for (const put of this.#puts) {
+      if (put.needsLookup && this.#latency.isTooLate(put.time, begin) && this.#puts.delete(put)) continue;
+      if (put.needsLookup) this.#lookUp(put);
+      if (put.lookup !== undefined) lookups.push(put.lookup);
+      if (++count === LOOKUPS) break;
+    }
     if (lookups.length > 0) await until(signal, Promise.all([...lookups, sweepIdsIfDue(this.#context, signal)]));
+    this.#lookupTime = clock.now() - begin;
   }
 
   #abort(put: Put, { reason }: AbortSignal): void {
@@ -230,7 +248,7 @@ export class Producer {
     let bytes = 0;
     const now = this.#context.clock.now();
     for (const put of this.#puts) {
-      if (put.lookup !== undefined) break;
+      if (put.needsLookup || put.lookup !== undefined) break;
       if (this.#latency.isTooLate(put.time, now) && this.#puts.delete(put)) continue;
       // A repeated id is looked up again after this transaction.
       if (put.id !== undefined && ids.has(put.id.id)) continue;
@@ -278,14 +296,15 @@ export class Producer {
       else if (error.code === 'BAD_VERSION' && error.path === entries) return CONFLICT;
       else await this.#refused(error, puts, signal);
     }
-    this.#latency.add(clock.now() - begin);
+    this.#latency.add(clock.now() - begin + this.#lookupTime);
     return undefined;
   }
 
   /** For the waiting calls that have the id of one of these. */
   #lookUpAgain(puts: readonly Put[]): void {
     const ids = new Set(puts.flatMap(({ id }) => id?.id ?? []));
-    if (ids.size > 0) for (const put of this.#puts) if (put.id && ids.has(put.id.id)) this.#lookUp(put);
+    if (ids.size > 0)
+      for (const put of this.#puts) if (put.id && ids.has(put.id.id) && !put.needsLookup) this.#lookUp(put);
   }
 
   /** Repairs the cause of a failure, or rejects the call that is at fault. */
