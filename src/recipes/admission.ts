@@ -13,6 +13,8 @@ import type { Wait } from './waits.ts';
 /** A timeout among so many pending calls indicates overload. */
 const CROWD = 8;
 const SMALLEST_WINDOW = 2;
+/** So does a burst: calls with a timeout do not join more waiters than this before the first of them succeed. */
+const BURST = 100;
 
 interface Waiter {
   readonly wait: Wait;
@@ -44,6 +46,8 @@ class Admission {
   #queues: { readonly fresh: Fifo<Waiter>; readonly late: Fifo<Waiter> } | undefined;
 
   async run<T>(wait: Wait, work: () => Promise<T>): Promise<T> {
+    if (this.#running >= BURST && this.#window === Number.POSITIVE_INFINITY && Number.isFinite(wait.deadline))
+      this.#limit(this.#running);
     if (this.#queues === undefined) this.#running++;
     else await this.#turn(this.#queues.fresh, wait);
     const { spent } = wait;
@@ -55,7 +59,7 @@ class Admission {
       if (wait.spent >= 1) this.#narrow();
       throw error;
     } finally {
-      this.#leave();
+      this.#leave(wait.spent >= 1);
     }
   }
 
@@ -79,24 +83,27 @@ class Admission {
 
   #narrow(): void {
     if (this.#window !== Number.POSITIVE_INFINITY) this.#window = Math.max(SMALLEST_WINDOW, this.#window - 1);
-    else if (this.pending >= CROWD) {
-      this.#window = SMALLEST_WINDOW;
-      this.#queues ??= { fresh: new Fifo(), late: new Fifo() };
-    }
+    else if (this.pending >= CROWD) this.#limit(SMALLEST_WINDOW);
   }
 
-  #leave(): void {
+  #limit(window: number): void {
+    this.#window = window;
+    this.#queues ??= { fresh: new Fifo(), late: new Fifo() };
+  }
+
+  #leave(hasTimedOut = false): void {
     this.#running--;
-    this.#admit();
+    this.#admit(hasTimedOut);
   }
 
-  #admit(): void {
+  /** Calls that are about to time out do not replace one that has, or all of a burst would be sent in vain. */
+  #admit(followsTimeout = false): void {
     if (this.#queues === undefined) return;
     const { fresh, late } = this.#queues;
     while ((fresh.peek()?.wait.spent ?? 0) > 1 / 2) late.push(fresh.shift()!);
     for (const queue of [fresh, late]) {
       for (let next = queue.peek(); next !== undefined; next = queue.peek()) {
-        const isOver = next.wait.signal.aborted;
+        const isOver = next.wait.signal.aborted || (followsTimeout && next.wait.spent > 0.9);
         if (!isOver && this.#running + 1 > this.#window) break;
         queue.shift();
         if (isOver) continue;

@@ -1,12 +1,14 @@
 import type Long from 'long';
 import type { CreateMode, CreateOptions, DataInput, MultiOperation } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
+import { until } from '../async/waits.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Stat } from '../model/records.ts';
 import { acrossCopies } from '../util/across-copies.ts';
 import { cleanUpInBackground } from './cleanup.ts';
 import { confirming } from './lease.ts';
 import { hasCode, isTransient, isUnknown, retried, sentOnce } from './retry.ts';
+import { syncedChildren } from './synced-children.ts';
 import { isOver } from './waits.ts';
 
 /** A znode that a recipe has created. */
@@ -96,8 +98,9 @@ async function find(
   { mode }: CreateOptions,
   signal?: AbortSignal,
 ): Promise<OwnZnode | undefined> {
-  await retried(session, signal, () => session.sync(split(path)[0], { signal }));
-  const createdPath = mode?.includes('Sequential') ? await numbered(session, path, mode, signal) : path;
+  const isSequential = mode?.includes('Sequential');
+  if (!isSequential) await retried(session, signal, () => session.sync(split(path)[0], { signal }));
+  const createdPath = isSequential ? await numbered(session, path, mode!, signal) : path;
   if (createdPath === undefined) return undefined;
   const stat = await retried(session, signal, () => session.exists(createdPath, { signal }));
   return stat === null ? undefined : { path: createdPath, czxid: stat.czxid };
@@ -112,7 +115,7 @@ async function numbered(
 ): Promise<string | undefined> {
   const [parent, prefix] = split(path);
   try {
-    const { children } = await retried(session, signal, () => session.getChildren(parent, { signal }));
+    const children = await until(signal, syncedChildren(session, parent));
     const name = children.find((child) => child.startsWith(prefix));
     return name && childPath(parent, name);
   } catch (error) {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { EnsembleNode } from 'zab-ensemble';
 import {
   CountdownLatch,
@@ -71,6 +71,13 @@ const WORKLOADS: Record<string, Workload> = {
     }),
     callers: 1200,
   },
+  'put with an id': {
+    ...batched((node) => {
+      const queue = new Queue(node.session, '/queue', { codec });
+      return (options) => queue.put(1, { ...options, id: `${Math.random()}` });
+    }),
+    callers: 400,
+  },
   'set of many keys': {
     ...batched(async (node) => {
       const [map, value] = [await SharedMap.open(node, '/map', { codec: text }), 'x'.repeat(8000)];
@@ -128,6 +135,24 @@ it.each(Object.entries(WORKLOADS))('%s', async (_name, workload) => {
   expect(counts.ok / capacity).toBeGreaterThanOrEqual(0.8);
   expect(counts['not-done']).toBeGreaterThan(capacity);
   expect(counts.unknown).toBeLessThan(0.05 * counts['not-done']);
+});
+
+it.each(['timeout', 'signal'])('a burst of waiters that give up by their %s causes few listings', async (kind) => {
+  using sim = createSimulation({ seed: 1, simulateGlobals: true, latency: [0.3, 0.7], diskLatency: [5, 15] });
+  await sim.start();
+  const { session } = sim.node(1);
+  const lock = new Lock(session, '/lock');
+  const held = await sim.run(lock.acquire());
+  const listings = vi.spyOn(session, 'getChildren');
+  const stop = new AbortController();
+  const options = kind === 'signal' ? { signal: stop.signal } : { timeout: 2 };
+  const calls = Promise.allSettled(Array.from({ length: 1000 }, () => lock.run(hold, options)));
+  await sim.advance(1);
+  stop.abort();
+  const unknown = (await sim.run(calls)).filter((call) => call.reason.outcome === 'unknown');
+  await sim.run(held.release().then(() => lock.run(() => {})));
+  expect(listings.mock.calls.length).toBeLessThan(20);
+  if (kind === 'timeout') expect(unknown.length).toBeLessThanOrEqual(100);
 });
 
 it('deletes starve neither the expiry of other keys nor a further open', async () => {

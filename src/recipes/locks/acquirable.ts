@@ -111,7 +111,7 @@ export abstract class Acquirable<H extends Held = Hold> {
     let hold: H | undefined;
     try {
       for (;;) {
-        hold = await (isBlocking ? admitted(this.source, this.queueName, wait, enter) : enter());
+        hold = await admitted(this.source, isBlocking ? this.queueName : `try ${this.queueName}`, wait, enter);
         if (hold === undefined || !ZnodeHold.isInDoubt(hold)) break;
         hold.release().catch(() => {});
       }
