@@ -129,7 +129,7 @@ test.each<[string, () => unknown]>([
   ['the name of a count', () => new CountdownLatch(session, '/latch', 1).countDown({ name: long })],
   ['the id of a member', () => new recipes.Membership(session, '/group', long)],
   ['the name of a service', () => new recipes.ServiceDiscovery(session, '/services').register({ name: long, id: 'a' })],
-  ['an item', () => new recipes.Partitioner(session, '/parts', [long])],
+  ['the id of a partitioner', () => new recipes.Partitioner(session, '/parts', ['a'], { id: long })],
 ])('%s has a limit', async (_what, call) => {
   await expect(async () => call()).rejects.toThrow('of 65537 characters exceeds the limit of 65536');
 });

@@ -103,7 +103,7 @@ function checkedItems(items: readonly string[]): readonly string[] {
     if (typeof item !== 'string' || item === '' || /\p{Surrogate}/u.test(item))
       throw badArgument(`an item must be a non-empty, well-formed string, not ${show(item)}`);
     if (seen.has(item)) throw badArgument(`the item ${show(item)} is listed twice`);
-    seen.add(checkedLength('an item', item));
+    seen.add(item);
   }
   return [...seen];
 }
