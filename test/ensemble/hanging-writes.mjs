@@ -20,7 +20,7 @@ const HANG = `{
   const { writeSync } = fs;
   fs.writeSync = (...args) => {
     try {
-      fs.closeSync(fs.openSync(process.env.ZAB_TEST_FIFO, 'r'));
+      fs.closeSync(fs.openSync(${JSON.stringify(fifo)}, 'r'));
     } catch {}
     return writeSync(...args);
   };
