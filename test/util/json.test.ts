@@ -9,6 +9,9 @@ import { JsonLimitError, parseLimitedJson } from '../../src/util/json.ts';
 const STRINGS = ['', 'a', '"', '\\', '\\"', '\\\\', '[{', ']}', ',:', '":', '\n', 'é'];
 const nested = (depth: number): Uint8Array => Buffer.from('['.repeat(depth) + ']'.repeat(depth));
 
+/** `JSON.parse` of Node.js 24 and 26 can read an escaped key as the backslash that an earlier text had in its place. */
+const MISREADS_KEYS = ['\\', '\n'].some((key) => !(key in JSON.parse(JSON.stringify({ probe: 1, [key]: 1 }))));
+
 function randomValue(chance: Chance, levels: number): unknown {
   if (levels === 0 || chance.chance(0.2)) return chance.pick([...STRINGS, -1.5e30, 0, true, null]);
   const items = Array.from({ length: chance.below(4) }, () => randomValue(chance, levels - 1));
@@ -36,8 +39,8 @@ test('each limit is exact, whatever the strings and the whitespace contain', () 
     const value = [{ a: 0 }, randomValue(chance, 5)];
     const text = JSON.stringify(value, null, i % 3);
     const limits = measure(value);
-    // `JSON.parse` of Node.js 24 and 26 can read the key "\n" as "\\", so the result may differ from `value`.
-    expect(parseLimitedJson(text, limits)).toHaveLength(2);
+    const parsed = parseLimitedJson(text, limits);
+    if (!MISREADS_KEYS || !text.includes('\\')) expect(parsed).toEqual(value);
     for (const [name, limit] of Object.entries(limits))
       expect(() => parseLimitedJson(text, { ...limits, [name]: limit - 1 }), text).toThrow(JsonLimitError);
   }
