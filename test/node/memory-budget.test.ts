@@ -167,11 +167,16 @@ function settled(heap: number, buffers: number, limits: { heap: number; process:
 
 test('the default follows what a byte costs, the heap and the container', () => {
   const large = { heap: 1000, process: 100_000 };
-  expect(settled(1, 0, large)).toBe(420);
-  expect(settled(6, 0, large)).toBe(120);
+  expect(settled(1, 0, large)).toBe(345);
+  expect(settled(6, 0, large)).toBe(99);
   expect(settled(0, 1, large)).toBeGreaterThan(30_000);
   expect(settled(1, 0, { heap: 4000, process: 500 })).toBe(165);
   expect(settled(1, 0, { heap: 4000, process: 500, trees: 2 })).toBe(83);
   // A container that is nearly full without any tree.
   expect(settled(1, 0, { heap: 4000, process: 64 })).toBe(2);
+});
+
+test.each([1, 6, 20])('a tree that has used its reserve stays below the level at which V8 aborts (cost %d)', (cost) => {
+  const withReserve = (9 / 8) * settled(cost, 0, { heap: 1000, process: 100_000 });
+  expect(10 + cost * withReserve).toBeLessThan(800);
 });

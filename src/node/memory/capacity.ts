@@ -1,7 +1,10 @@
 import type { MemoryLimits, MemoryUse } from '../../seams/memory-meter.ts';
 
-/** The part of each limit that can be planned. The rest is for the reserve, requests in flight and garbage. */
-const HEAP_CEILING = 0.85;
+/**
+ * The part of each limit that can be planned. The rest is for the reserve, requests in flight and garbage. V8 ends a
+ * process whose heap is still 80% full after several collections in quick succession.
+ */
+const HEAP_CEILING = 0.7;
 const PROCESS_CEILING = 0.8;
 /** A tree below this part of the memory is not what exhausts it, so it is never refused. */
 const FLOOR = 1 / 32;
