@@ -73,13 +73,17 @@ export class HealthHistory {
 const areCutOff = (a: Progress, b: Progress): boolean =>
   a.report?.unreached.includes(b.id) === true || b.report?.unreached.includes(a.id) === true;
 
+const pausesOf = (progress: Progress | undefined): number => progress?.report?.pauses ?? 0;
+
 function advance(course: Course, current: Progress | undefined, member: ServerSpec | undefined, now: number): void {
   const before = course.up;
   const up = current?.isTimely ? current : undefined;
   if (before?.connection !== up?.connection || before?.report?.pauses !== up?.report?.pauses) {
     // An instance reconnects when its role changes, and disconnects when it has shut down.
     const isExpected = before?.isFollower === (member?.role === 'observer') || course.report?.isLeaving === true;
-    if (before !== undefined && !isExpected) course.failures++;
+    // One report can bring several pauses, because a loop that rarely turns also rarely reports.
+    const pauses = before?.connection === up?.connection ? pausesOf(up) - pausesOf(before) : 0;
+    if (before !== undefined && !isExpected) course.failures += Math.max(1, pauses);
     course.since = now;
   } else if (up !== undefined && now - course.since >= FAILURE_MEMORY) course.failures = 0;
   course.up = up;

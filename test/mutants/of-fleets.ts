@@ -107,7 +107,7 @@ export const fleetMutants: readonly Mutant[] = [
     name: 'autopilot: earlier failures are forgotten',
     why: 'a voter in a crash loop is never down for long',
     file: 'src/fleet/health.ts',
-    find: 'course.failures++;',
+    find: 'course.failures += Math.max(1, pauses);',
     replace: 'course.failures = 0;',
     seeds: 100,
     plan,
