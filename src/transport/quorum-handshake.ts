@@ -16,10 +16,16 @@ const MAX_TOKEN = 4096;
 const NOTHING = new Uint8Array(0);
 
 /** Reasons for rejecting a connecting server. */
-export const NOT_AUTHENTICATED = 'it did not authenticate, and serverRequireSasl is enabled';
+const NOT_AUTHENTICATED = 'it did not authenticate, and serverRequireSasl is enabled';
 export const UNEXPECTED_SASL = 'it attempted SASL authentication, which is disabled on this server';
-/** The reason for an authentication timeout. */
-export const NO_SASL_RESPONSE = 'no response to the authentication request; is SASL enabled on the other server?';
+
+/** Every instance of a fleet uses SASL, so one that does not finish the exchange is slow, or has given up. */
+const isOfFleet = (auth: QuorumAuth | null): boolean => auth?.loginTo !== undefined;
+/** The reasons for an unfinished exchange, at the connecting and at the accepting server. */
+export const noSaslResponse = (auth: QuorumAuth | null): string =>
+  `no response to the authentication request${isOfFleet(auth) ? '' : '; is SASL enabled on the other server?'}`;
+export const noSaslRequest = (auth: QuorumAuth): string =>
+  isOfFleet(auth) ? 'it closed the connection before it had authenticated' : NOT_AUTHENTICATED;
 
 /**
  * Not part of the public API. The SASL settings with which servers authenticate to each other.

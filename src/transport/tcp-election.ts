@@ -19,8 +19,8 @@ import type { ElectionMessage } from '../zab/messages.ts';
 import type { AddressCache } from './address-cache.ts';
 import {
   authTo,
-  NO_SASL_RESPONSE,
-  NOT_AUTHENTICATED,
+  noSaslRequest,
+  noSaslResponse,
   type QuorumAuth,
   QuorumHandshake,
   UNEXPECTED_SASL,
@@ -299,7 +299,7 @@ export class ElectionManager {
         connection.socket.write(this.#header, () => this.#write(peer, connection));
         if (logins === null || logins.login === null) return ready(NOTHING);
         const done = (error: string | null, rest: Uint8Array): void => (error === null ? ready(rest) : abandon(error));
-        failure = NO_SASL_RESPONSE;
+        failure = noSaslResponse(logins);
         const login = QuorumHandshake.dial(connection.socket, logins.login, logins.random, done, logins.rejection);
         connection.phase.data = (chunk) => login.data(chunk);
         connection.phase.ended = () => abandon(login.failure ?? failure);
@@ -465,7 +465,7 @@ export class ElectionManager {
       },
       ended: () => {
         stopWaiting();
-        if (logins.isRequired) this.#reject(connection, NOT_AUTHENTICATED);
+        if (logins.isRequired) this.#reject(connection, noSaslRequest(logins));
         else introduce(NOTHING);
       },
       closed(reason) {

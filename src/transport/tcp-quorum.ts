@@ -8,7 +8,7 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { encodeQuorumMessage, QuorumDecoder } from '../wire/quorum.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
-import { NO_SASL_RESPONSE, type QuorumAuth, QuorumHandshake } from './quorum-handshake.ts';
+import { noSaslResponse, type QuorumAuth, QuorumHandshake } from './quorum-handshake.ts';
 
 /**
  * The initial size of an output buffer, bytes. A buffer that has grown beyond the limit is
@@ -154,7 +154,8 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     this.#sasl = QuorumHandshake.dial(this.#socket, login, random, this.#authenticated, rejection);
   }
 
-  readonly #connectTimedOut = (): void => this.fail(this.#sasl === null ? 'connect timeout' : NO_SASL_RESPONSE);
+  readonly #connectTimedOut = (): void =>
+    this.fail(this.#sasl === null ? 'connect timeout' : noSaslResponse(this.#logins));
 
   readonly #authenticated = (error: string | null, rest: Uint8Array): void => {
     this.#sasl = null;
@@ -171,7 +172,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   }
 
   ended(): void {
-    this.fail(this.#connected || this.#sasl === null ? 'closed by the other side' : NO_SASL_RESPONSE);
+    this.fail(this.#connected || this.#sasl === null ? 'closed by the other side' : noSaslResponse(this.#logins));
   }
 
   closed(reason: string): void {

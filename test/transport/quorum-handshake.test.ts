@@ -4,6 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import { type QuorumSaslOptions, type QuorumSecurity, tcpTransport } from '../../src/index.ts';
 import type { Station } from '../../src/testing/conformance/transport-kit.ts';
 import { ack, vote } from '../../src/testing/conformance/transport-samples.ts';
+import { addressedAuth, noSaslRequest, noSaslResponse } from '../../src/transport/quorum-handshake.ts';
 import { Authority } from '../tls/certificates.ts';
 import { frames } from '../wire/vectors.ts';
 import { addresses, start, until } from './rig.ts';
@@ -187,4 +188,9 @@ test.each<[what: string, options: object, message: string]>([
   const open = () => tcpTransport(sasl(options));
   expect(open).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS' }));
   expect(open).toThrow(message);
+});
+
+test('an unfinished exchange in a fleet is not blamed on SASL settings', () => {
+  const auth = addressedAuth(1, { name: 'fleet', secrets: ['secret'] }, Math);
+  for (const reason of [noSaslRequest(auth), noSaslResponse(auth)]) expect(reason).not.toMatch(/sasl/i);
 });

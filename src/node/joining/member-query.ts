@@ -3,7 +3,7 @@ import type { ServerEndpoint } from '../../client/server-list.ts';
 import type { TlsFault } from '../../model/errors.ts';
 import type { Random } from '../../seams/random.ts';
 import type { ByteSocket, SocketHandler } from '../../seams/sockets.ts';
-import { NO_SASL_RESPONSE, QuorumHandshake } from '../../transport/quorum-handshake.ts';
+import { noSaslResponse, QuorumHandshake } from '../../transport/quorum-handshake.ts';
 import type { Dialer } from '../../transport/tcp.ts';
 import { headerOf } from '../../transport/tcp-election.ts';
 import { ElectionDecoder, encodeElectionMessage } from '../../wire/election.ts';
@@ -64,7 +64,7 @@ export class MemberQuery implements SocketHandler {
   }
 
   timeOut(): void {
-    this.#finish({ reason: this.#sasl === null ? 'no response' : NO_SASL_RESPONSE });
+    this.#finish({ reason: this.#sasl === null ? 'no response' : noSaslResponse(this.#dialer.logins) });
   }
 
   opened(): void {
