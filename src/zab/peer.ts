@@ -71,6 +71,8 @@ export class Peer implements ZabContext {
   #round = 0;
   /** When a looking server next probes the voters, monotonic ms. */
   #probeAt = 0;
+  /** The epoch in this server's own vote in the current election. */
+  #votedEpoch = 0;
   #leaveReason: string | null = null;
   /** The server that leads when the role has ended. Null: an election finds one. */
   #nextLeader: number | null = null;
@@ -354,9 +356,20 @@ export class Peer implements ZabContext {
     this.#slowLeadership.durableSeq = seq;
     this.identity.persisted(seq);
     const role = this.#role;
-    if (role.kind === 'looking' || role.kind === 'stopped') return;
+    if (role.kind === 'looking') return this.#renewVote();
+    if (role.kind === 'stopped') return;
     role.persisted(seq);
     if (this.#lookingPeers.size !== 0) this.#notifyLookingPeers();
+    this.#settle();
+  }
+
+  /**
+   * An election can start while the write of the current epoch is in flight. Empty voters would then neither support
+   * the outdated vote nor bootstrap beside a server that has a history.
+   */
+  #renewVote(): void {
+    if (this.history.reachedEpoch === this.#votedEpoch || this.#isWithdrawn) return;
+    this.restartElection('the current epoch has changed');
     this.#settle();
   }
 
@@ -474,6 +487,7 @@ export class Peer implements ZabContext {
     // Basic election messages carry no membership, so servers could not learn about new members.
     const isFast = this.algorithm === 'fast' || ensemble.learnsFromVotes;
     if (this.#isDiskOverdue) return this.#withdraw(isFast);
+    this.#votedEpoch = this.history.reachedEpoch;
     const election = isFast ? new FastElection(this, this.#round) : new BasicElection(this, this.nonce + this.#round++);
     this.#role = { kind: 'looking', election };
     this.#decide(election.start());

@@ -35,3 +35,11 @@ test('single faults expose a server that skips a membership', { timeout: 600_000
   expect((await run(file, '--case', found)).stdout).toContain('Leadership1');
   expect((await runCase(parseCase(found))).failure).toBeNull();
 });
+
+test('a fleet is founded although its first leader is killed while the followers store their epoch', async () => {
+  const situation = 'founding:673572488307';
+  const { steps } = await runCase(parseCase(situation));
+  const kills = steps.flatMap((step, i) => (JSON.stringify(step).includes('ACKEPOCH') ? `${situation}:kill@${i}` : []));
+  expect(kills).not.toEqual([]);
+  for (const kill of kills) expect((await runCase(parseCase(kill))).failure, kill).toBeNull();
+});
