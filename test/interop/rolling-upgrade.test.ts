@@ -12,7 +12,13 @@ import { buildRelease } from './release-build.ts';
 
 /* One server after the other moves between a release and this version, while clients write. */
 
-const COMMITS = { '0.1.0': '12646c3', '0.2.0': 'b6114b9', '0.3.0': 'bc18f75c', '0.4.0': 'c07c989f' };
+const COMMITS = {
+  '0.1.0': '12646c3',
+  '0.2.0': 'b6114b9',
+  '0.3.0': 'bc18f75c',
+  '0.4.0': 'c07c989f',
+  '0.5.0': '37cbb266',
+};
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const WAIT = { timeout: 90_000 };
 
@@ -76,6 +82,8 @@ test.for([
   { release: '0.3.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
   { release: '0.4.0', order: 'last', settings: { leaderTimeout: 2000 } },
   { release: '0.4.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+  { release: '0.5.0', order: 'last', settings: { leaderTimeout: 2000 } },
+  { release: '0.5.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
 ])('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
   const { release, order, settings } = scenario;
   const released = releases.get(release)!;
@@ -129,9 +137,9 @@ test.for([
 
 // Most of their time passes while the instances wait before they refuse plaintext.
 describe.concurrent('a fleet of processes under load', () => {
-  const [PLAINTEXT, ENCRYPTED] = [COMMITS['0.3.0'], COMMITS['0.4.0']].map(
-    (commit) => pathToFileURL(join(folder, commit, 'dist/index.cjs')).href,
-  );
+  const buildOf = (release: keyof typeof COMMITS): string =>
+    pathToFileURL(join(folder, COMMITS[release], 'dist/index.cjs')).href;
+  const PLAINTEXT = buildOf('0.3.0');
   const CURRENT = pathToFileURL(join(ROOT, 'dist/index.js')).href;
   const SEALED = 'plaintext is refused from now on';
   const [OLD, NEW] = ['a', 'b'].map((digit) => digit.repeat(64));
@@ -146,12 +154,13 @@ describe.concurrent('a fleet of processes under load', () => {
     }),
   );
 
-  test('upgrades from 0.4.0 on kept disks, and rolls back on empty ones', () =>
-    RollingFleet.run(ENCRYPTED, { secret: OLD }, async (fleet) => {
+  test.for(['0.4.0', '0.5.0'] as const)('upgrades from %s on kept disks, and rolls back on empty ones', (release) =>
+    RollingFleet.run(buildOf(release), { secret: OLD }, async (fleet) => {
       await fleet.roll(CURRENT, { secret: OLD }, 'kept');
       await fleet.refuses(PLAINTEXT, { secret: OLD }, 'does not encrypt: it is not an instance');
-      await fleet.roll(ENCRYPTED, { secret: OLD }, 'empty');
-    }));
+      await fleet.roll(buildOf(release), { secret: OLD }, 'empty');
+    }),
+  );
 
   test('goes from no secret to one, and then to another', () =>
     RollingFleet.run(CURRENT, {}, async (fleet) => {

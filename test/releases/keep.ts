@@ -5,6 +5,7 @@ import { ENSEMBLE_FILE, packEnsemble } from './ensemble.ts';
 import { FLEET_FILE, packFleet } from './fleet.ts';
 import { makeRelease } from './make.ts';
 import { programsOf, releases, root, runProgram } from './programs.ts';
+import { packRecovery, RECOVERY_FILE } from './recovery.ts';
 import { keepTutorial } from './tutorial.ts';
 
 /*
@@ -28,3 +29,4 @@ await makeRelease(join(releases, `${version}.tar.gz`));
 await packEnsemble(join(folder, ENSEMBLE_FILE));
 // Instances dial their former addresses, so those are outside the range that other tests use.
 await packFleet(join(folder, FLEET_FILE), [9880, 9883, 9886, 9889]);
+await packRecovery(join(folder, RECOVERY_FILE), [9880, 9883, 9886]);
