@@ -37,6 +37,7 @@ export class Round<Call extends WriteCall> {
   readonly #abort = new LightSignal();
   #sentAt: number | undefined;
   #session: Session | undefined;
+  /** This timer aborts a transaction in flight whose members are all cancelled. It must not outlive that transaction. */
   #grace: TimerHandle | undefined;
   #liveMembers = 0;
   #enlisted = new Set<Call>();
@@ -100,6 +101,11 @@ export class Round<Call extends WriteCall> {
   unsent(): void {
     this.#advance('waiting');
     this.#sentAt = undefined;
+    if (this.#grace === undefined) return;
+    // The timer would abort the next attempt in flight, whose calls would then count as not sent.
+    this.#clock.clearTimer(this.#grace);
+    this.#grace = undefined;
+    if (!this.#hasCalls) this.#giveUp();
   }
 
   /** The same, and its attempt is over. */
@@ -117,10 +123,9 @@ export class Round<Call extends WriteCall> {
     const hasTimedOut = isMember && call.hasTimedOut;
     this.wasTooSlow ||= hasTimedOut;
     const isPointless = isMember && (--this.#liveMembers === 0 || this.#sentAt === undefined);
-    if (!isPointless && this.lanes.some(({ calls }) => calls.size > 0)) return;
-    const abort = (): void => this.#abort.abort('no call needs the transaction');
-    if (!hasTimedOut || this.#sentAt === undefined || !isLive(this.#session)) abort();
-    else this.#grace ??= this.#clock.setTimer(call.deadline - call.startedAt, abort);
+    if (!isPointless && this.#hasCalls) return;
+    if (!hasTimedOut || this.#sentAt === undefined || !isLive(this.#session)) this.#giveUp();
+    else this.#grace ??= this.#clock.setTimer(call.deadline - call.startedAt, () => this.#giveUp());
   }
 
   end(): void {
@@ -138,6 +143,14 @@ export class Round<Call extends WriteCall> {
     else
       for (const call of members.length > 0 ? members : this.lanes.flatMap(({ calls }) => [...calls]))
         call.reject(explain(call));
+  }
+
+  get #hasCalls(): boolean {
+    return this.lanes.some(({ calls }) => calls.size > 0);
+  }
+
+  #giveUp(): void {
+    this.#abort.abort('no call needs the transaction');
   }
 
   #advance(stage: Call['stage']): void {
