@@ -6,8 +6,8 @@ import { runInNewContext } from 'node:vm';
 import { brotliCompress } from 'node:zlib';
 import { type BuildOptions, type BuildResult, build, type Plugin } from 'esbuild';
 import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
-import { compacted } from './test/package/build/compacted.ts';
-import { licenceNotices } from './test/package/build/notices.ts';
+import { compacted } from './test/compatibility/package/build/compacted.ts';
+import { licenceNotices } from './test/compatibility/package/build/notices.ts';
 
 const TARGET = 'node20';
 
@@ -35,7 +35,7 @@ const notices = licenceNotices('dist/THIRD-PARTY-NOTICES.txt');
 const PUBLISHED = {
   index: 'src/index.ts',
   'recipes/index': 'src/recipes/index.ts',
-  'wire/index': 'src/wire/index.ts',
+  'wire/index': 'src/io/wire/index.ts',
   'testing/index': 'src/testing/index.ts',
 };
 
@@ -88,9 +88,9 @@ function embed(name: string, value: string | Record<string, string>): void {
 
 /** The page of the admin port, for browsers. */
 async function buildPage(): Promise<void> {
-  cpSync('src/admin/page/index.html', 'dist/page/index.html');
+  cpSync('src/operations/admin/page/index.html', 'dist/page/index.html');
   await bundle({
-    entryPoints: { app: 'src/admin/page/app.ts', style: 'src/admin/page/app.css' },
+    entryPoints: { app: 'src/operations/admin/page/app.ts', style: 'src/operations/admin/page/app.css' },
     outdir: 'dist/page',
     target: 'es2022',
     format: 'esm',

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { printable } from './base/util/printable.ts';
 import { check } from './cli/check.ts';
 import { ConfigurationError, configureServer } from './cli/configured-server.ts';
 import { hint } from './cli/hint.ts';
@@ -9,7 +10,6 @@ import { EXIT, parseServerCommand, type ServerCommand, USAGE } from './cli/serve
 import { processLogger } from './cli/server-log.ts';
 import { failOnLostOutput } from './cli/standard-output.ts';
 import type { Subcommand } from './cli/subcommand.ts';
-import { printable } from './util/printable.ts';
 
 /* The `zab-ensemble` command. */
 

@@ -39,13 +39,9 @@ export type {
 export type { BytesInput, SavedSession, Session, SessionEvents, SessionOptions, SessionState } from './api/session.ts';
 export type { TreeReader } from './api/tree.ts';
 export type { WatchEvent, Watcher, WatchKind, WatchOptions } from './api/watches.ts';
-export type { Backup } from './archive/backup.ts';
-export { type Moment, PastTree } from './archive/past-tree.ts';
 export { createNode } from './assembly/create-node.ts';
-export type { SaslLogin } from './auth/sasl-client.ts';
-export type { Credential } from './client/options.ts';
-export { CreateFlag, Err, EventType, type EventTypeCode, Op, Perms } from './model/codes.ts';
-export { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from './model/errors.ts';
+export { CreateFlag, Err, EventType, type EventTypeCode, Op, Perms } from './base/model/codes.ts';
+export { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from './base/model/errors.ts';
 export type {
   Acl,
   Id,
@@ -57,9 +53,19 @@ export type {
   Stat,
   TxnDigest,
   ZnodeRecord,
-} from './model/records.ts';
-export { type LongInput, makeZxid, parseZxidHex, ZXID_NONE, type Zxid } from './model/zxid.ts';
-export { type LineLoggerOptions, lineLogger } from './node/line-logger.ts';
+} from './base/model/records.ts';
+export { type LongInput, makeZxid, parseZxidHex, ZXID_NONE, type Zxid } from './base/model/zxid.ts';
+export { InvariantError } from './base/util/assert.ts';
+export { type Octets, octetsFromBytes, octetsFromText, octetsToBytes, octetsToText } from './base/util/bytes.ts';
+export type { Credential } from './client/remote/options.ts';
+export { CREATOR_ALL_ACL } from './client/session/acl.ts';
+export { ProcedureError } from './client/session/procedures.ts';
+export { compareZxid, counterOf, epochOf, formatZxid, zxidEquals, zxidHex } from './client/session/public-zxid.ts';
+export { MultiError } from './client/session/results.ts';
+export type { SaslLogin } from './io/auth/sasl-client.ts';
+export { memoryStorage } from './io/storage/memory-storage.ts';
+export { type CutOptions, type DelayRule, MemoryNetwork } from './io/transport/memory.ts';
+export * from './io/wire/deprecated-aliases.ts';
 export {
   type ArchiveOptions,
   type BackupOptions,
@@ -79,6 +85,9 @@ export type { EnsembleNodeOptions, NodeOptions } from './nodejs/options.ts';
 export { nodeSockets, type TcpTransportOptions, tcpTransport } from './nodejs/tcp-transport.ts';
 export { keepMembers } from './nodejs/zoo-cfg/dynamic-file.ts';
 export { configFromZooCfg, type ZooCfgFile } from './nodejs/zoo-cfg/zoo-cfg-file.ts';
+export type { Backup } from './operations/archive/backup.ts';
+export { type Moment, PastTree } from './operations/archive/past-tree.ts';
+export type { ZooCfgOptions } from './operations/zoo-cfg/draft.ts';
 export type { Clock, TimerHandle } from './seams/clock.ts';
 export type { AdminOptions, HttpAddress, PrometheusOptions } from './seams/http.ts';
 export type { Logger, LogLevel, ObjectLogger } from './seams/logger.ts';
@@ -104,18 +113,9 @@ export type {
   TransportHandler,
   TransportOptions,
 } from './seams/transport.ts';
-export { CREATOR_ALL_ACL } from './session/acl.ts';
-export { ProcedureError } from './session/procedures.ts';
-export { compareZxid, counterOf, epochOf, formatZxid, zxidEquals, zxidHex } from './session/public-zxid.ts';
-export { MultiError } from './session/results.ts';
-export { memoryStorage } from './storage/memory-storage.ts';
-export type { ThreadOptions } from './thread/sendable-options.ts';
-export { type CutOptions, type DelayRule, MemoryNetwork } from './transport/memory.ts';
+export { type LineLoggerOptions, lineLogger } from './server/node/line-logger.ts';
+export type { ThreadOptions } from './server/thread/sendable-options.ts';
 export { OPEN_ACL, READ_ACL } from './tree/acl.ts';
 export { ZnodeData } from './tree/znode-data.ts';
-export { InvariantError } from './util/assert.ts';
-export { type Octets, octetsFromBytes, octetsFromText, octetsToBytes, octetsToText } from './util/bytes.ts';
-export * from './wire/deprecated-aliases.ts';
 export { LogEntry } from './zab/entry.ts';
 export { type ElectionMessage, type Notification, Packet, PeerState, type QuorumMessage } from './zab/messages.ts';
-export type { ZooCfgOptions } from './zoo-cfg/draft.ts';

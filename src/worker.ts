@@ -1,19 +1,19 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assembleReplicaThread } from './assembly/assemble.ts';
-import { ZabError } from './model/errors.ts';
-import { MemberSearch, type SearchDependencies, type SearchTarget } from './node/joining/member-search.ts';
+import { ZabError } from './base/model/errors.ts';
+import { asError } from './base/util/assert.ts';
 import { checkedNodeOptions, servicesOf, withDefaults } from './nodejs/defaults.ts';
 import { markReplicaThread } from './nodejs/file-storage.ts';
 import { hostMemoryMeter } from './nodejs/memory-meter.ts';
 import type { EnsembleNodeOptions } from './nodejs/options.ts';
 import type { OptionWarning, ThreadStart } from './nodejs/thread/replica-thread.ts';
-import { FORMS, withThreadDefaults } from './options/forms.ts';
-import { errorRecord } from './thread/error-record.ts';
-import type { ApplicationLink, ToApplication } from './thread/link.ts';
-import { PostedLines } from './thread/posted-lines.ts';
-import { exportedOptions } from './thread/sendable-options.ts';
-import { transferred } from './thread/transferred.ts';
-import { asError } from './util/assert.ts';
+import { MemberSearch, type SearchDependencies, type SearchTarget } from './server/node/joining/member-search.ts';
+import { FORMS, withThreadDefaults } from './server/options/forms.ts';
+import { errorRecord } from './server/thread/error-record.ts';
+import type { ApplicationLink, ToApplication } from './server/thread/link.ts';
+import { PostedLines } from './server/thread/posted-lines.ts';
+import { exportedOptions } from './server/thread/sendable-options.ts';
+import { transferred } from './server/thread/transferred.ts';
 
 /* The entry point of a replica thread. */
 

@@ -1,9 +1,9 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { configDefaults, defineConfig } from 'vitest/config';
-import { LONG, PACKAGE } from './projects.ts';
-import { SkipReporter } from './skip-reporter.ts';
-import { SlowFirst } from './slow-first.ts';
+import { LONG, PACKAGE } from './support/projects.ts';
+import { SkipReporter } from './support/skip-reporter.ts';
+import { SlowFirst } from './support/slow-first.ts';
 
 const fromRoot = (path: string) => fileURLToPath(new URL(`../${path}`, import.meta.url));
 
@@ -12,13 +12,14 @@ export default defineConfig({
   resolve: {
     alias: [
       { find: /^zab-ensemble$/, replacement: fromRoot('src/index.ts') },
+      { find: /^zab-ensemble\/wire$/, replacement: fromRoot('src/io/wire/index.ts') },
       { find: /^zab-ensemble\/(\w+)$/, replacement: fromRoot('src/$1/index.ts') },
     ],
   },
   test: {
     // By default a machine with two cores gets one worker.
     maxWorkers: Math.max(2, availableParallelism() - 1),
-    // Generous, for busy machines. Most waits have a shorter timeout with a description (test/ensemble/client.ts).
+    // Generous, for busy machines. Most waits have a shorter timeout with a description (test/system/ensemble/client.ts).
     testTimeout: 150_000,
     hookTimeout: 150_000,
     expect: { poll: { timeout: 60_000 } },
@@ -30,7 +31,7 @@ export default defineConfig({
         test: {
           name: 'quick',
           include: ['{test,examples}/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, 'test/interop/**', ...LONG, ...PACKAGE],
+          exclude: [...configDefaults.exclude, 'test/compatibility/interop/**', ...LONG, ...PACKAGE],
           // Loading the library again for each file would take as long as the tests. It has no module-level state.
           isolate: false,
         },

@@ -1,6 +1,6 @@
 import type Long from 'long';
-import type { Acl } from '../model/records.ts';
-import type { LongInput } from '../model/zxid.ts';
+import type { Acl } from '../base/model/records.ts';
+import type { LongInput } from '../base/model/zxid.ts';
 
 /** A change to a znode, in a change stream or in a server's files. */
 export interface ZnodeChange {

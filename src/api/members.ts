@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { LongInput } from '../model/zxid.ts';
+import type { LongInput } from '../base/model/zxid.ts';
 import type { ServerAddress } from '../seams/transport.ts';
 import type { CallOptions } from './operations.ts';
 

@@ -1,5 +1,5 @@
-import type { Id } from '../model/records.ts';
-import type { LongInput } from '../model/zxid.ts';
+import type { Id } from '../base/model/records.ts';
+import type { LongInput } from '../base/model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger, ObjectLogger } from '../seams/logger.ts';
 import type { ProcessMeter } from '../seams/process-meter.ts';

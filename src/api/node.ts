@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'eventemitter3';
 import type Long from 'long';
-import type { DataError } from '../model/errors.ts';
+import type { DataError } from '../base/model/errors.ts';
 import type { ChangeSet, ChangesOptions } from './changes.ts';
 import type { NodeSession } from './kept-session.ts';
 import type { Members, MembersChange, ReconfigureOptions, ServerSpec } from './members.ts';

@@ -1,5 +1,5 @@
-import type { ZabError } from '../model/errors.ts';
-import type { Acl, Stat } from '../model/records.ts';
+import type { ZabError } from '../base/model/errors.ts';
+import type { Acl, Stat } from '../base/model/records.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import type { Watcher } from './watches.ts';
 

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { Id } from '../model/records.ts';
+import type { Id } from '../base/model/records.ts';
 import type { CallOptions, CreateOptions, DataInput, MultiOperation, MultiResult } from './operations.ts';
 import type { TreeReader } from './tree.ts';
 

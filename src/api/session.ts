@@ -1,7 +1,7 @@
 import type { EventEmitter } from 'eventemitter3';
 import type Long from 'long';
-import type { Acl, Id, Stat } from '../model/records.ts';
-import type { LongInput } from '../model/zxid.ts';
+import type { Acl, Id, Stat } from '../base/model/records.ts';
+import type { LongInput } from '../base/model/zxid.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import type { Members, MembersChange, ReconfigureOptions } from './members.ts';
 import type {

@@ -1,6 +1,6 @@
 import type Long from 'long';
-import type { Acl, Stat } from '../model/records.ts';
-import type { LongInput } from '../model/zxid.ts';
+import type { Acl, Stat } from '../base/model/records.ts';
+import type { LongInput } from '../base/model/zxid.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import type { CallOptions } from './operations.ts';
 

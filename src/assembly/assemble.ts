@@ -1,16 +1,16 @@
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { AutopilotService } from '../fleet/autopilot-service.ts';
-import { type Engine, LocalNode, type NodeExtras } from '../node/ensemble-node.ts';
-import type { Service } from '../node/service.ts';
-import { FORMS, type Form } from '../options/forms.ts';
-import type { Guided } from '../replica/guidance.ts';
-import type { ReplicaHooks } from '../replica/hooks.ts';
-import type { Slicing } from '../replica/link-pacer.ts';
-import { type ResolvedOptions, resolveOptions } from '../replica/options.ts';
-import { Replica } from '../replica/replica.ts';
-import { applicationOptions } from '../thread/application-options.ts';
-import { RemoteReplica, type RemoteReplicaParts } from '../thread/remote-replica.ts';
-import { ReplicaHost, type ReplicaHostParts } from '../thread/replica-host.ts';
+import { AutopilotService } from '../operations/fleet/autopilot-service.ts';
+import { type Engine, LocalNode, type NodeExtras } from '../server/node/ensemble-node.ts';
+import type { Service } from '../server/node/service.ts';
+import { FORMS, type Form } from '../server/options/forms.ts';
+import type { Guided } from '../server/replica/guidance.ts';
+import type { ReplicaHooks } from '../server/replica/hooks.ts';
+import type { Slicing } from '../server/replica/link-pacer.ts';
+import { type ResolvedOptions, resolveOptions } from '../server/replica/options.ts';
+import { Replica } from '../server/replica/replica.ts';
+import { applicationOptions } from '../server/thread/application-options.ts';
+import { RemoteReplica, type RemoteReplicaParts } from '../server/thread/remote-replica.ts';
+import { ReplicaHost, type ReplicaHostParts } from '../server/thread/replica-host.ts';
 
 /*
  * The only place that wires a node, for production and for the test tools. Callers supply the seams in the options.

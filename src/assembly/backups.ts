@@ -1,14 +1,14 @@
 import type { BackupStore } from '../api/backups.ts';
-import { backupsOf } from '../archive/backup-names.ts';
-import { directoryStore } from '../archive/directory-store.ts';
-import { takeBackups } from '../archive/fleet-backups.ts';
-import { restoreNewest } from '../archive/store-restore.ts';
-import type { InstanceHost } from '../fleet/instance.ts';
+import { emitHostWarning } from '../base/util/host-warning.ts';
+import { silent } from '../client/session/listeners.ts';
+import type { Warn } from '../client/session/option-rules.ts';
+import { integerOption } from '../client/session/options.ts';
+import { backupsOf } from '../operations/archive/backup-names.ts';
+import { directoryStore } from '../operations/archive/directory-store.ts';
+import { takeBackups } from '../operations/archive/fleet-backups.ts';
+import { restoreNewest } from '../operations/archive/store-restore.ts';
+import type { InstanceHost } from '../operations/fleet/instance.ts';
 import type { FileSystem } from '../seams/file-system.ts';
-import { silent } from '../session/listeners.ts';
-import type { Warn } from '../session/option-rules.ts';
-import { integerOption } from '../session/options.ts';
-import { emitHostWarning } from '../util/host-warning.ts';
 import type { AssembledNode } from './assemble.ts';
 
 /** The option `backups` of a fleet. */

@@ -1,7 +1,7 @@
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { NODE_RULES, warnIfSecretHasNoPort } from '../options/tables.ts';
-import { checkedOptions, warnerOf } from '../session/option-rules.ts';
+import { checkedOptions, warnerOf } from '../client/session/option-rules.ts';
+import { NODE_RULES, warnIfSecretHasNoPort } from '../server/options/tables.ts';
 import { assembleNode } from './assemble.ts';
 
 /**

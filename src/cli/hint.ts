@@ -1,4 +1,4 @@
-import { suggestion } from '../util/closest.ts';
+import { suggestion } from '../base/util/closest.ts';
 
 const bare = (word: string): string => word.replace(/^-+/, '');
 

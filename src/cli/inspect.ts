@@ -1,12 +1,12 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { checkLogless } from '../archive/completeness.ts';
-import { findFiles, locateLog, marksReplacement } from '../archive/data-files.ts';
-import { READ_ATTEMPTS, runToCompletion } from '../archive/run-steps.ts';
 import { type EnsembleNodeOptions, fileStorage, systemClock } from '../index.ts';
+import { Disk } from '../io/storage/disk.ts';
 import { DryRunFileSystem } from '../nodejs/zoo-cfg/dry-run.ts';
+import { checkLogless } from '../operations/archive/completeness.ts';
+import { findFiles, locateLog, marksReplacement } from '../operations/archive/data-files.ts';
+import { READ_ATTEMPTS, runToCompletion } from '../operations/archive/run-steps.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Recovered, Storage } from '../seams/storage.ts';
-import { Disk } from '../storage/disk.ts';
 
 /* Inspects the data of a server as its next start would, without writing. */
 

@@ -1,8 +1,8 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileStorage, systemClock } from '../index.ts';
-import { INSTANCE_FILE } from '../storage/layout.ts';
-import { forceMembers } from '../zoo-cfg/forced-members.ts';
+import { INSTANCE_FILE } from '../io/storage/layout.ts';
+import { forceMembers } from '../operations/zoo-cfg/forced-members.ts';
 import { ConfigurationError, type ConfiguredServer } from './configured-server.ts';
 import { dryRunLogger, dryRunStorage, hasLockFile } from './inspect.ts';
 

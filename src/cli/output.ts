@@ -1,4 +1,4 @@
-import { printable, printableLines } from '../util/printable.ts';
+import { printable, printableLines } from '../base/util/printable.ts';
 import { Progress } from './progress.ts';
 import { jsonText } from './shell/text.ts';
 

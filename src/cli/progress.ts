@@ -1,4 +1,4 @@
-import { printable } from '../util/printable.ts';
+import { printable } from '../base/util/printable.ts';
 
 /** How long work runs before its progress appears, and the time between two updates, in ms. */
 const FIRST_DELAY = 500;

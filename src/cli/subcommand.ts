@@ -1,6 +1,6 @@
+import { isStorageError } from '../base/model/errors.ts';
+import { printableLines } from '../base/util/printable.ts';
 import { ZabError } from '../index.ts';
-import { isStorageError } from '../model/errors.ts';
-import { printableLines } from '../util/printable.ts';
 import { Output, type Streams } from './output.ts';
 import { type OptionTable, type OptionValues, parseOptions, UsageError } from './parse-options.ts';
 

@@ -1,4 +1,4 @@
-import { type WideForm, wideCharacters, wideFormOf } from '../util/text-file.ts';
+import { type WideForm, wideCharacters, wideFormOf } from '../base/util/text-file.ts';
 
 /** Converts a stream of text from UTF-16 or UTF-32 to UTF-8, and removes a byte-order mark. Other bytes pass unchanged. */
 export async function* narrowed(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {

@@ -1,22 +1,25 @@
 import { readdir } from 'node:fs/promises';
-import type { PageArchive } from '../admin/page-archive.ts';
 import type { ZnodeChange } from '../api/changes.ts';
+import { FILE_MODE_RULE, isFileMode } from '../base/util/file-mode.ts';
+import { warnOfUnknown } from '../base/util/unknown-options.ts';
+import { badArgument } from '../client/session/arguments.ts';
+import { WAIT_FILE } from '../io/storage/layout.ts';
+import { isMarker } from '../io/storage/quarantine.ts';
+import type { PageArchive } from '../operations/admin/page-archive.ts';
 import {
   type Backup,
   type BackupOptions as PortableBackupOptions,
   backup as portableBackup,
-} from '../archive/backup.ts';
-import type { ArchiveOptions as PortableArchiveOptions } from '../archive/data-files.ts';
-import { type HistoryOptions as PortableHistoryOptions, history as portableHistory } from '../archive/history.ts';
-import { historyStartOf } from '../archive/history-start.ts';
-import { type Moment, type PastTree, openAt as portableOpenAt } from '../archive/past-tree.ts';
-import { restore as portableRestore } from '../archive/restore.ts';
+} from '../operations/archive/backup.ts';
+import type { ArchiveOptions as PortableArchiveOptions } from '../operations/archive/data-files.ts';
+import {
+  type HistoryOptions as PortableHistoryOptions,
+  history as portableHistory,
+} from '../operations/archive/history.ts';
+import { historyStartOf } from '../operations/archive/history-start.ts';
+import { type Moment, type PastTree, openAt as portableOpenAt } from '../operations/archive/past-tree.ts';
+import { restore as portableRestore } from '../operations/archive/restore.ts';
 import { systemClock } from '../seams/system-clock.ts';
-import { badArgument } from '../session/arguments.ts';
-import { WAIT_FILE } from '../storage/layout.ts';
-import { isMarker } from '../storage/quarantine.ts';
-import { FILE_MODE_RULE, isFileMode } from '../util/file-mode.ts';
-import { warnOfUnknown } from '../util/unknown-options.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
 import { meteredFileSystem } from './disk/metered-file-system.ts';

@@ -1,7 +1,7 @@
 import { type AssembledNode, assembleApplication, assembleNode } from '../assembly/assemble.ts';
-import type { Service } from '../node/service.ts';
-import { FORMS, type Form } from '../options/forms.ts';
-import type { Warn } from '../session/option-rules.ts';
+import type { Warn } from '../client/session/option-rules.ts';
+import type { Service } from '../server/node/service.ts';
+import { FORMS, type Form } from '../server/options/forms.ts';
 import { servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';
 import { sessionFile } from './disk/session-file.ts';
 import { hostMemoryMeter } from './memory-meter.ts';

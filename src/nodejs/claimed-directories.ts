@@ -1,11 +1,11 @@
 import { realpathSync } from 'node:fs';
-import { ZabError } from '../model/errors.ts';
-import type { LocalNode } from '../node/ensemble-node.ts';
+import { ZabError } from '../base/model/errors.ts';
+import { acrossCopies } from '../base/util/across-copies.ts';
+import { monotonicNow, setTimeout } from '../base/util/host-timers.ts';
+import { loggerOf } from '../client/session/logging.ts';
+import type { Warn } from '../client/session/option-rules.ts';
 import type { Logger, ObjectLogger } from '../seams/logger.ts';
-import { loggerOf } from '../session/logging.ts';
-import type { Warn } from '../session/option-rules.ts';
-import { acrossCopies } from '../util/across-copies.ts';
-import { monotonicNow, setTimeout } from '../util/host-timers.ts';
+import type { LocalNode } from '../server/node/ensemble-node.ts';
 
 /*
  * A start waits for the previous holder of its data directory to exit. If that is a running node of the same process,

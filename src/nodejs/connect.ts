@@ -1,15 +1,15 @@
 // biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 
 import type { Session } from '../api/session.ts';
-import { connectSession as uncheckedConnect } from '../client/connect.ts';
-import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/options.ts';
-import { CONNECT_RULES, CONNECT_SESSION_RULES } from '../options/tables.ts';
+import { detached } from '../base/util/detached.ts';
+import { connectSession as uncheckedConnect } from '../client/remote/connect.ts';
+import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/remote/options.ts';
+import { checkOptions } from '../client/session/arguments.ts';
+import { checkedOptions, warnerOf, warnIneffective } from '../client/session/option-rules.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
-import { checkOptions } from '../session/arguments.ts';
-import { checkedOptions, warnerOf, warnIneffective } from '../session/option-rules.ts';
-import { detached } from '../util/detached.ts';
+import { CONNECT_RULES, CONNECT_SESSION_RULES } from '../server/options/tables.ts';
 import { nodeSockets } from './net/sockets.ts';
 
 /** Options of {@link connect}. */

@@ -2,13 +2,13 @@
 
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { ZabError } from '../model/errors.ts';
-import { type DiscoveredOptions, type JoinSettings, joinEnsemble } from '../node/joining/join.ts';
-import { type FoundEnsemble, MemberSearch, type SearchTarget } from '../node/joining/member-search.ts';
-import { loggerOf } from '../session/logging.ts';
-import { type Warn, warnerOf, warnIneffective } from '../session/option-rules.ts';
-import { badOption } from '../session/options.ts';
-import { detached } from '../util/detached.ts';
+import { ZabError } from '../base/model/errors.ts';
+import { detached } from '../base/util/detached.ts';
+import { loggerOf } from '../client/session/logging.ts';
+import { type Warn, warnerOf, warnIneffective } from '../client/session/option-rules.ts';
+import { badOption } from '../client/session/options.ts';
+import { type DiscoveredOptions, type JoinSettings, joinEnsemble } from '../server/node/joining/join.ts';
+import { type FoundEnsemble, MemberSearch, type SearchTarget } from '../server/node/joining/member-search.ts';
 import { buildNode } from './build-node.ts';
 import { createInstance, createSingleServer, FLEET_ONLY } from './create-instance.ts';
 import { type AnyOptions, checkedNodeOptions, servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';

@@ -1,11 +1,11 @@
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { FILE_STORAGE_RULES } from '../options/tables.ts';
-import type { Storage } from '../seams/storage.ts';
-import { checkedOptions, warnerOf, warnIneffective } from '../session/option-rules.ts';
+import { checkedOptions, warnerOf, warnIneffective } from '../client/session/option-rules.ts';
 import {
   type FileStorageOptions as PortableFileOptions,
   fileStorage as portableFileStorage,
-} from '../storage/file-storage.ts';
+} from '../io/storage/file-storage.ts';
+import type { Storage } from '../seams/storage.ts';
+import { FILE_STORAGE_RULES } from '../server/options/tables.ts';
 import { withAbsolutePaths } from './disk/absolute-path.ts';
 import { nodeFileSystem, threadedFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';

@@ -1,5 +1,5 @@
 import type { BackupStore } from '../api/backups.ts';
-import type { DiscoveredOptions } from '../node/joining/join.ts';
+import type { DiscoveredOptions } from '../server/node/joining/join.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 
 /**

@@ -1,5 +1,5 @@
+import { isLoopback } from '../base/util/ip-address.ts';
 import type { Renewable, TlsServerOptions } from '../seams/tls.ts';
-import { isLoopback } from '../util/ip-address.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 
 /* Whom the ports for clients admit, judged from validated options. */

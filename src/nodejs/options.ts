@@ -2,7 +2,7 @@ import type { PortableNodeOptions } from '../api/node-options.ts';
 import type { AdminOptions, PrometheusOptions } from '../seams/http.ts';
 import type { QuorumSecurity } from '../seams/quorum-security.ts';
 import type { ClientSecurity } from '../seams/tls.ts';
-import type { ThreadOptions } from '../thread/sendable-options.ts';
+import type { ThreadOptions } from '../server/thread/sendable-options.ts';
 
 /**
  * Options of `createEnsembleNode`: those of {@link PortableNodeOptions}, with defaults for

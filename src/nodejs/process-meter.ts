@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
-import { counter, type Family, gauge, type Labels } from '../metrics/families.ts';
+import { counter, type Family, gauge, type Labels } from '../base/metrics/families.ts';
+import { clearTimeout, setTimeout } from '../base/util/host-timers.ts';
 import type { ProcessMeter } from '../seams/process-meter.ts';
-import { clearTimeout, setTimeout } from '../util/host-timers.ts';
 
 /** How often Node.js samples the event loop delay, and how often the samples are read, in ms. */
 const RESOLUTION = 20;

@@ -1,14 +1,14 @@
-import { NODE_SOCKETS_RULES, TCP_TRANSPORT_RULES } from '../options/tables.ts';
+import { checkedOptions, warnerOf, warnIneffective } from '../client/session/option-rules.ts';
+import { resolveQuorumAuth } from '../io/transport/quorum-handshake.ts';
+import {
+  type TcpTransportOptions as PortableTcpOptions,
+  tcpTransport as portableTcpTransport,
+} from '../io/transport/tcp.ts';
 import type { QuorumSecurity } from '../seams/quorum-security.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemRandom } from '../seams/system-clock.ts';
 import type { Transport } from '../seams/transport.ts';
-import { checkedOptions, warnerOf, warnIneffective } from '../session/option-rules.ts';
-import { resolveQuorumAuth } from '../transport/quorum-handshake.ts';
-import {
-  type TcpTransportOptions as PortableTcpOptions,
-  tcpTransport as portableTcpTransport,
-} from '../transport/tcp.ts';
+import { NODE_SOCKETS_RULES, TCP_TRANSPORT_RULES } from '../server/options/tables.ts';
 import { quorumSockets } from './net/quorum-sockets.ts';
 import { type NodeSocketsOptions, nodeSockets as uncheckedSockets } from './net/sockets.ts';
 

@@ -1,6 +1,6 @@
-import { until } from '../async/waits.ts';
-import { Fifo } from '../util/fifo.ts';
-import { getOrAdd } from '../util/get-or-add.ts';
+import { Fifo } from '../base/util/fifo.ts';
+import { getOrAdd } from '../base/util/get-or-add.ts';
+import { until } from '../io/async/waits.ts';
 import type { Wait } from './waits.ts';
 
 /*

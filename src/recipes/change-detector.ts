@@ -1,6 +1,6 @@
 import type { Session } from '../api/session.ts';
 import type { WatchEvent } from '../api/watches.ts';
-import { abortable } from '../async/waits.ts';
+import { abortable } from '../io/async/waits.ts';
 import { onEnd, sessionEndedError } from './waits.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { Session } from '../api/session.ts';
-import type { Stat } from '../model/records.ts';
+import type { Stat } from '../base/model/records.ts';
 import { childPath } from './own-znode.ts';
 import { retried } from './retry.ts';
 

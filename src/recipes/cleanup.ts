@@ -1,9 +1,9 @@
 import type { Session } from '../api/session.ts';
-import { listenToAbort, unlistenToAbort } from '../async/abort.ts';
-import { abortable } from '../async/waits.ts';
+import { asError } from '../base/util/assert.ts';
+import { internalsOf } from '../client/session/internals.ts';
+import { listenToAbort, unlistenToAbort } from '../io/async/abort.ts';
+import { abortable } from '../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import { internalsOf } from '../session/internals.ts';
-import { asError } from '../util/assert.ts';
 import { isEnding } from './retry.ts';
 import { shutdownSignal } from './shutdown.ts';
 import { clockOf, onState } from './waits.ts';

@@ -1,10 +1,10 @@
 import type { DataInput, MultiOperation, MultiResult } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
-import { ZabError } from '../model/errors.ts';
-import type { Stat } from '../model/records.ts';
-import { compareZxid } from '../model/zxid.ts';
+import { ZabError } from '../base/model/errors.ts';
+import type { Stat } from '../base/model/records.ts';
+import { compareZxid } from '../base/model/zxid.ts';
+import { MultiError } from '../client/session/results.ts';
 import type { Clock } from '../seams/clock.ts';
-import { MultiError } from '../session/results.ts';
 import { checkFence, type Fence, guardError, guardsOf } from './fence.ts';
 import { confirming } from './lease.ts';
 import { type Marker, type MarkerLocation, Markers } from './markers.ts';

@@ -2,11 +2,11 @@ import type Long from 'long';
 import type { WaitOptions } from '../api/kept-session.ts';
 import type { MultiOperation } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
-import { ZabError } from '../model/errors.ts';
-import { badArgument, show } from '../session/arguments.ts';
-import { isSameSession } from '../session/internals.ts';
-import { MultiError } from '../session/results.ts';
-import { acrossCopies } from '../util/across-copies.ts';
+import { ZabError } from '../base/model/errors.ts';
+import { acrossCopies } from '../base/util/across-copies.ts';
+import { badArgument, show } from '../client/session/arguments.ts';
+import { isSameSession } from '../client/session/internals.ts';
+import { MultiError } from '../client/session/results.ts';
 
 /** Options of a recipe's write. */
 export interface WriteOptions extends WaitOptions {

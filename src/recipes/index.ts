@@ -12,6 +12,7 @@ export { type KeepOptions, keepSession } from './kept-session.ts';
 export * from './locks/index.ts';
 export * from './map/index.ts';
 export * from './mirror/index.ts';
+export * from './partitioner/index.ts';
 export * from './queues/index.ts';
-export * from './shares/index.ts';
+export * from './schedules/index.ts';
 export * from './values/index.ts';

@@ -1,9 +1,9 @@
 import type { Session } from '../api/session.ts';
-import { until } from '../async/waits.ts';
-import { ZabError } from '../model/errors.ts';
+import { ZabError } from '../base/model/errors.ts';
+import { getOrAdd } from '../base/util/get-or-add.ts';
+import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../client/session/internals.ts';
+import { until } from '../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../session/internals.ts';
-import { getOrAdd } from '../util/get-or-add.ts';
 import { retried } from './retry.ts';
 import { clockOf, connected, isUnusable, onState, pause, sessionEndedError } from './waits.ts';
 

@@ -1,12 +1,12 @@
 import type Long from 'long';
 import type { DataInput } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
-import { abortable } from '../async/waits.ts';
-import { ZabError } from '../model/errors.ts';
+import { ZabError } from '../base/model/errors.ts';
+import { octetsFromText } from '../base/util/bytes.ts';
+import { Fifo } from '../base/util/fifo.ts';
+import { getOrAdd } from '../base/util/get-or-add.ts';
+import { abortable } from '../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import { octetsFromText } from '../util/bytes.ts';
-import { Fifo } from '../util/fifo.ts';
-import { getOrAdd } from '../util/get-or-add.ts';
 import { childPath, remove, uniqueId } from './own-znode.ts';
 import { createParent } from './parents.ts';
 import { retried } from './retry.ts';

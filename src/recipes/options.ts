@@ -1,4 +1,4 @@
-import { badArgument, checkedPath, isSignal, show } from '../session/arguments.ts';
+import { badArgument, checkedPath, isSignal, show } from '../client/session/arguments.ts';
 
 /**
  * Throws BAD_ARGUMENTS if `options` is a value that would be silently ignored, such as a number or a signal. Missing

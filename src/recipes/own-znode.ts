@@ -1,10 +1,10 @@
 import type Long from 'long';
 import type { CreateMode, CreateOptions, DataInput, MultiOperation } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
-import { until } from '../async/waits.ts';
-import { ZabError } from '../model/errors.ts';
-import type { Stat } from '../model/records.ts';
-import { acrossCopies } from '../util/across-copies.ts';
+import { ZabError } from '../base/model/errors.ts';
+import type { Stat } from '../base/model/records.ts';
+import { acrossCopies } from '../base/util/across-copies.ts';
+import { until } from '../io/async/waits.ts';
 import { cleanUpInBackground } from './cleanup.ts';
 import { confirming } from './lease.ts';
 import { hasCode, isTransient, isUnknown, retried, sentOnce } from './retry.ts';

@@ -1,10 +1,10 @@
 import type { CreateMode, DataInput, MultiOperation } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
 import type { WatchEvent } from '../api/watches.ts';
-import { ZabError } from '../model/errors.ts';
-import { internalsOf } from '../session/internals.ts';
+import { ZabError } from '../base/model/errors.ts';
+import { getOrAdd } from '../base/util/get-or-add.ts';
+import { internalsOf } from '../client/session/internals.ts';
 import { parentsOf } from '../tree/paths.ts';
-import { getOrAdd } from '../util/get-or-add.ts';
 import { childPath, split } from './own-znode.ts';
 import { hasCode, readNow, retried } from './retry.ts';
 

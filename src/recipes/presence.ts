@@ -1,7 +1,7 @@
 import type { Session } from '../api/session.ts';
-import { LightSignal } from '../async/abort.ts';
-import { anySignal } from '../async/waits.ts';
-import { ZabError } from '../model/errors.ts';
+import { ZabError } from '../base/model/errors.ts';
+import { LightSignal } from '../io/async/abort.ts';
+import { anySignal } from '../io/async/waits.ts';
 import { mayHold } from './lease.ts';
 import { retried } from './retry.ts';
 import { onState } from './waits.ts';

@@ -1,4 +1,4 @@
-import { type JsonLimits, parseLimitedJson } from '../util/json.ts';
+import { type JsonLimits, parseLimitedJson } from '../base/util/json.ts';
 import { type Codec, json, text } from './values/codecs.ts';
 
 /* The JSON that recipes store for themselves. Any client can overwrite it, and every participant then reads it. */

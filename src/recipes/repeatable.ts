@@ -1,4 +1,4 @@
-import { acrossCopies } from '../util/across-copies.ts';
+import { acrossCopies } from '../base/util/across-copies.ts';
 import { warn } from './warnings.ts';
 
 /* The function of an update or a transaction runs again after a conflict, and so would any write that it starts. */

@@ -1,7 +1,7 @@
 import type { Session } from '../api/session.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../async/abort.ts';
-import { type ErrorCode, ZabError } from '../model/errors.ts';
-import { internalsOf } from '../session/internals.ts';
+import { type ErrorCode, ZabError } from '../base/model/errors.ts';
+import { internalsOf } from '../client/session/internals.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../io/async/abort.ts';
 import { clockOf, connected, isClosing, isUnusable, onState, pause, randomOf } from './waits.ts';
 
 /* The one rule for the requests of all recipes: a transient error never ends a call, a watch or a cleanup. */

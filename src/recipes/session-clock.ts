@@ -1,5 +1,5 @@
+import { monotonicNow } from '../base/util/host-timers.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import { monotonicNow } from '../util/host-timers.ts';
 
 interface Timer {
   readonly due: number;

@@ -1,5 +1,5 @@
-import { ShutdownError } from '../session/drain.ts';
-import { internalsOf } from '../session/internals.ts';
+import { ShutdownError } from '../client/session/drain.ts';
+import { internalsOf } from '../client/session/internals.ts';
 import { warnIfRepeated } from './repeatable.ts';
 
 /** Aborted when the node behind a session or kept session starts to shut down. */

@@ -1,5 +1,5 @@
 import type { Session } from '../api/session.ts';
-import { getOrAdd } from '../util/get-or-add.ts';
+import { getOrAdd } from '../base/util/get-or-add.ts';
 import { retried } from './retry.ts';
 
 interface Reads {

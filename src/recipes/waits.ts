@@ -1,14 +1,14 @@
 import type { WaitOptions } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
-import { type Abortable, LightSignal, listenToAbort, unlistenToAbort } from '../async/abort.ts';
-import { abortable, anySignal } from '../async/waits.ts';
-import { ZabError } from '../model/errors.ts';
+import { ZabError } from '../base/model/errors.ts';
+import { warnOfUnknown } from '../base/util/unknown-options.ts';
+import { badArgument, isSignal, show } from '../client/session/arguments.ts';
+import { internalsOf } from '../client/session/internals.ts';
+import { type Abortable, LightSignal, listenToAbort, unlistenToAbort } from '../io/async/abort.ts';
+import { abortable, anySignal } from '../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
-import { badArgument, isSignal, show } from '../session/arguments.ts';
-import { internalsOf } from '../session/internals.ts';
-import { warnOfUnknown } from '../util/unknown-options.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';
 import { acceptWrite } from './shutdown.ts';
 

@@ -1,9 +1,9 @@
+import { getOrAdd } from '../base/util/get-or-add.ts';
+import { emitHostWarning } from '../base/util/host-warning.ts';
+import { LogThrottle } from '../base/util/log-throttle.ts';
+import { internalsOf } from '../client/session/internals.ts';
+import { type ListenerErrors, logListenerErrors, silent } from '../client/session/listeners.ts';
 import { systemClock } from '../seams/system-clock.ts';
-import { internalsOf } from '../session/internals.ts';
-import { type ListenerErrors, logListenerErrors, silent } from '../session/listeners.ts';
-import { getOrAdd } from '../util/get-or-add.ts';
-import { emitHostWarning } from '../util/host-warning.ts';
-import { LogThrottle } from '../util/log-throttle.ts';
 import { messageOf } from './attempts.ts';
 
 const throttles = new WeakMap<object, LogThrottle>();

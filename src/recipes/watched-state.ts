@@ -1,9 +1,9 @@
 import type { Session } from '../api/session.ts';
 import type { WatchEvent, Watcher } from '../api/watches.ts';
-import { abortable } from '../async/waits.ts';
-import type { Stat } from '../model/records.ts';
+import type { Stat } from '../base/model/records.ts';
+import { getOrAdd } from '../base/util/get-or-add.ts';
+import { abortable } from '../io/async/waits.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
-import { getOrAdd } from '../util/get-or-add.ts';
 import { hasCode, readNow } from './retry.ts';
 import { onEnd, sessionEndedError } from './waits.ts';
 

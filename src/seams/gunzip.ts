@@ -1,4 +1,4 @@
-import { setErrorName } from '../util/error-name.ts';
+import { setErrorName } from '../base/util/error-name.ts';
 
 /** Decompresses one gzip stream incrementally. Every callback is called exactly once, and never synchronously. */
 export interface Gunzip {

@@ -1,4 +1,4 @@
-import type { Family } from '../metrics/families.ts';
+import type { Family } from '../base/metrics/families.ts';
 
 /** Platform-specific process metrics. */
 export interface ProcessMeter {

@@ -1,4 +1,4 @@
-import { ZabError } from '../model/errors.ts';
+import { ZabError } from '../base/model/errors.ts';
 import type { ByteSocket, Sockets } from './sockets.ts';
 
 /* Connections that a shared secret encrypts and authenticates (docs/internals/protocol/encryption.md). */

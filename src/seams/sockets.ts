@@ -1,4 +1,4 @@
-import type { TlsFault } from '../model/errors.ts';
+import type { TlsFault } from '../base/model/errors.ts';
 
 /**
  * The events of a connection. None is delivered synchronously from a call made by the owner. The owner can call any

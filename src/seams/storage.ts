@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { SnapshotSink, SnapshotSource } from '../model/records.ts';
+import type { SnapshotSink, SnapshotSource } from '../base/model/records.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import type { Clock } from './clock.ts';
 import type { Logger } from './logger.ts';

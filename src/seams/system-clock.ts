@@ -1,6 +1,6 @@
-import { clearArray } from '../util/clear-array.ts';
-import { detached, detachedInternal } from '../util/detached.ts';
-import { afterTurn, clearTimeout, monotonicNow, setTimeout } from '../util/host-timers.ts';
+import { clearArray } from '../base/util/clear-array.ts';
+import { detached, detachedInternal } from '../base/util/detached.ts';
+import { afterTurn, clearTimeout, monotonicNow, setTimeout } from '../base/util/host-timers.ts';
 import type { Clock, TimerHandle } from './clock.ts';
 import type { Random } from './random.ts';
 

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'eventemitter3';
-import { setErrorName } from '../util/error-name.ts';
+import { setErrorName } from '../base/util/error-name.ts';
 import type { Kernel } from './time/kernel.ts';
 import type { Machine } from './time/machine.ts';
 import { whoIs } from './time/trace.ts';

@@ -1,11 +1,11 @@
 import type { Session } from '../api/session.ts';
-import { connectSession } from '../client/connect.ts';
-import type { ConnectOptions } from '../client/options.ts';
-import { CONNECT_SESSION_RULES } from '../options/tables.ts';
+import { connectSession } from '../client/remote/connect.ts';
+import type { ConnectOptions } from '../client/remote/options.ts';
+import { LISTENER_FAILED } from '../client/session/listeners.ts';
+import { loggerOf } from '../client/session/logging.ts';
+import { checkedOptions, warnerOf } from '../client/session/option-rules.ts';
 import type { Sockets } from '../seams/sockets.ts';
-import { LISTENER_FAILED } from '../session/listeners.ts';
-import { loggerOf } from '../session/logging.ts';
-import { checkedOptions, warnerOf } from '../session/option-rules.ts';
+import { CONNECT_SESSION_RULES } from '../server/options/tables.ts';
 import { awaitable } from './awaitable.ts';
 import { LISTENERS, tell } from './journal/events.ts';
 import type { CrashKind } from './network/network.ts';

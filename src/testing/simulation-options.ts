@@ -1,14 +1,21 @@
 import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { ZabError } from '../model/errors.ts';
-import { NODE_RULES } from '../options/tables.ts';
+import { ZabError } from '../base/model/errors.ts';
+import {
+  boolean,
+  checkedOnUse,
+  checkedOptions,
+  fields,
+  type OptionRules,
+  warnerOf,
+} from '../client/session/option-rules.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
-import { boolean, checkedOnUse, checkedOptions, fields, type OptionRules, warnerOf } from '../session/option-rules.ts';
+import { NODE_RULES } from '../server/options/tables.ts';
 import type { Chance } from './time/chance.ts';
 import { warnOnce } from './warn-once.ts';
 

@@ -1,12 +1,12 @@
 import type { Members, ServerSpec } from '../api/members.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import type { Session, SessionOptions } from '../api/session.ts';
-import { ZabError } from '../model/errors.ts';
-import { formatZxid } from '../model/zxid.ts';
+import { ZabError } from '../base/model/errors.ts';
+import { formatZxid } from '../base/model/zxid.ts';
+import { asError } from '../base/util/assert.ts';
+import { badArgument, show } from '../client/session/arguments.ts';
 import type { Clock } from '../seams/clock.ts';
-import { badArgument, show } from '../session/arguments.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
-import { asError } from '../util/assert.ts';
 import { awaitable } from './awaitable.ts';
 import { Checks } from './checks/all.ts';
 import { Holds } from './checks/holds.ts';

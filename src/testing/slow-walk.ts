@@ -1,4 +1,4 @@
-import type { SnapshotDigest, SnapshotSource, ZnodeRecord } from '../model/records.ts';
+import type { SnapshotDigest, SnapshotSource, ZnodeRecord } from '../base/model/records.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Done } from '../seams/storage.ts';
 import type { Chance } from './time/chance.ts';

@@ -1,7 +1,7 @@
 import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
+import { tcpTransport } from '../io/transport/tcp.ts';
 import type { Transport } from '../seams/transport.ts';
-import { tcpTransport } from '../transport/tcp.ts';
 import { tapTransport } from './probes/taps.ts';
 import { type ServerSetup, SimServer } from './server.ts';
 import type { Chance } from './time/chance.ts';

@@ -1,5 +1,5 @@
-import type { ApplicationLink, ReplicaLink, ThreadLink, ToApplication, ToReplica } from '../thread/link.ts';
-import { Fifo } from '../util/fifo.ts';
+import { Fifo } from '../base/util/fifo.ts';
+import type { ApplicationLink, ReplicaLink, ThreadLink, ToApplication, ToReplica } from '../server/thread/link.ts';
 
 /** Calls `deliver` later, as a message between two threads arrives. */
 export type Delay = (deliver: () => void, to: 'application' | 'replica') => void;

@@ -1,4 +1,4 @@
-import { emitHostWarning } from '../util/host-warning.ts';
+import { emitHostWarning } from '../base/util/host-warning.ts';
 
 const warned = new Set<string>();
 

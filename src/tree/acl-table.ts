@@ -1,6 +1,6 @@
-import { Perms } from '../model/codes.ts';
-import type { Acl, SnapshotHead } from '../model/records.ts';
-import { detached } from '../util/bytes.ts';
+import { Perms } from '../base/model/codes.ts';
+import type { Acl, SnapshotHead } from '../base/model/records.ts';
+import { detached } from '../base/util/bytes.ts';
 import { isOpenList, OPEN_ACL, worldPerms } from './acl.ts';
 
 /**

@@ -1,6 +1,6 @@
-import { Perms } from '../model/codes.ts';
-import type { Acl, Id } from '../model/records.ts';
-import { isSameSecret } from '../util/same-secret.ts';
+import { Perms } from '../base/model/codes.ts';
+import type { Acl, Id } from '../base/model/records.ts';
+import { isSameSecret } from '../base/util/same-secret.ts';
 import { type AclRules, isDistinguishedName, isSaslName, PLAIN_RULES } from './acl-schemes.ts';
 
 /** world:anyone with every permission. */

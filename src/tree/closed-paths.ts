@@ -1,4 +1,4 @@
-import { THRESHOLDS } from '../util/thresholds.ts';
+import { THRESHOLDS } from '../base/util/thresholds.ts';
 
 /*
  * The list of ephemeral znodes in a closeSession. It is truncated at the size of a request, because a transaction too

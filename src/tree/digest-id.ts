@@ -1,5 +1,5 @@
 import { sha1 } from '@noble/hashes/legacy';
-import { octetsFromBytes, octetsFromText, octetsToBytes } from '../util/bytes.ts';
+import { octetsFromBytes, octetsFromText, octetsToBytes } from '../base/util/bytes.ts';
 
 /* Ids of the scheme `digest` (docs/internals/protocol/access.md). */
 

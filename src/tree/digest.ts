@@ -1,6 +1,6 @@
 import Long from 'long';
-import { allocBytes, hostCrc32, type Octets, writeOctets, writeUtf8 } from '../util/bytes.ts';
-import { THRESHOLDS } from '../util/thresholds.ts';
+import { allocBytes, hostCrc32, type Octets, writeOctets, writeUtf8 } from '../base/util/bytes.ts';
+import { THRESHOLDS } from '../base/util/thresholds.ts';
 import { STAT_WORDS } from './store/row.ts';
 
 /** The only version of the digest (docs/internals/protocol/transactions.md#digest). */

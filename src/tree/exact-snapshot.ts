@@ -1,7 +1,7 @@
 import type Long from 'long';
-import { Op } from '../model/codes.ts';
-import type { SnapshotDigest, SnapshotHead, SnapshotSource, Txn, ZnodeRecord } from '../model/records.ts';
-import { compareZxid } from '../model/zxid.ts';
+import { Op } from '../base/model/codes.ts';
+import type { SnapshotDigest, SnapshotHead, SnapshotSource, Txn, ZnodeRecord } from '../base/model/records.ts';
+import { compareZxid } from '../base/model/zxid.ts';
 import { DIGEST_VERSION, isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { inner } from './paths.ts';
 import { recordOf } from './snapshot-source.ts';

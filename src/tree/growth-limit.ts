@@ -1,6 +1,6 @@
 import type Long from 'long';
-import { compareZxid } from '../model/zxid.ts';
-import type { Octets } from '../util/bytes.ts';
+import { compareZxid } from '../base/model/zxid.ts';
+import type { Octets } from '../base/util/bytes.ts';
 import { footprintOf, ZNODE_BYTES } from './footprint.ts';
 import type { PendingZnode } from './outstanding.ts';
 import { EMBARGO_PATH } from './paths.ts';

@@ -1,6 +1,6 @@
 import type Long from 'long';
-import { Op } from '../model/codes.ts';
-import type { TxnBody } from '../model/records.ts';
+import { Op } from '../base/model/codes.ts';
+import type { TxnBody } from '../base/model/records.ts';
 import { PREVIOUS } from './store/znode-table.ts';
 import type { ZnodeTree } from './tree.ts';
 

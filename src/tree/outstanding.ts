@@ -1,10 +1,10 @@
 import type Long from 'long';
-import type { Acl } from '../model/records.ts';
-import { compareZxid } from '../model/zxid.ts';
-import type { Octets } from '../util/bytes.ts';
-import { clearArray } from '../util/clear-array.ts';
-import { LongMap } from '../util/long-map.ts';
-import { THRESHOLDS } from '../util/thresholds.ts';
+import type { Acl } from '../base/model/records.ts';
+import { compareZxid } from '../base/model/zxid.ts';
+import type { Octets } from '../base/util/bytes.ts';
+import { clearArray } from '../base/util/clear-array.ts';
+import { LongMap } from '../base/util/long-map.ts';
+import { THRESHOLDS } from '../base/util/thresholds.ts';
 import { CLOSED_ACL, isOpenList, worldPerms } from './acl.ts';
 import { isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { parentOf } from './paths.ts';

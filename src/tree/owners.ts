@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { LongMap } from '../util/long-map.ts';
+import { LongMap } from '../base/util/long-map.ts';
 import { longAt, OWNER, OwnerKind, ownerKind } from './store/row.ts';
 import { SlotSet } from './store/slot-set.ts';
 import type { ZnodeTable } from './store/znode-table.ts';

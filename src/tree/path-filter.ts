@@ -1,5 +1,5 @@
-import { Op } from '../model/codes.ts';
-import { octetsFromText, octetsToBytes } from '../util/bytes.ts';
+import { Op } from '../base/model/codes.ts';
+import { octetsFromText, octetsToBytes } from '../base/util/bytes.ts';
 import { inner } from './paths.ts';
 
 /**

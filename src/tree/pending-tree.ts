@@ -1,4 +1,4 @@
-import type { Acl, Stat } from '../model/records.ts';
+import type { Acl, Stat } from '../base/model/records.ts';
 import { copyOfAcl } from './acl.ts';
 import type { Outstanding, PendingZnode } from './outstanding.ts';
 import { inner } from './paths.ts';

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { CreateFlag, Err, isSequential, Op, Perms } from '../model/codes.ts';
+import { CreateFlag, Err, isSequential, Op, Perms } from '../base/model/codes.ts';
 import type {
   CloseSessionTxn,
   CreateRequest,
@@ -15,12 +15,12 @@ import type {
   SetDataRequest,
   Txn,
   TxnBody,
-} from '../model/records.ts';
-import { compareZxid } from '../model/zxid.ts';
-import { assert } from '../util/assert.ts';
-import { allocBytes, octetsFromText, readUtf8, writeUtf8 } from '../util/bytes.ts';
-import { Fifo } from '../util/fifo.ts';
-import { LongMap } from '../util/long-map.ts';
+} from '../base/model/records.ts';
+import { compareZxid } from '../base/model/zxid.ts';
+import { assert } from '../base/util/assert.ts';
+import { allocBytes, octetsFromText, readUtf8, writeUtf8 } from '../base/util/bytes.ts';
+import { Fifo } from '../base/util/fifo.ts';
+import { LongMap } from '../base/util/long-map.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
 import { aclBytes } from './acl-table.ts';

@@ -1,7 +1,7 @@
 import type Long from 'long';
-import { Op } from '../model/codes.ts';
-import type { Acl, CreateTxn, SetDataTxn, Txn, TxnBody, TxnDigest, TxnHeader } from '../model/records.ts';
-import type { Octets } from '../util/bytes.ts';
+import { Op } from '../base/model/codes.ts';
+import type { Acl, CreateTxn, SetDataTxn, Txn, TxnBody, TxnDigest, TxnHeader } from '../base/model/records.ts';
+import type { Octets } from '../base/util/bytes.ts';
 import { DIGEST_VERSION } from './digest.ts';
 
 /*

@@ -1,6 +1,6 @@
-import { CreateFlag, Op } from '../model/codes.ts';
-import type { Acl, CheckRequest, CheckTxn, MultiOp, MultiRequest } from '../model/records.ts';
-import type { Octets } from '../util/bytes.ts';
+import { CreateFlag, Op } from '../base/model/codes.ts';
+import type { Acl, CheckRequest, CheckTxn, MultiOp, MultiRequest } from '../base/model/records.ts';
+import type { Octets } from '../base/util/bytes.ts';
 import { OPEN_ACL } from './acl.ts';
 
 /*

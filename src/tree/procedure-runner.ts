@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { Id, MultiOp } from '../model/records.ts';
+import type { Id, MultiOp } from '../base/model/records.ts';
 import type { PendingTree } from './pending-tree.ts';
 import type { ProcedureCall } from './procedure-call.ts';
 

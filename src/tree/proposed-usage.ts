@@ -1,7 +1,7 @@
 import type Long from 'long';
-import { compareZxid, zxidEquals } from '../model/zxid.ts';
-import { Fifo } from '../util/fifo.ts';
-import { getOrAdd } from '../util/get-or-add.ts';
+import { compareZxid, zxidEquals } from '../base/model/zxid.ts';
+import { Fifo } from '../base/util/fifo.ts';
+import { getOrAdd } from '../base/util/get-or-add.ts';
 import type { QuotaUse } from './quota.ts';
 import type { ZnodeTree } from './tree.ts';
 

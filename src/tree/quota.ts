@@ -1,4 +1,4 @@
-import { type Octets, octetsFromText } from '../util/bytes.ts';
+import { type Octets, octetsFromText } from '../base/util/bytes.ts';
 import type { ZnodeTable } from './store/znode-table.ts';
 
 /*

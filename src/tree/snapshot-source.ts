@@ -1,8 +1,8 @@
 import type Long from 'long';
-import { STAT_BYTES } from '../model/encoded-znode.ts';
-import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../model/records.ts';
-import { ZXID_NONE } from '../model/zxid.ts';
-import { THRESHOLDS } from '../util/thresholds.ts';
+import { STAT_BYTES } from '../base/model/encoded-znode.ts';
+import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../base/model/records.ts';
+import { ZXID_NONE } from '../base/model/zxid.ts';
+import { THRESHOLDS } from '../base/util/thresholds.ts';
 import {
   AVERSION,
   CTIME,

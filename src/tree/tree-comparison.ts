@@ -1,4 +1,4 @@
-import { EventType, type EventTypeCode } from '../model/codes.ts';
+import { EventType, type EventTypeCode } from '../base/model/codes.ts';
 import { BUILT_IN, inner, outer, parentOf } from './paths.ts';
 import type { ZnodeTable } from './store/znode-table.ts';
 import { hasSameData, isSame } from './tree-diff.ts';

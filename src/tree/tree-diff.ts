@@ -1,6 +1,6 @@
 import type Long from 'long';
-import { EventType, type EventTypeCode } from '../model/codes.ts';
-import { zxidEquals } from '../model/zxid.ts';
+import { EventType, type EventTypeCode } from '../base/model/codes.ts';
+import { zxidEquals } from '../base/model/zxid.ts';
 import { CONFIG_PATH, inner, outer } from './paths.ts';
 import { CZXID, longAt, MZXID, PZXID } from './store/row.ts';
 import { CHILDREN, type ZnodeTable } from './store/znode-table.ts';

@@ -1,8 +1,8 @@
 import type Long from 'long';
-import type { EncodedZnode } from '../model/encoded-znode.ts';
-import type { SnapshotDigest, SnapshotHead, SnapshotSink, ZnodeRecord } from '../model/records.ts';
-import { setErrorName } from '../util/error-name.ts';
-import { THRESHOLDS } from '../util/thresholds.ts';
+import type { EncodedZnode } from '../base/model/encoded-znode.ts';
+import type { SnapshotDigest, SnapshotHead, SnapshotSink, ZnodeRecord } from '../base/model/records.ts';
+import { setErrorName } from '../base/util/error-name.ts';
+import { THRESHOLDS } from '../base/util/thresholds.ts';
 import { isBelowRoot } from './paths.ts';
 import { ACL_KEY } from './store/znode-table.ts';
 import { type TreeOptions, ZnodeTree } from './tree.ts';

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { Err, EventType, type EventTypeCode, Op } from '../model/codes.ts';
+import { Err, EventType, type EventTypeCode, Op } from '../base/model/codes.ts';
 import type {
   Acl,
   CloseSessionTxn,
@@ -14,10 +14,10 @@ import type {
   TxnBody,
   TxnDigest,
   TxnHeader,
-} from '../model/records.ts';
-import { compareZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
-import type { Octets } from '../util/bytes.ts';
-import { LongMap } from '../util/long-map.ts';
+} from '../base/model/records.ts';
+import { compareZxid, ZXID_NONE, zxidEquals } from '../base/model/zxid.ts';
+import type { Octets } from '../base/util/bytes.ts';
+import { LongMap } from '../base/util/long-map.ts';
 import { CLOSED_ACL, copyOfAcl, READ_ACL } from './acl.ts';
 import { AclTable, OPEN_KEY } from './acl-table.ts';
 import { DIGEST_VERSION, isDigested, NodeDigester, Sum64 } from './digest.ts';

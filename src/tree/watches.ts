@@ -1,7 +1,7 @@
 import type Long from 'long';
-import { EventType, type EventTypeCode } from '../model/codes.ts';
-import { compareZxid } from '../model/zxid.ts';
-import { getOrAdd } from '../util/get-or-add.ts';
+import { EventType, type EventTypeCode } from '../base/model/codes.ts';
+import { compareZxid } from '../base/model/zxid.ts';
+import { getOrAdd } from '../base/util/get-or-add.ts';
 import { outer } from './paths.ts';
 import type { ZnodeTree } from './tree.ts';
 

@@ -1,6 +1,6 @@
 import Long from 'long';
-import type { Stat } from '../model/records.ts';
-import { type Octets, octetsToBytes, octetsToText } from '../util/bytes.ts';
+import type { Stat } from '../base/model/records.ts';
+import { type Octets, octetsToBytes, octetsToText } from '../base/util/bytes.ts';
 import {
   AVERSION,
   CTIME,

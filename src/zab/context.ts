@@ -1,5 +1,7 @@
 import type Long from 'long';
-import type { Request, SnapshotHead, ZnodeRecord } from '../model/records.ts';
+import type { Request, SnapshotHead, ZnodeRecord } from '../base/model/records.ts';
+import type { Reachability } from './election/reachability.ts';
+import type { VoteScreen } from './election/vote-screen.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
 import type { LogEntry } from './entry.ts';
 import type { History } from './history.ts';
@@ -7,8 +9,6 @@ import type { Identity } from './identity.ts';
 import type { SessionTouch } from './messages.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
 import type { QuorumRules } from './quorum.ts';
-import type { Reachability } from './reachability.ts';
-import type { VoteScreen } from './vote-screen.ts';
 
 /** The replicated state as the protocol sees it. All calls are synchronous. */
 export interface StateMachine {

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { compareZxid, counterOf, formatZxid, parseZxidHex, ZXID_NONE } from '../model/zxid.ts';
+import { compareZxid, counterOf, formatZxid, parseZxidHex, ZXID_NONE } from '../base/model/zxid.ts';
 import type { Extension } from './extension.ts';
 import { MAX_PARTICIPANTS, QuorumRules } from './quorum.ts';
 

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { toHex } from '../util/bytes.ts';
+import { toHex } from '../base/util/bytes.ts';
 
 /**
  * One transaction in the log: its zxid and its bytes (header, body and optional digest). It is encoded once, and the

@@ -1,12 +1,12 @@
 import type { ZabContext } from './context.ts';
+import { PROBES_PER_TIMEOUT } from './election/reachability.ts';
 import type { Extension } from './extension.ts';
-import { HistoryFetch } from './history-fetch.ts';
-import type { Leader } from './leader.ts';
-import type { Learner } from './learner.ts';
 import { type Notification, PeerState } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
-import { PROBES_PER_TIMEOUT } from './reachability.ts';
+import type { Leader } from './roles/leader.ts';
+import type { Learner } from './roles/learner.ts';
 import { StallDetector } from './stall-detector.ts';
+import { HistoryFetch } from './sync/history-fetch.ts';
 
 /** For how many heartbeats another server's suspicion counts. That server repeats it with each of its own. */
 const SUSPICION_BEATS = 2;

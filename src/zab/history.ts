@@ -1,8 +1,16 @@
 import type Long from 'long';
-import { compareZxid, counterOf, epochOf, followsInHistory, formatZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
-import { assert, InvariantError } from '../util/assert.ts';
-import { Fifo } from '../util/fifo.ts';
-import { THRESHOLDS } from '../util/thresholds.ts';
+import {
+  compareZxid,
+  counterOf,
+  epochOf,
+  followsInHistory,
+  formatZxid,
+  ZXID_NONE,
+  zxidEquals,
+} from '../base/model/zxid.ts';
+import { assert, InvariantError } from '../base/util/assert.ts';
+import { Fifo } from '../base/util/fifo.ts';
+import { THRESHOLDS } from '../base/util/thresholds.ts';
 import { fingerprintOf, type LogEntry } from './entry.ts';
 import type { EmptyMode } from './extension.ts';
 import { LoggedConfigs } from './logged-configs.ts';

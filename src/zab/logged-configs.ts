@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
+import { compareZxid, ZXID_NONE } from '../base/model/zxid.ts';
 import { versionOf } from './ensemble-config.ts';
 
 /** The last two configurations of a history, as text. Immutable. */

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { Request, SnapshotHead, ZnodeRecord } from '../model/records.ts';
+import type { Request, SnapshotHead, ZnodeRecord } from '../base/model/records.ts';
 import type { LogEntry } from './entry.ts';
 import type { Extension } from './extension.ts';
 

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { Request } from '../model/records.ts';
+import type { Request } from '../base/model/records.ts';
 import type { LogEntry } from './entry.ts';
 import type { ElectionMessage, QuorumMessage } from './messages.ts';
 

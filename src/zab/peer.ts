@@ -1,23 +1,22 @@
 import type Long from 'long';
-import { ZabError } from '../model/errors.ts';
-import type { Request } from '../model/records.ts';
-import { assert } from '../util/assert.ts';
-import { BasicElection, claimedZxid } from './basic-election.ts';
+import { ZabError } from '../base/model/errors.ts';
+import type { Request } from '../base/model/records.ts';
+import { assert } from '../base/util/assert.ts';
 import type { StateMachine, ZabConfig, ZabContext } from './context.ts';
-import type { Decision, Election } from './election.ts';
+import { BasicElection, claimedZxid } from './election/basic-election.ts';
+import type { Decision, Election } from './election/election.ts';
+import { FastElection } from './election/fast-election.ts';
+import { notification } from './election/notification.ts';
+import { probePeriodOf, Reachability, slowdownOf } from './election/reachability.ts';
+import { compareVotes, NO_VOTE, type Vote, voteOf } from './election/vote.ts';
+import { VoteScreen } from './election/vote-screen.ts';
+import { SlowLeadership, Withdrawal } from './election/withdrawal.ts';
 import { describeConfig, isSameVoter } from './ensemble-config.ts';
 import type { LogRange } from './entry.ts';
 import type { Extension } from './extension.ts';
 import { FailureDetector } from './failure-detector.ts';
-import { FastElection } from './fast-election.ts';
-import { Follower } from './follower.ts';
 import type { History } from './history.ts';
-import { HistoryFetch } from './history-fetch.ts';
-import { HistorySource, isTransferRequest } from './history-source.ts';
 import type { Identity } from './identity.ts';
-import { Leader } from './leader.ts';
-import type { Learner } from './learner.ts';
-import type { LearnerHandle } from './learner-handle.ts';
 import type { LoggedConfigs } from './logged-configs.ts';
 import {
   type ElectionMessage,
@@ -27,13 +26,14 @@ import {
   type RequestMessage,
   type RevalidateMessage,
 } from './messages.ts';
-import { notification } from './notification.ts';
-import { Observer } from './observer.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
-import { probePeriodOf, Reachability, slowdownOf } from './reachability.ts';
-import { compareVotes, NO_VOTE, type Vote, voteOf } from './vote.ts';
-import { VoteScreen } from './vote-screen.ts';
-import { SlowLeadership, Withdrawal } from './withdrawal.ts';
+import { Follower } from './roles/follower.ts';
+import { Leader } from './roles/leader.ts';
+import type { Learner } from './roles/learner.ts';
+import type { LearnerHandle } from './roles/learner-handle.ts';
+import { Observer } from './roles/observer.ts';
+import { HistoryFetch } from './sync/history-fetch.ts';
+import { HistorySource, isTransferRequest } from './sync/history-source.ts';
 
 /**
  * Messages buffered for a link that arrived before this server knew that it leads. A learner sends fewer before it gets

@@ -1,4 +1,4 @@
-import { assert } from '../util/assert.ts';
+import { assert } from '../base/util/assert.ts';
 
 /** A server that votes. Either all have a `group` (hierarchical quorum) or none has (majority). */
 export interface Voter {

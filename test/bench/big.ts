@@ -5,7 +5,7 @@ import type { ServerSpec } from 'zab-ensemble';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
 import { yellow } from '../../examples/support/print.ts';
 import { Child, sharedNow } from '../../examples/support/processes.ts';
-import { type ApacheServer, apacheServer, ask, requirePackages } from '../interop/apache.ts';
+import { type ApacheServer, apacheServer, ask, requirePackages } from '../compatibility/interop/apache.ts';
 import { processorTime } from './processor-time.ts';
 import type { BenchHandlers } from './replica.ts';
 import { type Result, type Row, tenths, whole } from './report.ts';

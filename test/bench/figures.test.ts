@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mutated } from '../mutants/build.ts';
+import { mutated } from '../simulation/mutants/build.ts';
 import { exceeded, line, type Result, whole } from './report.ts';
 import { Histogram, spread } from './stats.ts';
 import { SWITCHED } from './switched.ts';

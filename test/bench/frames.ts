@@ -1,9 +1,9 @@
 import Long from 'long';
-import { octetsFromText } from '../../src/util/bytes.ts';
-import { encodeConnectRequest } from '../../src/wire/client-connect.ts';
-import { encodeReadRequest, writeRequestHeader } from '../../src/wire/client-requests.ts';
-import { JuteWriter } from '../../src/wire/jute.ts';
-import { encodeRequestBody } from '../../src/wire/requests.ts';
+import { octetsFromText } from '../../src/base/util/bytes.ts';
+import { encodeConnectRequest } from '../../src/io/wire/client-connect.ts';
+import { encodeReadRequest, writeRequestHeader } from '../../src/io/wire/client-requests.ts';
+import { JuteWriter } from '../../src/io/wire/jute.ts';
+import { encodeRequestBody } from '../../src/io/wire/requests.ts';
 
 /* Requests of ZooKeeper's client protocol as they go over the network. Their number stands at {@link XID}. */
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { loopbackServers } from '../../examples/support/ports.ts';
 import { Child } from '../../examples/support/processes.ts';
-import { buildWith } from '../mutants/build.ts';
+import { buildWith } from '../simulation/mutants/build.ts';
 import type { MeasuredHandlers } from './measured.ts';
 import type { Row } from './report.ts';
 import { spread } from './stats.ts';

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { yellow } from '../../examples/support/print.ts';
 import { Child, sharedNow, until } from '../../examples/support/processes.ts';
-import { modeOf } from '../interop/apache.ts';
+import { modeOf } from '../compatibility/interop/apache.ts';
 import type { ObserverHandlers } from './observer-process.ts';
 import type { NumbersOptions, WriterHandlers, Written } from './observer-writer.ts';
 import { type Result, type Row, whole } from './report.ts';

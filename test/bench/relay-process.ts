@@ -2,7 +2,7 @@ import { constants, openSync, rmSync, write, writeSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { answerCalls } from '../../examples/support/processes.ts';
-import { getOrAdd } from '../../src/util/get-or-add.ts';
+import { getOrAdd } from '../../src/base/util/get-or-add.ts';
 import { spread } from './stats.ts';
 
 /*

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ServerSpec } from 'zab-ensemble';
 import { freePorts } from '../../examples/support/ports.ts';
-import { type ApacheOptions, type ApacheServer, apacheServer, modeOf } from '../interop/apache.ts';
+import { type ApacheOptions, type ApacheServer, apacheServer, modeOf } from '../compatibility/interop/apache.ts';
 import { type Route, routed } from './cluster.ts';
 
 /** Three servers of Apache ZooKeeper. */

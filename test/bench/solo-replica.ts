@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { ask, modeOf } from '../interop/apache.ts';
+import { ask, modeOf } from '../compatibility/interop/apache.ts';
 
 const PROGRAM = fileURLToPath(new URL('solo-program.mjs', import.meta.url));
 

@@ -1,6 +1,6 @@
 import { freePorts } from '../../examples/support/ports.ts';
-import { Authority } from '../tls/certificates.ts';
-import { PemFolder } from '../tls/pem-folder.ts';
+import { Authority } from '../unit/io/tls/certificates.ts';
+import { PemFolder } from '../unit/io/tls/pem-folder.ts';
 import { Cluster } from './cluster.ts';
 import { type Result, type Row, whole } from './report.ts';
 import { Rival } from './rival.ts';

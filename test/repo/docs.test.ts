@@ -3,11 +3,11 @@ import { dirname, join, normalize } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { createSimulation } from 'zab-ensemble/testing';
-import { anchorOf } from '../manual/anchors.ts';
+import { anchorOf } from '../system/manual/anchors.ts';
 import { listFiles, readText as read, root } from './files.ts';
 
 /*
- * The manual's code compiles against the sources, and its links, commands and files exist. `test/manual` runs the code.
+ * The manual's code compiles against the sources, and its links, commands and files exist. `test/system/manual` runs the code.
  */
 
 const files = listFiles();
@@ -63,7 +63,10 @@ function deadLinks(page: string, text: string): string[] {
 const missingFiles = (text: string): string[] =>
   [...text.matchAll(/`([\w-]+(?:\/[\w-]+)+\.ts)`/g)]
     .map((match) => match[1])
-    .filter((path) => !['', 'src', 'src/testing', 'test/interop'].some((base) => existsSync(join(root, base, path))));
+    .filter(
+      (path) =>
+        !['', 'src', 'src/testing', 'test/compatibility/interop'].some((base) => existsSync(join(root, base, path))),
+    );
 
 describe.each(pages)('%s', (page) => {
   const text = read(page);
@@ -125,7 +128,7 @@ test('every metric of a node is in docs/operations/monitoring.md', async () => {
 });
 
 test('every error code is in docs/reference/errors.md', () => {
-  const source = read('src/model/errors.ts');
+  const source = read('src/base/model/errors.ts');
   const codes = [...source.matchAll(/^ {2}([A-Z_]+): |'(?!TLS_)([A-Z][A-Z_]+)'/gm)].map(
     (match) => match[1] ?? match[2],
   );
@@ -151,6 +154,6 @@ describe('these checks can fail', () => {
     expect(
       deadCitations('see docs/nowhere.md, docs/reference/options.md#none and docs/reference/options.md#connect'),
     ).toEqual(['docs/nowhere.md', 'docs/reference/options.md#none']);
-    expect(missingFiles('`zab/leader.ts` and `zab/nothing.ts`')).toEqual(['zab/nothing.ts']);
+    expect(missingFiles('`zab/roles/leader.ts` and `zab/nothing.ts`')).toEqual(['zab/nothing.ts']);
   });
 });

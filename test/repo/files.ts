@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { has } from '../prerequisites.ts';
+import { has } from '../support/prerequisites.ts';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
 

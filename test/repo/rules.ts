@@ -1,6 +1,6 @@
 import { builtinModules } from 'node:module';
 import ts from 'typescript';
-import { LONG_DIRECTORIES } from '../projects.ts';
+import { LONG_DIRECTORIES } from '../support/projects.ts';
 import {
   type Files,
   findInTree,
@@ -16,57 +16,49 @@ import {
 /** A rule of this repository. It returns one line per violation, which names the file. */
 export type Rule = (files: Files) => string[];
 
-/** A layer can import itself and layers of a lower rank. Layers of equal rank cannot import each other. */
-const RANKS: Readonly<Record<string, number>> = {
-  util: 0,
-  model: 1,
-  zab: 2,
-  tree: 2,
-  metrics: 2,
-  seams: 3,
-  async: 4,
-  api: 5,
-  wire: 5,
-  auth: 5,
-  tls: 5,
-  transport: 6,
-  storage: 6,
-  session: 7,
-  membership: 8,
-  client: 8,
-  recipes: 8,
-  options: 9,
-  replica: 10,
-  'client-port': 11,
-  node: 12,
-  fleet: 13,
-  thread: 13,
-  archive: 13,
-  'zoo-cfg': 13,
-  admin: 14,
-  assembly: 14,
-  nodejs: 15,
-  index: 16,
-  worker: 16,
-  cli: 17,
-  testing: 17,
-};
+/**
+ * The layers of `src`, from the lowest up. A layer can import itself and the rows before its own. The layers of one row
+ * cannot import each other.
+ */
+const LAYERS: readonly (readonly string[])[] = [
+  ['base/util'],
+  ['base/model', 'base/metrics'],
+  ['zab', 'tree'],
+  ['seams'],
+  ['api', 'io/async', 'io/wire', 'io/auth', 'io/tls'],
+  ['io/transport', 'io/storage'],
+  ['client/session'],
+  ['client/remote', 'recipes', 'server/membership'],
+  ['server/options'],
+  ['server/replica'],
+  ['server/client-port'],
+  ['server/node'],
+  ['server/thread', 'operations/fleet', 'operations/archive', 'operations/zoo-cfg'],
+  ['operations/admin', 'assembly'],
+  ['nodejs'],
+  ['index', 'worker'],
+  ['cli', 'testing'],
+];
+
+const RANKS: Readonly<Record<string, number>> = Object.fromEntries(
+  LAYERS.flatMap((row, rank) => row.map((layer) => [layer, rank])),
+);
 
 const ENTRIES = [
   'src/index.ts',
   'src/testing/index.ts',
   'src/recipes/index.ts',
-  'src/wire/index.ts',
+  'src/io/wire/index.ts',
   'src/cli.ts',
   'src/worker.ts',
-  'src/admin/page/app.ts',
+  'src/operations/admin/page/app.ts',
 ];
 /** Each directory of recipes lists its exports. */
 const PART_OF_ENTRY = /^src\/recipes\/[^/]+\/index\.ts$/;
 
 function layerOf(path: string): string | undefined {
   const [, entry] = /^src\/(index|worker|cli)\.ts$/.exec(path) ?? [];
-  return entry ?? /^src\/([^/]+)\/./.exec(path)?.[1];
+  return entry ?? Object.keys(RANKS).find((layer) => path.startsWith(`src/${layer}/`));
 }
 
 export const layers: Rule = (files) => {
@@ -112,7 +104,7 @@ export const noCycles: Rule = (files) => {
 const isBuiltin = (specifier: string): boolean => specifier.startsWith('node:') || builtinModules.includes(specifier);
 
 /** The layers that may use Node.js. All others, and whatever they import, must run in any JavaScript runtime. */
-const NODE_JS_LAYERS = new Set(['tls', 'nodejs', 'index', 'worker', 'cli']);
+const NODE_JS_LAYERS = new Set(['io/tls', 'nodejs', 'index', 'worker', 'cli']);
 
 export const portable: Rule = (files) => {
   const roots = [...files.keys()].filter((path) => isSource(path) && !NODE_JS_LAYERS.has(layerOf(path) ?? ''));
@@ -152,7 +144,11 @@ export const deterministicCore: Rule = (files) =>
     );
 
 /** Configuration files whose tools require a default export. */
-const DEFAULT_EXPORT_ALLOWED = new Set(['tsup.config.ts', 'test/vitest.config.ts', 'test/interop/vitest.config.ts']);
+const DEFAULT_EXPORT_ALLOWED = new Set([
+  'tsup.config.ts',
+  'test/vitest.config.ts',
+  'test/compatibility/interop/vitest.config.ts',
+]);
 
 export const noDefaultExports: Rule = (files) =>
   [...files]
@@ -251,7 +247,7 @@ const LOOPHOLES: readonly RegExp[] = [/\bas an[y]\b/, /@ts-(?:ignor[e]|nochec[k]
 const SKIPPED_TESTS: readonly RegExp[] = [/\b(?:it|test|describe)\.(?:ski[p]|onl[y]|tod[o])\b/];
 
 export const noMarks: Rule = (files) =>
-  findLines(files, (path) => /\.(?:ts|md|json)$/.test(path) && !path.startsWith('test/vectors/'), MARKS);
+  findLines(files, (path) => /\.(?:ts|md|json)$/.test(path) && !path.startsWith('test/compatibility/vectors/'), MARKS);
 export const noLoopholes: Rule = (files) => findLines(files, isSource, LOOPHOLES);
 export const noSkippedTests: Rule = (files) =>
   findLines(files, (path) => /^(?:test|examples)\/.*\.ts$/.test(path), SKIPPED_TESTS);
@@ -259,7 +255,7 @@ export const noSkippedTests: Rule = (files) =>
 const READERS_OF_MESSAGES = new Set([
   // Errors of V8, Node.js and OpenSSL that have no field for it.
   'src/cli/subtree/file-format.ts',
-  'src/tls/key-store.ts',
+  'src/io/tls/key-store.ts',
   'src/worker.ts',
   // The simulator groups an application's errors, and watches a server's log.
   'src/testing/explore/explore.ts',

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ALWAYS, SLOW, sampleOf } from '../slow-first.ts';
+import { ALWAYS, SLOW, sampleOf } from '../support/slow-first.ts';
 
 const OTHERS = Array.from({ length: 20 }, (_, i) => `test/other/${i}.test.ts`);
 const FILES = [...OTHERS, ...ALWAYS, ...SLOW];

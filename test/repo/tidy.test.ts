@@ -13,11 +13,12 @@ const repository = new Map(listFiles().map((path) => [path, readText(path)]));
 const good: Record<string, string> = {
   'package.json': '{ "dependencies": { "long": "^5.0.0" } }',
   'src/index.ts':
-    "export { a } from './util/a.ts';\nexport { run } from './zab/run.ts';\nexport { open } from './nodejs/file.ts';",
-  'src/testing/index.ts': "export { a } from '../util/a.ts';",
-  'src/util/a.ts': "import Long from 'long';\nexport const a = Long.ZERO; // Date.now() in a comment is no use of it",
+    "export { a } from './base/util/a.ts';\nexport { run } from './zab/run.ts';\nexport { open } from './nodejs/file.ts';",
+  'src/testing/index.ts': "export { a } from '../base/util/a.ts';",
+  'src/base/util/a.ts':
+    "import Long from 'long';\nexport const a = Long.ZERO; // Date.now() in a comment is no use of it",
   'src/zab/run.ts':
-    "import { a } from '../util/a.ts';\nexport const run = (time: number, o: { process: number }) => time + o.process + Number(a);",
+    "import { a } from '../base/util/a.ts';\nexport const run = (time: number, o: { process: number }) => time + o.process + Number(a);",
   'src/nodejs/file.ts': "import { open } from 'node:fs';\nexport { open };\nexport const n = 1;",
   'README.md': 'Fine.',
 };
@@ -34,8 +35,8 @@ const line = 'export const x = 1;\n';
 const cases: Record<string, Case> = {
   'a lower layer does not import a higher one': {
     rule: rules.layers,
-    bad: { 'src/util/a.ts': "import type { run } from '../zab/run.ts';\nexport type A = typeof run;" },
-    says: /src\/util\/a\.ts \(util\) imports src\/zab\/run\.ts/,
+    bad: { 'src/base/util/a.ts': "import type { run } from '../../zab/run.ts';\nexport type A = typeof run;" },
+    says: /src\/base\/util\/a\.ts \(base\/util\) imports src\/zab\/run\.ts/,
   },
   'layers of one rank do not see each other': {
     rule: rules.layers,
@@ -44,8 +45,8 @@ const cases: Record<string, Case> = {
   },
   'nobody imports testing': {
     rule: rules.layers,
-    bad: { 'src/node/n.ts': "export { a } from '../testing/index.ts';" },
-    says: /\(node\) imports .*\(testing\)/,
+    bad: { 'src/server/node/n.ts': "export { a } from '../../testing/index.ts';" },
+    says: /\(server\/node\) imports .*\(testing\)/,
   },
   'every source file is in a layer': {
     rule: rules.layers,
@@ -54,13 +55,13 @@ const cases: Record<string, Case> = {
   },
   'no code parses the message of an error': {
     rule: rules.noDecisionsByMessage,
-    bad: { 'src/node/n.ts': "export const isFull = (error: Error) => error.message.includes('full');" },
-    says: /src\/node\/n\.ts:1/,
+    bad: { 'src/server/node/n.ts': "export const isFull = (error: Error) => error.message.includes('full');" },
+    says: /src\/server\/node\/n\.ts:1/,
   },
   'relative imports name a file': {
     rule: rules.relativeImportsResolve,
-    bad: { 'src/node/n.ts': "import { a } from '../util/a';\nexport { a };" },
-    says: /\.\.\/util\/a names no file/,
+    bad: { 'src/server/node/n.ts': "import { a } from '../../base/util/a';\nexport { a };" },
+    says: /base\/util\/a names no file/,
   },
   'no import cycles, types included': {
     rule: rules.noCycles,
@@ -72,18 +73,18 @@ const cases: Record<string, Case> = {
   },
   'no Node built-in in a portable layer': {
     rule: rules.portable,
-    bad: { 'src/wire/w.ts': "import { crc32 } from 'zlib';\nexport { crc32 };" },
-    says: /src\/wire\/w\.ts: imports zlib/,
+    bad: { 'src/io/wire/w.ts': "import { crc32 } from 'zlib';\nexport { crc32 };" },
+    says: /src\/io\/wire\/w\.ts: imports zlib/,
   },
   'no Node built-in behind a portable file': {
     rule: rules.portable,
-    bad: { 'src/storage/memory-storage.ts': "import { n } from '../nodejs/file.ts';\nexport const m = n;" },
+    bad: { 'src/io/storage/memory-storage.ts': "import { n } from '../../nodejs/file.ts';\nexport const m = n;" },
     says: /src\/nodejs\/file\.ts: imports node:fs/,
   },
   'no Node global in a portable layer': {
     rule: rules.portable,
-    bad: { 'src/node/n.ts': 'export const b = Buffer.alloc(1);' },
-    says: /src\/node\/n\.ts:1: uses Buffer/,
+    bad: { 'src/server/node/n.ts': 'export const b = Buffer.alloc(1);' },
+    says: /src\/server\/node\/n\.ts:1: uses Buffer/,
   },
   'no clock in the core': {
     rule: rules.deterministicCore,
@@ -169,8 +170,11 @@ const cases: Record<string, Case> = {
   },
   'only long tests mock modules': {
     rule: rules.mocksAreIsolated,
-    bad: { 'test/zab/m.test.ts': `vi.${'mock'}('./a.ts');`, 'test/zab/m.long.test.ts': `vi.${'mock'}('./a.ts');` },
-    says: /test\/zab\/m\.test\.ts:1/,
+    bad: {
+      'test/unit/zab/m.test.ts': `vi.${'mock'}('./a.ts');`,
+      'test/unit/zab/m.long.test.ts': `vi.${'mock'}('./a.ts');`,
+    },
+    says: /test\/unit\/zab\/m\.test\.ts:1/,
   },
   'no skipped or focused tests': {
     rule: rules.noSkippedTests,
@@ -185,7 +189,7 @@ const cases: Record<string, Case> = {
 };
 
 test('the repository is read', () => {
-  expect(repository.has('src/model/zxid.ts')).toBe(true);
+  expect(repository.has('src/base/model/zxid.ts')).toBe(true);
   expect(repository.size).toBeGreaterThan(20);
 });
 

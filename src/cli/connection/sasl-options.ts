@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
+import { emitHostWarning } from '../../base/util/host-warning.ts';
+import { readTextFile } from '../../base/util/text-file.ts';
 import type { ConnectOptions, Credential, SaslLogin } from '../../index.ts';
-import { emitHostWarning } from '../../util/host-warning.ts';
-import { readTextFile } from '../../util/text-file.ts';
-import { JaasFile } from '../../zoo-cfg/jaas.ts';
+import { JaasFile } from '../../operations/zoo-cfg/jaas.ts';
 import { FlagError } from './flag-error.ts';
 
 /** The credentials from `--auth` and `--jaas`. Errors never include a password. */

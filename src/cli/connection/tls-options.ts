@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { TlsClientOptions } from '../../index.ts';
+import { readKeyStore, readTrustStore } from '../../io/tls/key-store.ts';
 import { withPasswordIn } from '../../nodejs/zoo-cfg/password-file.ts';
-import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
 import { FlagError } from './flag-error.ts';
 
 /** The command-line options for TLS. */

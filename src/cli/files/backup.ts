@@ -1,8 +1,8 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { isServerDirectory } from '../../archive/backup.ts';
-import { newestIn } from '../../archive/backup-names.ts';
 import { type Backup, backup, formatZxid, restore } from '../../index.ts';
+import { isServerDirectory } from '../../operations/archive/backup.ts';
+import { newestIn } from '../../operations/archive/backup-names.ts';
 import { secretOf } from '../connection/options.ts';
 import { MOMENT_USAGE, readMoment } from '../moments/moment.ts';
 import type { Output } from '../output.ts';

@@ -1,8 +1,8 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { readTextFile } from '../../base/util/text-file.ts';
 import { configTextOf } from '../../nodejs/zoo-cfg/properties-file.ts';
-import { readTextFile } from '../../util/text-file.ts';
-import { readProperties } from '../../zoo-cfg/properties.ts';
+import { readProperties } from '../../operations/zoo-cfg/properties.ts';
 import { UsageError } from '../parse-options.ts';
 
 /** How a snapshot (plain, gzip or Snappy) and a log begin, in Latin-1. */

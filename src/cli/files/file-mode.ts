@@ -1,4 +1,4 @@
-import { parseFileMode } from '../../util/file-mode.ts';
+import { parseFileMode } from '../../base/util/file-mode.ts';
 import { UsageError } from '../parse-options.ts';
 
 export const FILE_MODE_OPTION = { 'file-mode': { type: 'string' } } as const;

@@ -1,5 +1,5 @@
+import { printable } from '../../base/util/printable.ts';
 import { type Acl, formatZxid, Long, Perms } from '../../index.ts';
-import { printable } from '../../util/printable.ts';
 import type { Output } from '../output.ts';
 
 /* Values of logs and snapshots on one line. */

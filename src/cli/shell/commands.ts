@@ -1,4 +1,6 @@
 import { isUtf8 } from 'node:buffer';
+import { printable } from '../../base/util/printable.ts';
+import { readTextFile } from '../../base/util/text-file.ts';
 import {
   type CreateMode,
   Err,
@@ -9,9 +11,7 @@ import {
   type WatchEvent,
   ZabError,
 } from '../../index.ts';
-import { readServerLine } from '../../membership/server-line.ts';
-import { printable } from '../../util/printable.ts';
-import { readTextFile } from '../../util/text-file.ts';
+import { readServerLine } from '../../server/membership/server-line.ts';
 import type { Arguments, CommandSyntax } from './arguments.ts';
 import type { Calls } from './calls.ts';
 import { unlessAborted } from './calls.ts';

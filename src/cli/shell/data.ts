@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
-import { readTextFile } from '../../util/text-file.ts';
+import { readTextFile } from '../../base/util/text-file.ts';
 import type { Arguments } from './arguments.ts';
 import { unlessAborted } from './calls.ts';
 import type { Output } from './output.ts';

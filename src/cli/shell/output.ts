@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
+import { printableLines } from '../../base/util/printable.ts';
 import { TlsError, type WatchEvent, ZabError } from '../../index.ts';
-import { printableLines } from '../../util/printable.ts';
 import { Progress } from '../progress.ts';
 import { errorText, jsonText } from './text.ts';
 

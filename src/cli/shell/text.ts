@@ -1,5 +1,5 @@
+import { printable } from '../../base/util/printable.ts';
 import { type Acl, formatZxid, Long, type Stat, ZabError } from '../../index.ts';
-import { printable } from '../../util/printable.ts';
 import { UsageError } from './words.ts';
 
 /* The input and output formats of zkCli. */

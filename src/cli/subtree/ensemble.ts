@@ -1,4 +1,4 @@
-import { parseConnectString } from '../../client/address.ts';
+import { parseConnectString } from '../../client/remote/address.ts';
 import { type ConnectOptions, digestId, type Id, type Session, ZabError } from '../../index.ts';
 import { MODE_PATH } from '../../tree/create-mode.ts';
 import { inner } from '../../tree/paths.ts';

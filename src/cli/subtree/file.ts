@@ -3,11 +3,11 @@ import * as fs from 'node:fs';
 import { open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { getSystemErrorMap, promisify } from 'node:util';
+import { printable } from '../../base/util/printable.ts';
+import { wideFormOf } from '../../base/util/text-file.ts';
 import { ZabError } from '../../index.ts';
 import { FileModes } from '../../nodejs/disk/file-modes.ts';
 import { syncDirectory } from '../../nodejs/disk/sync-directory.ts';
-import { printable } from '../../util/printable.ts';
-import { wideFormOf } from '../../util/text-file.ts';
 import { parseSubtree, subtreeLines } from './file-format.ts';
 import type { Subtree } from './subtree.ts';
 

@@ -1,5 +1,5 @@
 import { isAbsolute, resolve } from 'node:path';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
 
 /**
  * The path that leads to the same file after `process.chdir`. Outside of Windows `..` is left to the

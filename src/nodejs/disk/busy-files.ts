@@ -1,5 +1,5 @@
+import { monotonicNow, setTimeout } from '../../base/util/host-timers.ts';
 import type { FileDone } from '../../seams/file-system.ts';
-import { monotonicNow, setTimeout } from '../../util/host-timers.ts';
 import type { FileCalls } from './file-calls.ts';
 
 /*

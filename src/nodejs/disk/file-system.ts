@@ -1,8 +1,8 @@
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { emitHostWarning } from '../../base/util/host-warning.ts';
 import type { ChainingFile, WriteChain } from '../../seams/chained-writes.ts';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
-import { emitHostWarning } from '../../util/host-warning.ts';
 import { deleteFile, openFile, renameFile } from './busy-files.ts';
 import type { FileCalls } from './file-calls.ts';
 import { type FileAccess, FileModes } from './file-modes.ts';

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
-import { allocBytes } from '../../util/bytes.ts';
-import { Fifo } from '../../util/fifo.ts';
-import { setImmediate } from '../../util/host-timers.ts';
+import { allocBytes } from '../../base/util/bytes.ts';
+import { Fifo } from '../../base/util/fifo.ts';
+import { setImmediate } from '../../base/util/host-timers.ts';
 import type { FileCalls } from './file-calls.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type Long from 'long';
-import { parseZxidHex, zxidHex } from '../../model/zxid.ts';
-import type { SessionRecord } from '../../node/sessions/abandoned.ts';
-import { SESSION_FILE } from '../../storage/layout.ts';
+import { parseZxidHex, zxidHex } from '../../base/model/zxid.ts';
+import { SESSION_FILE } from '../../io/storage/layout.ts';
+import type { SessionRecord } from '../../server/node/sessions/abandoned.ts';
 import { PRIVATE_FILE } from './file-modes.ts';
 import { ownBoot } from './process-lock.ts';
 

@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { setImmediate } from '../../util/host-timers.ts';
+import { setImmediate } from '../../base/util/host-timers.ts';
 import type { FileCalls } from './file-calls.ts';
 
 /** How systems report that they do not implement the operation. None of these codes means that a write has failed. */

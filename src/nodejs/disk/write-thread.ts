@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
+import { clearTimeout, monotonicNow, setTimeout } from '../../base/util/host-timers.ts';
 import type { FileWrite } from '../../seams/chained-writes.ts';
-import { clearTimeout, monotonicNow, setTimeout } from '../../util/host-timers.ts';
 import { IS_NODE_JS } from '../runtime.ts';
 
 /** The thread costs about 8 MiB, so it starts only after this many writes in a second. */

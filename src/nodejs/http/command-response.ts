@@ -1,5 +1,5 @@
-import { type Json, jsonText } from '../../admin/json.ts';
-import type { HttpRejection } from '../../admin/policy.ts';
+import { type Json, jsonText } from '../../operations/admin/json.ts';
+import type { HttpRejection } from '../../operations/admin/policy.ts';
 import type { HttpResponse } from './server.ts';
 
 /** The response to a command, in the format of ZooKeeper's admin server. */

@@ -1,8 +1,8 @@
-import { type AdminCommand, COMMANDS, NOT_SERVING, runCommand } from '../../admin/commands.ts';
-import { Turns } from '../../admin/pacing.ts';
-import { anyone, operators, readersOfAll } from '../../admin/policy.ts';
-import { snapshotFile } from '../../admin/snapshot-command.ts';
-import { formatZxid } from '../../model/zxid.ts';
+import { formatZxid } from '../../base/model/zxid.ts';
+import { type AdminCommand, COMMANDS, NOT_SERVING, runCommand } from '../../operations/admin/commands.ts';
+import { Turns } from '../../operations/admin/pacing.ts';
+import { anyone, operators, readersOfAll } from '../../operations/admin/policy.ts';
+import { snapshotFile } from '../../operations/admin/snapshot-command.ts';
 import type { AdminOptions } from '../../seams/http.ts';
 import { commandRefusal, commandResponse } from './command-response.ts';
 import { restoreRoute } from './restore.ts';

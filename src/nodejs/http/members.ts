@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
-import type { MemberState } from '../../admin/page-overview.ts';
 import type { ServerSpec } from '../../api/members.ts';
-import { clearTimeout, setTimeout } from '../../util/host-timers.ts';
-import { isLoopback } from '../../util/ip-address.ts';
+import { clearTimeout, setTimeout } from '../../base/util/host-timers.ts';
+import { isLoopback } from '../../base/util/ip-address.ts';
+import type { MemberState } from '../../operations/admin/page-overview.ts';
 
 /** The timeout for a member's response, in ms. */
 const QUERY_TIMEOUT = 1000;

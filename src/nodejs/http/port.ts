@@ -1,13 +1,13 @@
 import type { Server } from 'node:http';
 import { type AddressInfo, isIP } from 'node:net';
-import type { Listener } from '../../seams/sockets.ts';
+import { clearTimeout, setTimeout } from '../../base/util/host-timers.ts';
 import {
   firstOfEachFamily,
   type ListenDone,
   listenOnEach,
   type MultiListener,
-} from '../../transport/listen-addresses.ts';
-import { clearTimeout, setTimeout } from '../../util/host-timers.ts';
+} from '../../io/transport/listen-addresses.ts';
+import type { Listener } from '../../seams/sockets.ts';
 import { listenOptions } from '../net/listen-options.ts';
 import { nodeSockets } from '../net/sockets.ts';
 

@@ -3,10 +3,10 @@ import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
-import type { HttpCredential, RequestCredentials } from '../../admin/caller.ts';
-import type { HttpRejection } from '../../admin/policy.ts';
-import type { ServiceHost } from '../../node/service.ts';
-import { type Octets, octetsFromText } from '../../util/bytes.ts';
+import { type Octets, octetsFromText } from '../../base/util/bytes.ts';
+import type { HttpCredential, RequestCredentials } from '../../operations/admin/caller.ts';
+import type { HttpRejection } from '../../operations/admin/policy.ts';
+import type { ServiceHost } from '../../server/node/service.ts';
 
 /* Extracts the sender's credentials and origin from an HTTP request. */
 

@@ -1,11 +1,11 @@
 import type { IncomingMessage } from 'node:http';
-import { Caller } from '../../admin/caller.ts';
-import { Turns } from '../../admin/pacing.ts';
-import { anyone, type HttpRejection, type Policy } from '../../admin/policy.ts';
-import type { ServiceHost } from '../../node/service.ts';
-import { laterSecretText } from '../../session/authentication.ts';
-import { monotonicNow } from '../../util/host-timers.ts';
-import { LogThrottle } from '../../util/log-throttle.ts';
+import { monotonicNow } from '../../base/util/host-timers.ts';
+import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { laterSecretText } from '../../client/session/authentication.ts';
+import { Caller } from '../../operations/admin/caller.ts';
+import { Turns } from '../../operations/admin/pacing.ts';
+import { anyone, type HttpRejection, type Policy } from '../../operations/admin/policy.ts';
+import type { ServiceHost } from '../../server/node/service.ts';
 import { crossSiteRefusal, requestCredentials } from './request.ts';
 import type { HttpHandler, HttpResponse } from './server.ts';
 

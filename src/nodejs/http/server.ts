@@ -1,17 +1,17 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { pipeline, Readable } from 'node:stream';
-import { ZabError } from '../../model/errors.ts';
-import type { PortName, Service, ServiceHost } from '../../node/service.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { monotonicNow, setImmediate } from '../../base/util/host-timers.ts';
+import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { badOption, integerOption } from '../../client/session/options.ts';
+import { type Acceptor, Handshakes } from '../../io/tls/handshakes.ts';
+import { logSkipped } from '../../io/transport/listen-addresses.ts';
+import { portUnavailable } from '../../io/transport/open-port.ts';
 import type { HttpAddress } from '../../seams/http.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
-import { badOption, integerOption } from '../../session/options.ts';
-import { type Acceptor, Handshakes } from '../../tls/handshakes.ts';
-import { logSkipped } from '../../transport/listen-addresses.ts';
-import { portUnavailable } from '../../transport/open-port.ts';
-import { monotonicNow, setImmediate } from '../../util/host-timers.ts';
-import { LogThrottle } from '../../util/log-throttle.ts';
+import type { PortName, Service, ServiceHost } from '../../server/node/service.ts';
 import { CLOSING, HttpPort } from './port.ts';
 
 /** An HTTP response. `type` is the content type of `body`. */

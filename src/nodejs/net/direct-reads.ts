@@ -1,5 +1,5 @@
 import { Socket, type SocketConstructorOpts } from 'node:net';
-import { viewOf } from '../../util/bytes.ts';
+import { viewOf } from '../../base/util/bytes.ts';
 import { IS_NODE_JS } from '../runtime.ts';
 
 /*

@@ -1,10 +1,10 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { emitHostWarning } from '../../base/util/host-warning.ts';
 import type { QuorumSecurity, QuorumTlsOptions } from '../../seams/quorum-security.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
 import type { ServerAddress } from '../../seams/transport.ts';
-import { emitHostWarning } from '../../util/host-warning.ts';
 import { type NodeSocketsOptions, nodeSockets } from './sockets.ts';
 
 type IdentityCheck = (servername: string | undefined) => NonNullable<TlsServerOptions['checkClientIdentity']>;

@@ -1,5 +1,15 @@
 import { lookup as defaultLookup } from 'node:dns';
 import { type AddressInfo, createServer, isIP, Socket } from 'node:net';
+import { detached } from '../../base/util/detached.ts';
+import { setImmediate } from '../../base/util/host-timers.ts';
+import { TlsClient } from '../../io/tls/client.ts';
+import { textOf } from '../../io/tls/faults.ts';
+import { type Acceptor, Handshakes } from '../../io/tls/handshakes.ts';
+import { NO_TLS, SecretClient } from '../../io/tls/secret-client.ts';
+import { keyOf } from '../../io/tls/secret-key.ts';
+import { DeferredSocket } from '../../io/transport/deferred-socket.ts';
+import type { ListenDone } from '../../io/transport/listen-addresses.ts';
+import { NetSocket } from '../../io/transport/net-socket.ts';
 import {
   type EncryptingSockets,
   type SecretSockets,
@@ -8,16 +18,6 @@ import {
 } from '../../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
 import type { Renewable, TlsClientOptions, TlsServerOptions } from '../../seams/tls.ts';
-import { TlsClient } from '../../tls/client.ts';
-import { textOf } from '../../tls/faults.ts';
-import { type Acceptor, Handshakes } from '../../tls/handshakes.ts';
-import { NO_TLS, SecretClient } from '../../tls/secret-client.ts';
-import { keyOf } from '../../tls/secret-key.ts';
-import { DeferredSocket } from '../../transport/deferred-socket.ts';
-import type { ListenDone } from '../../transport/listen-addresses.ts';
-import { NetSocket } from '../../transport/net-socket.ts';
-import { detached } from '../../util/detached.ts';
-import { setImmediate } from '../../util/host-timers.ts';
 import { directSocket, withDirectReads } from './direct-reads.ts';
 import { listenOptions } from './listen-options.ts';
 

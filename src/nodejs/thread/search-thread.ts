@@ -1,9 +1,9 @@
 import Long from 'long';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
-import type { FoundEnsemble, SearchDependencies, SearchTarget } from '../../node/joining/member-search.ts';
-import { abortError } from '../../session/calls.ts';
-import type { Warn } from '../../session/option-rules.ts';
-import { deserializeFields, type ErrorRecord, errorOf } from '../../thread/error-record.ts';
+import { abortError } from '../../client/session/calls.ts';
+import type { Warn } from '../../client/session/option-rules.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+import type { FoundEnsemble, SearchDependencies, SearchTarget } from '../../server/node/joining/member-search.ts';
+import { deserializeFields, type ErrorRecord, errorOf } from '../../server/thread/error-record.ts';
 import { startThread, type ThreadStart } from './replica-thread.ts';
 
 /**

@@ -1,5 +1,5 @@
+import type { AdminSettings, ConfigDraft } from '../../operations/zoo-cfg/draft.ts';
 import type { AdminOptions } from '../../seams/http.ts';
-import type { AdminSettings, ConfigDraft } from '../../zoo-cfg/draft.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import { ZabError } from '../../model/errors.ts';
-import { readTextFile } from '../../util/text-file.ts';
-import { JaasFile } from '../../zoo-cfg/jaas.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { readTextFile } from '../../base/util/text-file.ts';
+import { JaasFile } from '../../operations/zoo-cfg/jaas.ts';
 
 /**
  * Parses the JAAS file and returns what `read` extracts from it. Rejects with BAD_OPTIONS, with one line per error,

@@ -1,6 +1,6 @@
-import { ZabError } from '../../model/errors.ts';
-import { compareZxid, longOf, ZXID_NONE } from '../../model/zxid.ts';
-import type { ZooCfgOptions } from '../../zoo-cfg/draft.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { compareZxid, longOf, ZXID_NONE } from '../../base/model/zxid.ts';
+import type { ZooCfgOptions } from '../../operations/zoo-cfg/draft.ts';
 import { storedEnsemble } from './stored-members.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { readTextFile } from '../../util/text-file.ts';
+import { readTextFile } from '../../base/util/text-file.ts';
 
 /**
  * Calls `open` with the password in a file, less one trailing line break, as in ZooKeeper. If that throws, it tries the

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
-import type { TextFile } from '../../util/text-file.ts';
-import { type Property, readProperties } from '../../zoo-cfg/properties.ts';
+import type { TextFile } from '../../base/util/text-file.ts';
+import { type Property, readProperties } from '../../operations/zoo-cfg/properties.ts';
 
 /** The keys whose values are paths. */
 const PATH_KEY =

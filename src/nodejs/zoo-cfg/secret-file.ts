@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { readTextFile } from '../../util/text-file.ts';
+import { readTextFile } from '../../base/util/text-file.ts';
 
 /** Other styles of comments need a space, which a generated secret does not have. */
 const COMMENT = /^(?:#|(?:;+|\/\/+|--+|!)(?:\s|$))/;

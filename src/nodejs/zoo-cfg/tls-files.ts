@@ -1,10 +1,10 @@
 import { readFileSync, statSync } from 'node:fs';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { readKeyStore, readTrustStore } from '../../io/tls/key-store.ts';
+import type { StoreSettings, TlsSettings } from '../../operations/zoo-cfg/draft.ts';
 import type { QuorumTlsOptions } from '../../seams/quorum-security.ts';
 import type { Renewable } from '../../seams/tls.ts';
-import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
-import type { StoreSettings, TlsSettings } from '../../zoo-cfg/draft.ts';
 import { withAbsolutePaths } from '../disk/absolute-path.ts';
 import { withPasswordIn } from './password-file.ts';
 

@@ -1,11 +1,11 @@
 import type Long from 'long';
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
-import type { Stat } from '../../model/records.ts';
-import { compareZxid } from '../../model/zxid.ts';
-import { badArgument } from '../../session/arguments.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import type { Stat } from '../../base/model/records.ts';
+import { compareZxid } from '../../base/model/zxid.ts';
+import { badArgument } from '../../client/session/arguments.ts';
+import { until } from '../../io/async/waits.ts';
 import { childStats, isEphemeral } from '../child-stats.ts';
 import { namesIn, unlessMissing } from '../locks/contenders.ts';
 import { Listing } from '../locks/listing.ts';

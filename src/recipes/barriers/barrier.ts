@@ -1,8 +1,8 @@
 import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { compareZxid } from '../../model/zxid.ts';
-import { checkedTarget } from '../../session/arguments.ts';
+import { compareZxid } from '../../base/model/zxid.ts';
+import { checkedTarget } from '../../client/session/arguments.ts';
 import { fencedMulti, fenceOf, type WriteOptions } from '../fence.ts';
 import { checkedLength } from '../options.ts';
 import { split } from '../own-znode.ts';

@@ -1,8 +1,8 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
-import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { badArgument, checkedTarget, show } from '../../client/session/arguments.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { type Fence, fencedMulti, fenceOf, type WriteOptions } from '../fence.ts';
 import { checkedLength } from '../options.ts';

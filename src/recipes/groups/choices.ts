@@ -1,5 +1,5 @@
+import { badArgument, show } from '../../client/session/arguments.ts';
 import type { Random } from '../../seams/random.ts';
-import { badArgument, show } from '../../session/arguments.ts';
 import type { ServiceInstance } from './service-instance.ts';
 
 /** A load-balancing strategy: picks one instance from a non-empty list that is sorted by id. */

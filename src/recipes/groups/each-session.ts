@@ -1,6 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import type { ZabError } from '../../model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { inSession } from '../in-session.ts';
 import { hasCode, isEnding } from '../retry.ts';

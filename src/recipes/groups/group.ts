@@ -1,7 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { LiveList } from './live-list.ts';
 import { type MemberLayout, memberLayoutOf } from './member-layouts.ts';
 import { Membership, type MembershipOptions } from './membership.ts';

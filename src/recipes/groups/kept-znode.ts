@@ -1,11 +1,11 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { Waiters } from '../../async/waiters.ts';
-import { anySignal } from '../../async/waits.ts';
-import { type ErrorCode, ZabError } from '../../model/errors.ts';
+import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
+import { GuardedEmitter } from '../../client/session/listeners.ts';
+import { Waiters } from '../../io/async/waiters.ts';
+import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { GuardedEmitter } from '../../session/listeners.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { confirmed, onDoubt } from '../lease.ts';
 import { checkSession } from '../options.ts';

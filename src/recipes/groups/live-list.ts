@@ -1,11 +1,11 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { Waiters } from '../../async/waiters.ts';
-import { until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { badArgument } from '../../client/session/arguments.ts';
+import { GuardedEmitter } from '../../client/session/listeners.ts';
+import { Waiters } from '../../io/async/waiters.ts';
+import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument } from '../../session/arguments.ts';
-import { GuardedEmitter } from '../../session/listeners.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { checkSession, recipePath } from '../options.ts';
 import { childPath } from '../own-znode.ts';

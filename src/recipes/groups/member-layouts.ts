@@ -1,4 +1,4 @@
-import { badArgument, show } from '../../session/arguments.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 
 /**

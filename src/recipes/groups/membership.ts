@@ -1,8 +1,8 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { badArgument, checkedTarget, show } from '../../client/session/arguments.ts';
 import { checkedLength } from '../options.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
 import { clockOf } from '../waits.ts';

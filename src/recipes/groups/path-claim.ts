@@ -1,9 +1,9 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
-import type { Stat } from '../../model/records.ts';
-import { badArgument, show } from '../../session/arguments.ts';
-import { copyOfData } from '../../session/copies.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import type { Stat } from '../../base/model/records.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
+import { copyOfData } from '../../client/session/copies.ts';
 import { confirming } from '../lease.ts';
 import { split } from '../own-znode.ts';
 import { inContainers } from '../parents.ts';

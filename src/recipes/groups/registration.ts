@@ -1,8 +1,8 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { checkedTarget } from '../../session/arguments.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { checkedTarget } from '../../client/session/arguments.ts';
 import { checkedLength } from '../options.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 

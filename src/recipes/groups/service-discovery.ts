@@ -1,6 +1,6 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { sessionOf } from '../kept-session.ts';
 import { checkSession, recipePath } from '../options.ts';
 import { hasCode, retried } from '../retry.ts';

@@ -1,9 +1,9 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
 import type { Random } from '../../seams/random.ts';
-import { badArgument, show } from '../../session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { childPath } from '../own-znode.ts';
 import { randomOf } from '../waits.ts';
 import { type Choice, type ChoiceName, choiceOf } from './choices.ts';

@@ -1,4 +1,4 @@
-import { badArgument } from '../../session/arguments.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 
 /** A part of a URI template as Curator's `UriSpec` stores it: literal text or a variable name. */
 export interface UriPart {

@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
-import { compareZxid } from '../../model/zxid.ts';
+import { compareZxid } from '../../base/model/zxid.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { childPath } from '../own-znode.ts';

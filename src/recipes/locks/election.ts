@@ -1,8 +1,8 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { anySignal } from '../../async/waits.ts';
+import { badArgument } from '../../client/session/arguments.ts';
+import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { delayShutdown, isShuttingDown } from '../shutdown.ts';
 import { checkedWait, clockOf, WAIT_OPTIONS } from '../waits.ts';

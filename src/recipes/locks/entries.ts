@@ -1,6 +1,6 @@
 import type Long from 'long';
-import type { Stat } from '../../model/records.ts';
-import { compareZxid } from '../../model/zxid.ts';
+import type { Stat } from '../../base/model/records.ts';
+import { compareZxid } from '../../base/model/zxid.ts';
 import { isEphemeral } from '../child-stats.ts';
 
 /** A child whose name ends in a sequence number, which gives its position in the wait queue. */

@@ -1,7 +1,7 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { remove } from '../own-znode.ts';
 import { retried } from '../retry.ts';
 import { isOver } from '../waits.ts';

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
-import { LightSignal, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { LightSignal, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { observerOf } from '../activity.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { registerFence } from '../fence.ts';

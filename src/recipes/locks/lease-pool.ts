@@ -1,7 +1,7 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
-import { copyOfData } from '../../session/copies.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { copyOfData } from '../../client/session/copies.ts';
 import { childStats, isEphemeral } from '../child-stats.ts';
 import { confirming } from '../lease.ts';
 import { childPath } from '../own-znode.ts';

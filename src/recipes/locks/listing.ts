@@ -1,5 +1,5 @@
 import type { Session } from '../../api/session.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { childStats } from '../child-stats.ts';
 import { namesIn } from './contenders.ts';
 import { CEILING, compare, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';

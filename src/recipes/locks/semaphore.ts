@@ -1,7 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { anySignal, until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { anySignal, until } from '../../io/async/waits.ts';
 import { awaitCleanup, cleanUpInBackground } from '../cleanup.ts';
 import { checkedOptions, recipePath } from '../options.ts';
 import { childPath, remove } from '../own-znode.ts';

@@ -1,5 +1,5 @@
 import type { Session } from '../../api/session.ts';
-import { internalsOf } from '../../session/internals.ts';
+import { internalsOf } from '../../client/session/internals.ts';
 import { uniqueId } from '../own-znode.ts';
 import { SharedWaitQueue } from './shared-wait-queue.ts';
 

@@ -1,5 +1,5 @@
 import type { Session } from '../../api/session.ts';
-import { until } from '../../async/waits.ts';
+import { until } from '../../io/async/waits.ts';
 import { childStats } from '../child-stats.ts';
 import { childPath } from '../own-znode.ts';
 import { childrenWhen, whenCreated, znodeWhen } from '../watched-state.ts';

@@ -1,7 +1,7 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { until } from '../../io/async/waits.ts';
 import { childStats } from '../child-stats.ts';
 import { awaitCleanup, cleanUpInBackground } from '../cleanup.ts';
 import { childPath, createOnce, type OwnZnode, remove, split } from '../own-znode.ts';

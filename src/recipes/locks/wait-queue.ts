@@ -1,9 +1,9 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { copyOfData } from '../../client/session/copies.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { copyOfData } from '../../session/copies.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { checkedOptions, recipePath } from '../options.ts';
 import { type Contender, contendersIn } from './contenders.ts';
 import type { EntryKind } from './entries.ts';

@@ -1,6 +1,6 @@
 import type { Session } from '../../api/session.ts';
-import { badArgument } from '../../session/arguments.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import type { Batch } from '../queues/batches.ts';
 import type { Delivery } from '../queues/delivery.ts';
 import type { QueuePart } from '../queues/transacted.ts';

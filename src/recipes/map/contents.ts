@@ -1,9 +1,9 @@
 import type Long from 'long';
-import { NamedHeap } from '../../async/named-heap.ts';
-import { until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
-import type { Stat } from '../../model/records.ts';
-import { ZXID_NONE, zxidEquals } from '../../model/zxid.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import type { Stat } from '../../base/model/records.ts';
+import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
+import { NamedHeap } from '../../io/async/named-heap.ts';
+import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { LeaderTime } from '../leader-time.ts';

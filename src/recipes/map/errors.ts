@@ -1,4 +1,4 @@
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import type { Layout } from './layout.ts';
 
 /** For the entry at `path`, which is to be deleted. */

@@ -1,6 +1,6 @@
-import { badArgument, show } from '../../session/arguments.ts';
+import { detached } from '../../base/util/bytes.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { detached } from '../../util/bytes.ts';
 import { childPath } from '../own-znode.ts';
 
 /* The znodes of a map (docs/guides/recipes/map.md#znodes). All clients must agree on everything here. */

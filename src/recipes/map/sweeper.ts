@@ -1,10 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { NamedHeap } from '../../async/named-heap.ts';
-import { ZabError } from '../../model/errors.ts';
-import { compareZxid } from '../../model/zxid.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { compareZxid } from '../../base/model/zxid.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { NamedHeap } from '../../io/async/named-heap.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
 import { inSession } from '../in-session.ts';
 import { hasCode, isUnknown, retried } from '../retry.ts';
 import { randomOf } from '../waits.ts';

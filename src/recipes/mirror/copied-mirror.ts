@@ -1,12 +1,12 @@
 import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { abortable, sleep } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
-import type { LongInput } from '../../model/zxid.ts';
-import { internalsOf } from '../../session/internals.ts';
-import { LocalTree } from '../../session/local-tree.ts';
-import { ReadyCalls } from '../../session/ready.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import type { LongInput } from '../../base/model/zxid.ts';
+import { internalsOf } from '../../client/session/internals.ts';
+import { LocalTree } from '../../client/session/local-tree.ts';
+import { ReadyCalls } from '../../client/session/ready.ts';
+import { abortable, sleep } from '../../io/async/waits.ts';
 import { inSession } from '../in-session.ts';
 import { connected, isCutOff, isLive, onContact, onState, withWaitOptions } from '../waits.ts';
 import { warnOfUnheard } from '../warnings.ts';

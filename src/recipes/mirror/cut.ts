@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
 import type { WatchEvent } from '../../api/watches.ts';
-import { compareZxid, maxZxid } from '../../model/zxid.ts';
+import { compareZxid, maxZxid } from '../../base/model/zxid.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 

@@ -1,9 +1,9 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { clockOf } from '../waits.ts';
 import { CopiedMirror } from './copied-mirror.ts';
 import type { TreeMirror } from './mirror-view.ts';

@@ -2,9 +2,9 @@ import type { WaitOptions } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { TreeReader } from '../../api/tree.ts';
 import type { WatchEvent } from '../../api/watches.ts';
-import { Waiters } from '../../async/waiters.ts';
+import { internalsOf } from '../../client/session/internals.ts';
+import { Waiters } from '../../io/async/waiters.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { internalsOf } from '../../session/internals.ts';
 import { isCutOff, onContact, withWaitOptions } from '../waits.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 

@@ -2,7 +2,7 @@ import type Long from 'long';
 import type { ReadOptions } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import type { WatchEvent } from '../../api/watches.ts';
-import type { ZabError } from '../../model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { zxidEquals } from '../../model/zxid.ts';
+import { zxidEquals } from '../../base/model/zxid.ts';
 import { inner, outer, parentOf } from '../../tree/paths.ts';
 import { ZnodeTree } from '../../tree/tree.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';

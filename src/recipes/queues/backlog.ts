@@ -1,7 +1,7 @@
 import type { Session } from '../../api/session.ts';
-import { NamedHeap } from '../../async/named-heap.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { NamedHeap } from '../../io/async/named-heap.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
 import { onState } from '../waits.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';

@@ -1,5 +1,5 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import type { ZabError } from '../../model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import { childPath } from '../own-znode.ts';
 import { retried } from '../retry.ts';
 import type { QueueContext } from './context.ts';

@@ -1,5 +1,5 @@
 import type { WatchEvent } from '../../api/watches.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import { split } from '../own-znode.ts';
 import { readNow } from '../retry.ts';
 import type { QueueContext } from './context.ts';

@@ -1,9 +1,9 @@
 import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { LightSignal } from '../../async/abort.ts';
-import { ZabError } from '../../model/errors.ts';
-import { MultiError } from '../../session/results.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { MultiError } from '../../client/session/results.ts';
+import { LightSignal } from '../../io/async/abort.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { cleanUpInBackground } from '../cleanup.ts';
 import { refused } from '../exactly-once.ts';

@@ -1,9 +1,9 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { LightSignal } from '../../async/abort.ts';
-import { abortable } from '../../async/waits.ts';
-import { internalsOf } from '../../session/internals.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { internalsOf } from '../../client/session/internals.ts';
+import { LightSignal } from '../../io/async/abort.ts';
+import { abortable } from '../../io/async/waits.ts';
 import { Backlog } from './backlog.ts';
 import type { Claim } from './claim.ts';
 import type { QueueContext } from './context.ts';

@@ -1,4 +1,4 @@
-import { badArgument, show } from '../../session/arguments.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath } from '../own-znode.ts';
 import { retried } from '../retry.ts';

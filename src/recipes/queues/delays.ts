@@ -1,5 +1,5 @@
-import { NamedHeap } from '../../async/named-heap.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { NamedHeap } from '../../io/async/named-heap.ts';
 import { childPath } from '../own-znode.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';

@@ -1,9 +1,9 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { LightSignal } from '../../async/abort.ts';
-import { ZabError } from '../../model/errors.ts';
-import { badArgument, show } from '../../session/arguments.ts';
-import { copyOfOperation } from '../../session/copies.ts';
-import { warnOnce } from '../../util/unknown-options.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { warnOnce } from '../../base/util/unknown-options.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
+import { copyOfOperation } from '../../client/session/copies.ts';
+import { LightSignal } from '../../io/async/abort.ts';
 import { observerOf } from '../activity.ts';
 import { checkedDelay } from '../attempts.ts';
 import { awaitCleanup } from '../cleanup.ts';

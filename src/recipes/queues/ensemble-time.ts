@@ -1,7 +1,7 @@
 import type { Session } from '../../api/session.ts';
+import { CLOCK_SETTLING, CLOCK_TOLERANCE } from '../../base/util/clock-skew.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { CLOCK_SETTLING, CLOCK_TOLERANCE } from '../../util/clock-skew.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
 import { hasCode, retried } from '../retry.ts';
 import { warn } from '../warnings.ts';
 import type { QueueContext } from './context.ts';

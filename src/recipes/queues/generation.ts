@@ -1,6 +1,6 @@
 import type Long from 'long';
-import { until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { until } from '../../io/async/waits.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove } from '../own-znode.ts';
 import { createParent } from '../parents.ts';

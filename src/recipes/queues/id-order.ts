@@ -1,6 +1,6 @@
 import type { Session } from '../../api/session.ts';
-import { until } from '../../async/waits.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { until } from '../../io/async/waits.ts';
 import type { QueueContext } from './context.ts';
 
 /** A session's unsettled calls for one id of one queue. Neither promise rejects. */

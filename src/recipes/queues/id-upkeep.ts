@@ -1,9 +1,9 @@
 import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { until } from '../../io/async/waits.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, split } from '../own-znode.ts';
 import { hasCode, retried } from '../retry.ts';

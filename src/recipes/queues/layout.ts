@@ -1,4 +1,4 @@
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import { MAX_ATTEMPTS } from '../attempts.ts';
 import { childPath, split } from '../own-znode.ts';
 

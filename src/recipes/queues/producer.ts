@@ -1,9 +1,9 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { listenToAbort, unlistenToAbort } from '../../async/abort.ts';
-import { until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+import { until } from '../../io/async/waits.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import type { Fence } from '../fence.ts';
 import { connected, type Wait } from '../waits.ts';

@@ -1,6 +1,6 @@
 import type Long from 'long';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
 import type { Claim } from './claim.ts';
 
 /** The shortest wait for an element's time to run out, in ms. Another consumer can hold it beyond that time. */

@@ -1,5 +1,5 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import { childPath, split } from '../own-znode.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { forgetFailure } from './failures.ts';

@@ -1,10 +1,10 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { type Abortable, LightSignal, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
-import { ZabError } from '../../model/errors.ts';
-import { abortError } from '../../session/calls.ts';
-import { detached } from '../../util/detached.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { detached } from '../../base/util/detached.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { abortError } from '../../client/session/calls.ts';
+import { type Abortable, LightSignal, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { type QueueContext, transactions } from './context.ts';
 
 /** The limits on the writes of one transaction, and on their estimated size. */

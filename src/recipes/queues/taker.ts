@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import { cleanUpInBackground } from '../cleanup.ts';
 import { childPath, split } from '../own-znode.ts';
 import { hasCode } from '../retry.ts';

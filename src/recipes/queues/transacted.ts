@@ -1,7 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import { fenceOf } from '../fence.ts';
 import { childPath } from '../own-znode.ts';
 import { retried } from '../retry.ts';

@@ -1,6 +1,6 @@
 import PQueue from 'p-queue';
-import { anySignal, until } from '../../async/waits.ts';
-import { badArgument, isTooLarge, show } from '../../session/arguments.ts';
+import { badArgument, isTooLarge, show } from '../../client/session/arguments.ts';
+import { anySignal, until } from '../../io/async/waits.ts';
 import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries, checkedTimeout, timeLimit } from '../attempts.ts';
 import { mayHold } from '../lease.ts';
 import { refuseLookalikes } from '../options.ts';

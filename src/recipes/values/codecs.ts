@@ -1,6 +1,6 @@
-import { ZabError } from '../../model/errors.ts';
-import { badArgument, show } from '../../session/arguments.ts';
-import { copyOfData } from '../../session/copies.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
+import { copyOfData } from '../../client/session/copies.ts';
 import { withDefaults } from './defaults.ts';
 import { isStandardSchema, type StandardSchema, validated } from './standard-schema.ts';
 

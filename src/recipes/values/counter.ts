@@ -1,8 +1,8 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, show } from '../../session/arguments.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
 import type { WriteOptions } from '../fence.ts';
 import { checkedOptions } from '../options.ts';
 import { clockOf } from '../waits.ts';

@@ -1,4 +1,4 @@
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { fingerprint } from './fingerprint.ts';
 
 /*

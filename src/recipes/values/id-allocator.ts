@@ -1,11 +1,11 @@
 import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { until } from '../../async/waits.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
+import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, show } from '../../session/arguments.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';

@@ -1,9 +1,9 @@
 import type { EventEmitter } from 'eventemitter3';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { until } from '../../async/waits.ts';
-import type { ZabError } from '../../model/errors.ts';
-import { GuardedEmitter } from '../../session/listeners.ts';
+import type { ZabError } from '../../base/model/errors.ts';
+import { GuardedEmitter } from '../../client/session/listeners.ts';
+import { until } from '../../io/async/waits.ts';
 import { ChangeDetector } from '../change-detector.ts';
 import { inSession } from '../in-session.ts';
 import { hasCode } from '../retry.ts';

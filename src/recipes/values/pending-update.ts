@@ -1,4 +1,4 @@
-import type { Octets } from '../../util/bytes.ts';
+import type { Octets } from '../../base/util/bytes.ts';
 import type { WriteOptions } from '../fence.ts';
 import { repeatably } from '../repeatable.ts';
 import type { WaitSubject } from '../waits.ts';

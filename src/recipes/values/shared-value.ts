@@ -1,9 +1,9 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { bound } from '../../base/util/detached.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { badArgument, show } from '../../session/arguments.ts';
-import { bound } from '../../util/detached.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
 import type { WriteOptions } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';

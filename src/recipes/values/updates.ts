@@ -1,9 +1,9 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { abortable } from '../../async/waits.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { abortable } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
-import { warnOfUnknown } from '../../util/unknown-options.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
 import type { WriteOptions } from '../fence.ts';
 import { WRITE_OPTIONS } from '../waits.ts';

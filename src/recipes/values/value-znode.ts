@@ -1,8 +1,8 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
-import { ZXID_NONE } from '../../model/zxid.ts';
+import { ZXID_NONE } from '../../base/model/zxid.ts';
+import { type Octets, octetsFromBytes, octetsFromText } from '../../base/util/bytes.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { type Octets, octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
 import { type Conditions, ExactlyOnce } from '../exactly-once.ts';
 import { recipePath } from '../options.ts';
 import { createParent } from '../parents.ts';

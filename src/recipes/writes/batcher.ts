@@ -1,9 +1,9 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { detached } from '../../base/util/detached.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { detached } from '../../util/detached.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
 import { inSession } from '../in-session.ts';
 import { acceptWrite } from '../shutdown.ts';
 import { Latency } from './latency.ts';

@@ -1,6 +1,6 @@
 import type { Session } from '../../api/session.ts';
-import { LightSignal } from '../../async/abort.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { LightSignal } from '../../io/async/abort.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import type { Conditions } from '../exactly-once.ts';
 import { checkFence } from '../fence.ts';

@@ -1,7 +1,7 @@
-import { type Abortable, listenToAbort, unlistenToAbort } from '../../async/abort.ts';
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { abortError } from '../../client/session/calls.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
-import { abortError } from '../../session/calls.ts';
 import { type Fence, fenceOf, type WriteOptions } from '../fence.ts';
 import { checkedWait, explainAbort, timeoutError, type WaitSubject } from '../waits.ts';
 

@@ -1,6 +1,6 @@
 import type Long from 'long';
-import { counterOf, epochOf, formatZxid, maxZxid, ZXID_NONE } from '../../model/zxid.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { counterOf, epochOf, formatZxid, maxZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { type AckEpochMessage, Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { EpochRules } from './epochs.ts';

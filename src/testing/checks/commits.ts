@@ -1,6 +1,6 @@
 import type Long from 'long';
-import type { Txn } from '../../model/records.ts';
-import { formatZxid } from '../../model/zxid.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { formatZxid } from '../../base/model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { NoopProbe } from '../probes/probe.ts';

@@ -1,5 +1,5 @@
-import type { Acl } from '../../model/records.ts';
-import { formatZxid } from '../../model/zxid.ts';
+import type { Acl } from '../../base/model/records.ts';
+import { formatZxid } from '../../base/model/zxid.ts';
 import { outer } from '../../tree/paths.ts';
 import {
   AVERSION,

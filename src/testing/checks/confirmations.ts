@@ -1,5 +1,5 @@
-import { Op } from '../../model/codes.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { Op } from '../../base/model/codes.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Electorate, ServerSet } from './electorate.ts';

@@ -1,10 +1,10 @@
 import type Long from 'long';
-import type { Txn } from '../../model/records.ts';
-import { formatZxid } from '../../model/zxid.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { formatZxid } from '../../base/model/zxid.ts';
+import { JuteWriter } from '../../io/wire/jute.ts';
+import { encodeTxn } from '../../io/wire/txn.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { JuteWriter } from '../../wire/jute.ts';
-import { encodeTxn } from '../../wire/txn.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';
 import { entryAt, type Proposal, sameBytes } from './proposal.ts';

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { Txn } from '../../model/records.ts';
+import type { Txn } from '../../base/model/records.ts';
 import { DIGEST_VERSION } from '../../tree/digest.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { NoopProbe } from '../probes/probe.ts';

@@ -1,10 +1,10 @@
 import type { ServerSpec } from '../../api/members.ts';
-import { Op } from '../../model/codes.ts';
-import type { Txn } from '../../model/records.ts';
-import { compareZxid, ZXID_NONE } from '../../model/zxid.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import { octetsToText } from '../../base/util/bytes.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { octetsToText } from '../../util/bytes.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { QuorumRules } from '../../zab/quorum.ts';
 import { NoopProbe } from '../probes/probe.ts';

@@ -1,9 +1,9 @@
 import type Long from 'long';
-import { Op } from '../../model/codes.ts';
-import type { Txn } from '../../model/records.ts';
-import { formatZxid, zxidEquals } from '../../model/zxid.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { formatZxid, zxidEquals } from '../../base/model/zxid.ts';
+import { HOLD_OBSERVER, type ObservingClock } from '../../client/session/internals.ts';
 import { GRACE } from '../../recipes/lease.ts';
-import { HOLD_OBSERVER, type ObservingClock } from '../../session/internals.ts';
 import { NoopProbe, Violation } from '../probes/probe.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';

@@ -1,6 +1,6 @@
 import type { Role } from '../../api/node.ts';
-import { counterOf, epochOf, formatZxid } from '../../model/zxid.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { counterOf, epochOf, formatZxid } from '../../base/model/zxid.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import { isTransferOffer } from './acks.ts';

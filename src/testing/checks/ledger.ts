@@ -1,8 +1,8 @@
 import type Long from 'long';
 import type { Role } from '../../api/node.ts';
-import { epochOf, followsInHistory, formatZxid, zxidEquals } from '../../model/zxid.ts';
+import { epochOf, followsInHistory, formatZxid, zxidEquals } from '../../base/model/zxid.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Recovered } from '../../seams/storage.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import type { QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe, Violation } from '../probes/probe.ts';

@@ -1,10 +1,10 @@
 import type Long from 'long';
 import type { Role } from '../../api/node.ts';
-import { Op } from '../../model/codes.ts';
-import type { Txn } from '../../model/records.ts';
-import { compareZxid, epochOf, formatZxid, makeZxid } from '../../model/zxid.ts';
-import { txnOf } from '../../replica/replica-state.ts';
-import { octetsToText } from '../../util/bytes.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { compareZxid, epochOf, formatZxid, makeZxid } from '../../base/model/zxid.ts';
+import { octetsToText } from '../../base/util/bytes.ts';
+import { txnOf } from '../../server/replica/replica-state.ts';
 import { serversIn } from '../../zab/ensemble-config.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';

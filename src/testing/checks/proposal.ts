@@ -1,6 +1,6 @@
 import type Long from 'long';
-import { epochOf, formatZxid, ZXID_NONE } from '../../model/zxid.ts';
-import { LongMap } from '../../util/long-map.ts';
+import { epochOf, formatZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import { LongMap } from '../../base/util/long-map.ts';
 
 /**
  * A transaction that a leader broadcast, at its position in the history. Zab assigns a zxid once, by the only leader of

@@ -1,7 +1,7 @@
 import Long from 'long';
-import { Op } from '../../model/codes.ts';
-import { epochOf, formatZxid, makeZxid, nextZxid } from '../../model/zxid.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { Op } from '../../base/model/codes.ts';
+import { epochOf, formatZxid, makeZxid, nextZxid } from '../../base/model/zxid.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';

@@ -1,4 +1,4 @@
-import { Fifo } from '../../util/fifo.ts';
+import { Fifo } from '../../base/util/fifo.ts';
 import { holds, type Proposal } from './proposal.ts';
 
 /** A call that the store has not reported as durable yet. `to` is where the log ends after it. */

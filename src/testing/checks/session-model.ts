@@ -1,9 +1,9 @@
 import type Long from 'long';
-import { Op } from '../../model/codes.ts';
-import type { TxnBody, TxnHeader } from '../../model/records.ts';
-import { zxidEquals } from '../../model/zxid.ts';
-import { LongMap } from '../../util/long-map.ts';
-import { decodeTxn } from '../../wire/txn.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { TxnBody, TxnHeader } from '../../base/model/records.ts';
+import { zxidEquals } from '../../base/model/zxid.ts';
+import { LongMap } from '../../base/util/long-map.ts';
+import { decodeTxn } from '../../io/wire/txn.ts';
 import { type Proposal, RESTORE } from './proposal.ts';
 
 /** Exists from the entry at depth `from` until the one at depth `to`. */

@@ -1,8 +1,8 @@
 import type Long from 'long';
-import { Op } from '../../model/codes.ts';
-import type { Txn } from '../../model/records.ts';
-import { formatZxid, zxidEquals } from '../../model/zxid.ts';
-import { EMBARGO_SESSION } from '../../replica/embargo.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { formatZxid, zxidEquals } from '../../base/model/zxid.ts';
+import { EMBARGO_SESSION } from '../../server/replica/embargo.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Deliveries } from './deliveries.ts';

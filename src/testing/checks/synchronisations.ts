@@ -1,6 +1,6 @@
 import type Long from 'long';
-import { counterOf, formatZxid } from '../../model/zxid.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
+import { counterOf, formatZxid } from '../../base/model/zxid.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { NoopProbe } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';

@@ -1,7 +1,7 @@
 import type { EnsembleNode } from '../../api/node.ts';
 import type { CreateMode } from '../../api/operations.ts';
 import type { Watcher } from '../../api/watches.ts';
-import type { Acl } from '../../model/records.ts';
+import type { Acl } from '../../base/model/records.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Call, Part } from './call-history.ts';
 import type { CommittedHistory, NodeLife } from './committed.ts';

@@ -1,7 +1,7 @@
-import { Err, Op, Perms } from '../../model/codes.ts';
-import { type ErrorCode, ZabError } from '../../model/errors.ts';
-import type { CreateTxn, Id, Stat, TxnBody } from '../../model/records.ts';
-import { zxidEquals, zxidHex } from '../../model/zxid.ts';
+import { Err, Op, Perms } from '../../base/model/codes.ts';
+import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
+import type { CreateTxn, Id, Stat, TxnBody } from '../../base/model/records.ts';
+import { zxidEquals, zxidHex } from '../../base/model/zxid.ts';
 import { type Call, describeCall, type Part, tagOf } from './call-history.ts';
 import type { CommittedHistory, CommittedTxn } from './committed.ts';
 import { longsAsHex } from './committed.ts';

@@ -1,12 +1,12 @@
 import type Long from 'long';
 import type { Role } from '../../api/node.ts';
-import type { Txn } from '../../model/records.ts';
-import { compareZxid, zxidEquals, zxidHex } from '../../model/zxid.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { compareZxid, zxidEquals, zxidHex } from '../../base/model/zxid.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { decodeTxn } from '../../io/wire/txn.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
-import { decodeTxn } from '../../wire/txn.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { ApplicationProbe } from '../probes/fan-out.ts';

@@ -3,9 +3,9 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { CallOptions, MultiOperation } from '../../api/operations.ts';
 import type { Session, SessionState } from '../../api/session.ts';
 import type { WatchEvent, Watcher, WatchOptions } from '../../api/watches.ts';
-import { type ErrorCode, ZabError } from '../../model/errors.ts';
-import type { Acl, Id, Stat } from '../../model/records.ts';
-import { zxidHex } from '../../model/zxid.ts';
+import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
+import type { Acl, Id, Stat } from '../../base/model/records.ts';
+import { zxidHex } from '../../base/model/zxid.ts';
 import { Violation } from '../probes/probe.ts';
 import {
   type Call,

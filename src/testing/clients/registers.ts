@@ -1,6 +1,6 @@
 import type { MultiResult } from '../../api/operations.ts';
-import type { ErrorCode } from '../../model/errors.ts';
-import { zxidHex } from '../../model/zxid.ts';
+import type { ErrorCode } from '../../base/model/errors.ts';
+import { zxidHex } from '../../base/model/zxid.ts';
 import { type Call, describeCall, type Part, tagOf } from './call-history.ts';
 import { checkLinearizable, type Operation, type SequentialModel } from './linearizability.ts';
 

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { SessionState } from '../../api/session.ts';
 import type { WatchEvent } from '../../api/watches.ts';
-import { zxidEquals, zxidHex } from '../../model/zxid.ts';
+import { zxidEquals, zxidHex } from '../../base/model/zxid.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { Call } from './call-history.ts';
 import type { CommittedHistory, NodeLife, Step } from './committed.ts';

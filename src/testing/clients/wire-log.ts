@@ -1,8 +1,8 @@
 import type Long from 'long';
-import { Op } from '../../model/codes.ts';
-import { zxidHex } from '../../model/zxid.ts';
-import type { ConnectRequest, ConnectResponse } from '../../wire/client-connect.ts';
-import type { ReplyHeader } from '../../wire/client-replies.ts';
+import { Op } from '../../base/model/codes.ts';
+import { zxidHex } from '../../base/model/zxid.ts';
+import type { ConnectRequest, ConnectResponse } from '../../io/wire/client-connect.ts';
+import type { ReplyHeader } from '../../io/wire/client-replies.ts';
 import type { WireProbe } from '../probes/wire-tap.ts';
 import { type Call, type CallKind, describeCall } from './call-history.ts';
 import type { CommittedHistory } from './committed.ts';

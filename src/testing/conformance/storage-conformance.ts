@@ -1,4 +1,4 @@
-import { makeZxid, ZXID_NONE, zxidEquals } from '../../model/zxid.ts';
+import { makeZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Storage } from '../../seams/storage.ts';
 import { type ConformanceCase, check, fails, same } from './conformance.ts';

@@ -1,13 +1,13 @@
 import Long from 'long';
-import { Op } from '../../model/codes.ts';
-import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../../model/records.ts';
-import { formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../../model/zxid.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../../base/model/records.ts';
+import { formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
+import { octetsFromBytes, octetsFromText } from '../../base/util/bytes.ts';
+import { JuteWriter } from '../../io/wire/jute.ts';
+import { encodeTxn } from '../../io/wire/txn.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Recovered, RecoverySink, Storage } from '../../seams/storage.ts';
-import { octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
-import { JuteWriter } from '../../wire/jute.ts';
-import { encodeTxn } from '../../wire/txn.ts';
 import { LogEntry } from '../../zab/entry.ts';
 
 /*

@@ -1,10 +1,10 @@
 import Long from 'long';
-import { Op } from '../../model/codes.ts';
-import type { Request, SyncRequest, WriteRequest, ZnodeRecord } from '../../model/records.ts';
-import { formatZxid, makeZxid, ZXID_NONE } from '../../model/zxid.ts';
-import { octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
-import { JuteWriter } from '../../wire/jute.ts';
-import { encodeRequestBody } from '../../wire/requests.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { Request, SyncRequest, WriteRequest, ZnodeRecord } from '../../base/model/records.ts';
+import { formatZxid, makeZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import { octetsFromBytes, octetsFromText } from '../../base/util/bytes.ts';
+import { JuteWriter } from '../../io/wire/jute.ts';
+import { encodeRequestBody } from '../../io/wire/requests.ts';
 import { LogEntry } from '../../zab/entry.ts';
 import {
   type ElectionMessage,

@@ -1,7 +1,7 @@
 import type { EnsembleNode } from '../../api/node.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import type { Session, SessionOptions } from '../../api/session.ts';
-import type { LongInput } from '../../model/zxid.ts';
+import type { LongInput } from '../../base/model/zxid.ts';
 
 /**
  * Options of `createTestEnsemble`. The node options among them apply to every node.

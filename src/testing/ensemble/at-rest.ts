@@ -1,4 +1,4 @@
-import { MIN_VOTERS } from '../../fleet/policy.ts';
+import { MIN_VOTERS } from '../../operations/fleet/policy.ts';
 import type { FleetHealth, InstanceDiagnosis, Problem } from '../../zab/extension.ts';
 
 const WHILE_UP: readonly Problem[] = ['flapping', 'cut off', 'shutting down'];

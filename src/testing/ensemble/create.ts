@@ -1,9 +1,5 @@
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
-import type { ResolvedFleet } from '../../fleet/options.ts';
-import { PORTS_PER_INSTANCE, specOf } from '../../fleet/status.ts';
-import { NODE_RULES } from '../../options/tables.ts';
-import { systemClock, systemRandom } from '../../seams/system-clock.ts';
 import {
   boolean,
   checkedOnUse,
@@ -11,10 +7,14 @@ import {
   fields,
   type OptionRules,
   warnerOf,
-} from '../../session/option-rules.ts';
-import { badOption, integerOption } from '../../session/options.ts';
-import { memoryStorage } from '../../storage/memory-storage.ts';
-import { MemoryNetwork } from '../../transport/memory.ts';
+} from '../../client/session/option-rules.ts';
+import { badOption, integerOption } from '../../client/session/options.ts';
+import { memoryStorage } from '../../io/storage/memory-storage.ts';
+import { MemoryNetwork } from '../../io/transport/memory.ts';
+import type { ResolvedFleet } from '../../operations/fleet/options.ts';
+import { PORTS_PER_INSTANCE, specOf } from '../../operations/fleet/status.ts';
+import { systemClock, systemRandom } from '../../seams/system-clock.ts';
+import { NODE_RULES } from '../../server/options/tables.ts';
 import type { TestEnsemble, TestEnsembleOptions } from './api.ts';
 import { MemoryEnsemble } from './ensemble.ts';
 import { MemoryFleet, testFleetOptions } from './fleet.ts';

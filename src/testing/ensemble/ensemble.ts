@@ -1,12 +1,12 @@
 import Long from 'long';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session, SessionOptions } from '../../api/session.ts';
-import { voterIds } from '../../fleet/policy.ts';
-import { ZabError } from '../../model/errors.ts';
-import { formatZxid, type LongInput } from '../../model/zxid.ts';
-import { badArgument, checkedLong } from '../../session/arguments.ts';
-import type { MemoryNetwork } from '../../transport/memory.ts';
-import { clearTimeout, setTimeout } from '../../util/host-timers.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { formatZxid, type LongInput } from '../../base/model/zxid.ts';
+import { clearTimeout, setTimeout } from '../../base/util/host-timers.ts';
+import { badArgument, checkedLong } from '../../client/session/arguments.ts';
+import type { MemoryNetwork } from '../../io/transport/memory.ts';
+import { voterIds } from '../../operations/fleet/policy.ts';
 import type { TestEnsemble } from './api.ts';
 import { isAtRest } from './at-rest.ts';
 import type { MemoryFleet } from './fleet.ts';

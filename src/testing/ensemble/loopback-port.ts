@@ -1,8 +1,8 @@
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { setImmediate } from '../../base/util/host-timers.ts';
+import { NetSocket, type NodeStream } from '../../io/transport/net-socket.ts';
+import { portUnavailable } from '../../io/transport/open-port.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
-import { NetSocket, type NodeStream } from '../../transport/net-socket.ts';
-import { portUnavailable } from '../../transport/open-port.ts';
-import { setImmediate } from '../../util/host-timers.ts';
 
 export const LOOPBACK = '127.0.0.1';
 

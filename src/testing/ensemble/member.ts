@@ -2,10 +2,10 @@ import type Long from 'long';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { assembleNode } from '../../assembly/assemble.ts';
-import { Op } from '../../model/codes.ts';
-import type { LocalNode } from '../../node/ensemble-node.ts';
-import type { Service } from '../../node/service.ts';
-import type { Replica } from '../../replica/replica.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { LocalNode } from '../../server/node/ensemble-node.ts';
+import type { Service } from '../../server/node/service.ts';
+import type { Replica } from '../../server/replica/replica.ts';
 import type { FleetHealth } from '../../zab/extension.ts';
 import type { MemoryFleet } from './fleet.ts';
 

@@ -1,13 +1,13 @@
 import type Long from 'long';
-import type { SnapshotDigest, SnapshotHead, ZnodeRecord } from '../../model/records.ts';
-import { compareZxid, formatZxid } from '../../model/zxid.ts';
-import { txnOf } from '../../replica/replica-state.ts';
+import type { SnapshotDigest, SnapshotHead, ZnodeRecord } from '../../base/model/records.ts';
+import { compareZxid, formatZxid } from '../../base/model/zxid.ts';
+import { octetsFromBytes, octetsToText } from '../../base/util/bytes.ts';
+import { fileStorage } from '../../io/storage/file-storage.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Recovered, RecoverySink, Storage } from '../../seams/storage.ts';
-import { fileStorage } from '../../storage/file-storage.ts';
+import { txnOf } from '../../server/replica/replica-state.ts';
 import { ZnodeTree } from '../../tree/tree.ts';
 import { TreeLoader } from '../../tree/tree-loader.ts';
-import { octetsFromBytes, octetsToText } from '../../util/bytes.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { type DiskHost, type DiskImage, SimDisk } from '../disk/disk.ts';
 import { Chance } from '../time/chance.ts';
@@ -140,7 +140,7 @@ class RecoveryCopy implements RecoverySink {
     this.entries.push(entry);
   }
 
-  /** Builds the tree as the replica does at its start (src/replica/tree-recovery.ts). */
+  /** Builds the tree as the replica does at its start (src/server/replica/tree-recovery.ts). */
   treeAt(zxid: Long, { snapshotZxid, lastZxid }: Recovered, digest: boolean): ZnodeTree {
     if (compareZxid(zxid, snapshotZxid) < 0 || compareZxid(zxid, lastZxid) > 0)
       throw new RangeError(

@@ -1,3 +1,6 @@
+import { asError } from '../../base/util/assert.ts';
+import { setErrorName } from '../../base/util/error-name.ts';
+import { saveText } from '../../base/util/host-files.ts';
 import {
   boolean,
   callback,
@@ -5,10 +8,7 @@ import {
   checkedOptions,
   type OptionRules,
   typed,
-} from '../../session/option-rules.ts';
-import { asError } from '../../util/assert.ts';
-import { setErrorName } from '../../util/error-name.ts';
-import { saveText } from '../../util/host-files.ts';
+} from '../../client/session/option-rules.ts';
 import { playerOf } from '../player/record.ts';
 import { Violation } from '../probes/probe.ts';
 import { formatLine } from '../time/trace.ts';

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { compareZxid, formatZxid, zxidEquals } from '../../model/zxid.ts';
+import { compareZxid, formatZxid, zxidEquals } from '../../base/model/zxid.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import { versionOf } from '../../zab/ensemble-config.ts';
 import { compareTrees } from '../checks/compare.ts';

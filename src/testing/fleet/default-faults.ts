@@ -1,4 +1,4 @@
-import { DEFAULT_SESSION_TICKS } from '../../node/sessions/sessions.ts';
+import { DEFAULT_SESSION_TICKS } from '../../server/node/sessions/sessions.ts';
 import { drawFaults, type Fault, type FaultMix, HOLDER, type WholeFault } from '../explore/faults.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Chance } from '../time/chance.ts';

@@ -1,9 +1,9 @@
 import type Long from 'long';
 import type { Members, ServerSpec } from '../../api/members.ts';
 import type { EnsembleNode } from '../../api/node.ts';
-import type { InstanceRecord } from '../../fleet/instance-file.ts';
-import { voterIds } from '../../fleet/policy.ts';
-import { CONFIG_FILE, INSTANCE_FILE } from '../../storage/layout.ts';
+import { CONFIG_FILE, INSTANCE_FILE } from '../../io/storage/layout.ts';
+import type { InstanceRecord } from '../../operations/fleet/instance-file.ts';
+import { voterIds } from '../../operations/fleet/policy.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { SimDisk } from '../disk/disk.ts';
 import { DATA_DIR, type SimServer } from '../server.ts';

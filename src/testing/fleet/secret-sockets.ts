@@ -1,5 +1,6 @@
 import { sha1 } from '@noble/hashes/legacy';
-import type { TlsFault } from '../../model/errors.ts';
+import type { TlsFault } from '../../base/model/errors.ts';
+import { type Octets, octetsFromBytes, octetsToBytes, toHex } from '../../base/util/bytes.ts';
 import type { Clock } from '../../seams/clock.ts';
 import {
   type EncryptingSockets,
@@ -10,7 +11,6 @@ import {
   WITH_SECRETS,
 } from '../../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
-import { type Octets, octetsFromBytes, octetsToBytes, toHex } from '../../util/bytes.ts';
 
 /*
  * A model of the TLS handshake with a secret. Like the real one, it takes a round trip through the event loop of the

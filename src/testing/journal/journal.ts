@@ -1,11 +1,11 @@
 import type Long from 'long';
-import { Op } from '../../model/codes.ts';
-import type { Txn } from '../../model/records.ts';
-import { compareZxid } from '../../model/zxid.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { compareZxid } from '../../base/model/zxid.ts';
+import { InvariantError } from '../../base/util/assert.ts';
 import type { Activity } from '../../recipes/activity.ts';
 import { outer, parentOf, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { InvariantError } from '../../util/assert.ts';
 import { Violation } from '../probes/probe.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Kernel } from '../time/kernel.ts';

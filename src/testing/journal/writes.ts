@@ -1,11 +1,11 @@
-import { Op } from '../../model/codes.ts';
-import type { TxnBody } from '../../model/records.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { TxnBody } from '../../base/model/records.ts';
+import { octetsToText } from '../../base/util/bytes.ts';
 import { Layout } from '../../recipes/map/layout.ts';
 import { MARKER_PREFIX } from '../../recipes/markers.ts';
 import { parentsOf as queueParentsOf } from '../../recipes/queues/layout.ts';
 import { outer, parentOf, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { octetsToText } from '../../util/bytes.ts';
 import { brief } from './excerpt.ts';
 
 export interface Write {

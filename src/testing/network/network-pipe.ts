@@ -1,4 +1,4 @@
-import { Fifo } from '../../util/fifo.ts';
+import { Fifo } from '../../base/util/fifo.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Kernel, Owner, Scheduled } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';

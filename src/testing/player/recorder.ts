@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Role } from '../../api/node.ts';
-import type { Txn } from '../../model/records.ts';
-import { formatZxid } from '../../model/zxid.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { formatZxid } from '../../base/model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';

@@ -1,8 +1,8 @@
 import type Long from 'long';
 import type { Role } from '../../api/node.ts';
-import { Op } from '../../model/codes.ts';
-import type { Txn } from '../../model/records.ts';
-import { compareZxid, counterOf } from '../../model/zxid.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { compareZxid, counterOf } from '../../base/model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';

@@ -1,6 +1,6 @@
-import { Op } from '../../model/codes.ts';
-import type { Txn } from '../../model/records.ts';
-import { formatZxid } from '../../model/zxid.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { formatZxid } from '../../base/model/zxid.ts';
 import { type ElectionMessage, Packet, PeerState, type QuorumMessage } from '../../zab/messages.ts';
 
 const PACKETS = new Map<number, string>(Object.entries(Packet).map(([name, type]) => [type, name]));

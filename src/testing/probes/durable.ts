@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { ZXID_NONE } from '../../model/zxid.ts';
+import { ZXID_NONE } from '../../base/model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import { NoopProbe } from './probe.ts';
 

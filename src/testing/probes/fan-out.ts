@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { Txn } from '../../model/records.ts';
+import type { Txn } from '../../base/model/records.ts';
 import type { Probe } from './probe.ts';
 
 /** A probe that sees what a node exposes to its application, rather than the state of its replica. */

@@ -1,9 +1,9 @@
 import type Long from 'long';
 import type { Role } from '../../api/node.ts';
-import type { Txn } from '../../model/records.ts';
+import type { Txn } from '../../base/model/records.ts';
+import { setErrorName } from '../../base/util/error-name.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { setErrorName } from '../../util/error-name.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import type { QuorumMessage } from '../../zab/messages.ts';
 import type { WireDeed } from './wire-events.ts';

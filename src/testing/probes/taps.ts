@@ -1,9 +1,7 @@
 import type Long from 'long';
 import type { Role } from '../../api/node.ts';
-import type { SnapshotSource, Txn } from '../../model/records.ts';
-import { formatZxid } from '../../model/zxid.ts';
-import type { Engine } from '../../node/ensemble-node.ts';
-import type { ReplicaHooks } from '../../replica/hooks.ts';
+import type { SnapshotSource, Txn } from '../../base/model/records.ts';
+import { formatZxid } from '../../base/model/zxid.ts';
 import type { Done, Recovered, RecoverySink, Storage, StorageOptions } from '../../seams/storage.ts';
 import type {
   OpenTransport,
@@ -13,6 +11,8 @@ import type {
   TransportHandler,
   TransportOptions,
 } from '../../seams/transport.ts';
+import type { Engine } from '../../server/node/ensemble-node.ts';
+import type { ReplicaHooks } from '../../server/replica/hooks.ts';
 import type { TxnResult, ZnodeTree } from '../../tree/tree.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { type ElectionMessage, Packet, type QuorumMessage } from '../../zab/messages.ts';

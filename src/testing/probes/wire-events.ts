@@ -1,6 +1,6 @@
-import { Op } from '../../model/codes.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { ConnectRequest, ConnectResponse } from '../../io/wire/client-connect.ts';
 import type { ByteSocket, Sockets } from '../../seams/sockets.ts';
-import type { ConnectRequest, ConnectResponse } from '../../wire/client-connect.ts';
 import { opName } from './describe.ts';
 import type { WireProbe } from './wire-tap.ts';
 

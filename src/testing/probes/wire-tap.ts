@@ -1,14 +1,19 @@
-import { Op } from '../../model/codes.ts';
-import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
+import { Op } from '../../base/model/codes.ts';
 import {
   type ConnectRequest,
   type ConnectResponse,
   decodeConnectRequest,
   decodeConnectResponse,
-} from '../../wire/client-connect.ts';
-import { decodeWatcherEvent, type ReplyHeader, readReplyHeader, type WatcherEvent } from '../../wire/client-replies.ts';
-import { Xid } from '../../wire/client-requests.ts';
-import { JuteReader } from '../../wire/jute.ts';
+} from '../../io/wire/client-connect.ts';
+import {
+  decodeWatcherEvent,
+  type ReplyHeader,
+  readReplyHeader,
+  type WatcherEvent,
+} from '../../io/wire/client-replies.ts';
+import { Xid } from '../../io/wire/client-requests.ts';
+import { JuteReader } from '../../io/wire/jute.ts';
+import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
 
 /**
  * Observes what a session over the wire sends and receives, from inside its process, one connection at a time. Sent

@@ -1,7 +1,7 @@
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { asError } from '../../base/util/assert.ts';
+import { ShutdownError } from '../../client/session/drain.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { ShutdownError } from '../../session/drain.ts';
-import { asError } from '../../util/assert.ts';
 import { Violation } from '../probes/probe.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Machine } from '../time/machine.ts';

@@ -1,4 +1,4 @@
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';

@@ -1,7 +1,7 @@
-import { ZabError } from '../../model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { keptStorages } from '../../base/util/detached.ts';
+import { afterTurn } from '../../base/util/host-timers.ts';
 import { simulatedHost } from '../../seams/system-clock.ts';
-import { keptStorages } from '../../util/detached.ts';
-import { afterTurn } from '../../util/host-timers.ts';
 import { type AsyncHook, type AsyncStorage, type Builtins, loadBuiltins } from './builtins.ts';
 import { patchGlobals } from './globals.ts';
 import { Patches } from './patches.ts';

@@ -1,5 +1,5 @@
-import { Heap } from '../../async/heap.ts';
-import { afterTurn } from '../../util/host-timers.ts';
+import { afterTurn } from '../../base/util/host-timers.ts';
+import { Heap } from '../../io/async/heap.ts';
 import { type Trace, whoIs } from './trace.ts';
 
 const ENDLESS = 'the test might be awaiting something that never happens, such as a lock that is not released';

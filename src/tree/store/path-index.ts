@@ -1,6 +1,6 @@
-import { allocWords } from '../../util/bytes.ts';
-import { textHash } from '../../util/text-hash.ts';
-import { THRESHOLDS } from '../../util/thresholds.ts';
+import { allocWords } from '../../base/util/bytes.ts';
+import { textHash } from '../../base/util/text-hash.ts';
+import { THRESHOLDS } from '../../base/util/thresholds.ts';
 
 /**
  * A small tree's paths are in a `Map`, which is faster than pages but rehashes all of them when it grows. In a large

@@ -1,7 +1,7 @@
 import Long from 'long';
-import { Op } from '../../model/codes.ts';
-import type { Stat, StoredStat } from '../../model/records.ts';
-import { ZXID_NONE } from '../../model/zxid.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { Stat, StoredStat } from '../../base/model/records.ts';
+import { ZXID_NONE } from '../../base/model/zxid.ts';
 
 /*
  * A znode's metadata as int32 words, so that a tree of millions of znodes has few objects for the garbage collector.

@@ -1,5 +1,5 @@
-import { allocWords, asBytes } from '../../util/bytes.ts';
-import { THRESHOLDS } from '../../util/thresholds.ts';
+import { allocWords, asBytes } from '../../base/util/bytes.ts';
+import { THRESHOLDS } from '../../base/util/thresholds.ts';
 
 /** Blocks are multiples of 8 bytes, and a slab holds 2^15 times 8 bytes of one block size. */
 const UNIT_BITS = 3;

@@ -1,4 +1,4 @@
-import { allocWords } from '../../util/bytes.ts';
+import { allocWords } from '../../base/util/bytes.ts';
 import { PAGE_BITS, PAGE_ROWS } from './column.ts';
 import { STAT_WORDS } from './row.ts';
 

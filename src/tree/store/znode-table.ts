@@ -1,9 +1,9 @@
 import type Long from 'long';
-import type { EncodedZnode } from '../../model/encoded-znode.ts';
-import type { Stat, StoredStat } from '../../model/records.ts';
-import { zxidEquals } from '../../model/zxid.ts';
-import { allocWords, type Octets } from '../../util/bytes.ts';
-import { asciiHash } from '../../util/text-hash.ts';
+import type { EncodedZnode } from '../../base/model/encoded-znode.ts';
+import type { Stat, StoredStat } from '../../base/model/records.ts';
+import { zxidEquals } from '../../base/model/zxid.ts';
+import { allocWords, type Octets } from '../../base/util/bytes.ts';
+import { asciiHash } from '../../base/util/text-hash.ts';
 import { AS_CREATED, ZnodeData } from '../znode-data.ts';
 import { PAGE_BITS, PAGE_ROWS } from './column.ts';
 import { PathIndex } from './path-index.ts';

@@ -1,6 +1,6 @@
-import type { EncodedZnode } from '../../model/encoded-znode.ts';
-import { type Octets, readOctets, writeOctets } from '../../util/bytes.ts';
-import { THRESHOLDS } from '../../util/thresholds.ts';
+import type { EncodedZnode } from '../../base/model/encoded-znode.ts';
+import { type Octets, readOctets, writeOctets } from '../../base/util/bytes.ts';
+import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { Column } from './column.ts';
 import { Slabs } from './slabs.ts';
 

@@ -2,7 +2,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface, type Interface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { apacheClassPath, requirePackages } from '../../interop/apache.ts';
+import { apacheClassPath, requirePackages } from '../../compatibility/interop/apache.ts';
 import type { Contention } from './contend.ts';
 
 /*

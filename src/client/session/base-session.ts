@@ -1,0 +1,424 @@
+import type Long from 'long';
+import type { Members, MembersChange, ReconfigureOptions } from '../../api/members.ts';
+import type {
+  CallOptions,
+  CreateOptions,
+  DataInput,
+  MultiOperation,
+  MultiResult,
+  ReadOperation,
+  ReadOptions,
+  ReadResult,
+  VersionOptions,
+} from '../../api/operations.ts';
+import type { ProcedureResult } from '../../api/procedures.ts';
+import type { Session, SessionEvents, SessionState } from '../../api/session.ts';
+import type { WatchEvent, WatchKind, WatchOptions } from '../../api/watches.ts';
+import { Err, Op } from '../../base/model/codes.ts';
+import { type Outcome, ZabError } from '../../base/model/errors.ts';
+import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../../base/model/records.ts';
+import { hostProcess } from '../../base/util/host-process.ts';
+import { monotonicNow } from '../../base/util/host-timers.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
+import type { Random } from '../../seams/random.ts';
+import { CONFIG_PATH, parentsOf } from '../../tree/paths.ts';
+import type { ZnodeData } from '../../tree/znode-data.ts';
+import { type CallName, checkedKind, checkedPath, checkOptions, warnOfOthers } from './arguments.ts';
+import { CallSettler } from './call-settler.ts';
+import { abortError, type Call, CallKind, type CallKindCode, untilAborted } from './calls.ts';
+import type { Contact } from './contact.ts';
+import { copyOfData } from './copies.ts';
+import { inSteps, signalOf } from './deadline.ts';
+import type { Drain } from './drain.ts';
+import { INTERNALS, type SessionInternals } from './internals.ts';
+import { LeaseTerms } from './lease-terms.ts';
+import { GuardedEmitter, type ListenerErrors, silent } from './listeners.ts';
+import { membersIn, reconfigure } from './members.ts';
+import {
+  createRequest,
+  deleteRequest,
+  multiOps,
+  setAclRequest,
+  setDataRequest,
+  sizeBound,
+  syncRequest,
+} from './operations.ts';
+import { procedureRequest } from './procedures.ts';
+import { ReadyCalls } from './ready.ts';
+import { setOperation, setRequest } from './set.ts';
+import { SetQueue } from './set-queue.ts';
+import { createPath, deleteTree } from './subtrees.ts';
+import { INSPECT, sessionSummary } from './summary.ts';
+import { type WatchOwner, watchOf } from './watch-owner.ts';
+
+/** Why a session rejects calls while it is ending and after it has ended. */
+export interface EndReason {
+  readonly code: 'SESSION_EXPIRED' | 'SESSION_MOVED' | 'AUTH_FAILED';
+  readonly why: string;
+}
+
+export const DETACHED: EndReason = { code: 'SESSION_MOVED', why: 'this handle was detached from the session' };
+export const TAKEN_OVER: EndReason = { code: 'SESSION_MOVED', why: 'another handle has taken over the session' };
+
+export interface BaseSessionOptions {
+  readonly state: SessionState;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly defaultAcl: readonly Acl[];
+  readonly maxRequestBytes: number;
+  /** Whether the session reads the result of a procedure directly from the transaction, without a client port. */
+  readonly isInProcess: boolean;
+  readonly transparentFailover: boolean;
+  readonly drain?: Drain;
+  readonly contact?: Contact;
+  readonly hasZnode?: SessionInternals['hasZnode'];
+  readonly logger: Logger;
+  /** Receives listener errors if the session has no `listenerError` listener. */
+  readonly listenerFailed: ListenerErrors;
+}
+
+/**
+ * The facade that in-process and network sessions share: it validates arguments, builds write requests and tracks
+ * `close` and `detach`. A subclass delivers the requests and implements the reads.
+ */
+export abstract class BaseSession extends GuardedEmitter<SessionEvents> implements Session {
+  abstract readonly id: Long;
+  abstract readonly password: Uint8Array;
+  abstract readonly timeout: number;
+  abstract readonly readOnly: boolean;
+  abstract readonly lastZxid: Long;
+  readonly [INTERNALS]: SessionInternals;
+  readonly lease = new LeaseTerms();
+  protected readonly settler = new CallSettler();
+  /** A subclass passes a call to it if it {@link SetQueue.claimsCall | claims} that. */
+  protected readonly sets: SetQueue = new SetQueue(this, this.settler, {
+    admit: (call, waiting) => this.admitWaiting(call, waiting),
+    release: (call) => this.releaseWaiting(call),
+  });
+  protected readonly readyCalls = new ReadyCalls();
+  protected readonly closeCalled = new AbortController();
+  protected currentState: SessionState;
+  protected suspendedAt = 0;
+  /** See {@link SessionInternals.withReserve}. */
+  protected usesReserve = false;
+  /** See {@link SessionInternals.atOnce}. */
+  protected readsAtOnce = false;
+  /** The `close` or `detach` in progress. */
+  protected ending: Promise<void> | null = null;
+  /** Null if the state itself is the reason. */
+  protected endReason: EndReason | null = null;
+  protected abstract readonly watchOwner: WatchOwner;
+  readonly #options: BaseSessionOptions;
+  /** The calls of `close` and `detach` that wait for a `set`. */
+  #queuedEnds = 0;
+
+  constructor(options: BaseSessionOptions) {
+    super(options.listenerFailed);
+    this.#options = options;
+    this.currentState = options.state;
+    this[INTERNALS] = {
+      clock: options.clock,
+      random: options.random,
+      closing: this.closeCalled.signal,
+      drain: options.drain,
+      retainsCalls: options.transparentFailover,
+      logger: options.logger === silent ? undefined : options.logger,
+      lease: this.lease,
+      contact: options.contact,
+      hasZnode: options.hasZnode,
+      processName: options.clock.now === monotonicNow ? hostProcess() : undefined,
+      staleness: () => this.staleness(),
+      isEmbargoed: () => this.isEmbargoed(),
+      withReserve: (call) => this.#withReserve(call),
+      atOnce: (call) => this.#atOnce(call),
+      assuredTimeout: () => this.assuredTimeout,
+      suspendedAt: () => this.suspendedAt,
+      unavailableReason: () => (this.currentState === 'suspended' ? this.suspensionReason() : undefined),
+    };
+  }
+
+  get state(): SessionState {
+    return this.currentState;
+  }
+
+  protected staleness(): number {
+    return this.#options.contact?.staleness ?? Number.POSITIVE_INFINITY;
+  }
+
+  protected get assuredTimeout(): number {
+    return this.timeout;
+  }
+
+  get isFinal(): boolean {
+    return this.currentState === 'closed' || this.currentState === 'expired';
+  }
+
+  ready(options?: CallOptions): Promise<void> {
+    return this.#inSteps(options, (steps) => this.readyCalls.wait(steps, (signal) => this.refusal('', signal, false)));
+  }
+
+  #withReserve<T>(call: () => T): T {
+    this.usesReserve = true;
+    try {
+      return call();
+    } finally {
+      this.usesReserve = false;
+    }
+  }
+
+  #atOnce<T>(call: () => T): T {
+    this.readsAtOnce = this.currentState === 'connected';
+    try {
+      return call();
+    } finally {
+      this.readsAtOnce = false;
+    }
+  }
+
+  /** The signal that ends a call, including its `timeout`. Throws BAD_ARGUMENTS. */
+  protected signalOf(options: CallOptions | undefined): AbortSignal | undefined {
+    return options === undefined ? undefined : signalOf(options, this.#options.clock, this);
+  }
+
+  /** Runs a call with options whose `timeout` covers all its steps. */
+  #inSteps<Options extends CallOptions | undefined, T>(
+    options: Options,
+    run: (options: Options) => Promise<T>,
+  ): Promise<T> {
+    return inSteps(options, this.#options.clock, this, run);
+  }
+
+  /** A shutdown waits for it. One that comes too late still runs, because it can be a step of an accepted write. */
+  #writeInSteps<Options extends CallOptions | undefined, T>(
+    options: Options,
+    run: (options: Options) => Promise<T>,
+  ): Promise<T> {
+    const finished = this.#options.drain?.enterWrite();
+    const result = this.#inSteps(options, run);
+    return finished === undefined ? result : result.finally(finished);
+  }
+
+  toJSON(): object {
+    return sessionSummary(this);
+  }
+
+  [INSPECT](): object {
+    return sessionSummary(this);
+  }
+
+  // ---- writes ----
+
+  create(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string; stat: Stat }> {
+    return this.write(CallKind.create, path, options, () =>
+      createRequest(path, data, options, Op.create2, this.#options.defaultAcl),
+    );
+  }
+
+  createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }> {
+    return this.#writeInSteps(options, (steps) => createPath(this, path, data, steps));
+  }
+
+  delete(path: string, options?: VersionOptions): Promise<void> {
+    return this.write(CallKind.delete, path, options, () => deleteRequest(path, options));
+  }
+
+  deleteTree(path: string, options?: CallOptions): Promise<void> {
+    return this.#writeInSteps(options, (steps) => deleteTree(this, path, steps, this.#options.maxRequestBytes));
+  }
+
+  set(path: string, data: DataInput, options?: CreateOptions & CallOptions): Promise<{ created: boolean }> {
+    try {
+      const { defaultAcl } = this.#options;
+      const request = setRequest(path, data, options, defaultAcl);
+      const parentBytes = sizeBound({ ...request, data: null, acl: defaultAcl });
+      const bytes = sizeBound(request) + parentsOf(path).length * parentBytes;
+      return this.sets.add(path, this.signalOf(options), bytes, setOperation(path, data, options));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** Counts a call that waits for a `set` and returns null, or returns OVERLOADED. `waiting` calls are before it. */
+  protected abstract admitWaiting(call: Call, waiting: number): ZabError | null;
+
+  /** A call that {@link admitWaiting} has counted no longer waits. */
+  protected releaseWaiting(_call: Call): void {}
+
+  setData(path: string, data: DataInput, options?: VersionOptions): Promise<Stat> {
+    return this.write(CallKind.setData, path, options, () => setDataRequest(path, data, options));
+  }
+
+  setAcl(path: string, acl: readonly Acl[], options?: VersionOptions): Promise<Stat> {
+    return this.write(CallKind.setAcl, path, options, () => setAclRequest(path, acl, options));
+  }
+
+  multi(operations: readonly MultiOperation[], options?: CallOptions): Promise<MultiResult[]> {
+    try {
+      const ops = multiOps(operations, options, this.#options.defaultAcl);
+      return ops.length === 0 ? this.runLocally('multi', '', options, () => []) : this.writeMulti(ops, options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  call<Result = unknown>(procedure: string, args?: unknown, options?: CallOptions): Promise<ProcedureResult<Result>> {
+    return this.write(CallKind.procedure, procedure, options, () =>
+      procedureRequest(procedure, args, options, this.#options.isInProcess, this.#options.defaultAcl),
+    );
+  }
+
+  sync(path = '/', options?: CallOptions): Promise<void> {
+    return this.write(CallKind.sync, path, options, () => syncRequest(path, options));
+  }
+
+  /** Sends the request that `request` builds. If that throws for an invalid argument, the call rejects. */
+  protected abstract write<T>(
+    kind: CallKindCode,
+    path: string,
+    options: CallOptions | undefined,
+    request: () => LeaderRequest | SyncRequest,
+  ): Promise<T>;
+
+  /** Sends a multi with at least one operation. */
+  protected abstract writeMulti(ops: readonly MultiOp[], options: CallOptions | undefined): Promise<MultiResult[]>;
+
+  /** Runs a call that needs no request, in order with the other calls. */
+  protected abstract runLocally<T>(
+    name: CallName,
+    path: string,
+    options: CallOptions | undefined,
+    run: () => T,
+  ): Promise<T>;
+
+  // ---- reads and identities ----
+
+  abstract exists(path: string, options?: ReadOptions): Promise<Stat | null>;
+  abstract getData(path: string, options?: ReadOptions): Promise<ZnodeData>;
+  abstract getChildren(path: string, options?: ReadOptions): Promise<{ children: string[]; stat: Stat }>;
+  abstract getAllChildrenNumber(path: string, options?: CallOptions): Promise<number>;
+  abstract getEphemerals(prefix?: string, options?: CallOptions): Promise<string[]>;
+  abstract getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }>;
+  abstract multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]>;
+  abstract whoAmI(options?: CallOptions): Promise<Id[]>;
+
+  addAuth(scheme: string, credential: string | Uint8Array, options?: CallOptions): Promise<void> {
+    return this.#inSteps(options, (steps) => {
+      checkOptions('addAuth', steps);
+      const signal = this.signalOf(steps);
+      if (signal?.aborted) throw abortError(signal, undefined, 'not-done');
+      const copy = copyOfData(credential);
+      const add = (): Promise<void> => untilAborted(this.authenticate(scheme, copy), signal);
+      return this.sets.claimsCall() ? this.sets.add('', signal, 0, add) : add();
+    });
+  }
+
+  protected abstract authenticate(scheme: string, credential: string | Uint8Array): Promise<void>;
+
+  // ---- membership ----
+
+  async getConfig(options?: CallOptions): Promise<Members> {
+    return membersIn(await this.readConfigZnode(options));
+  }
+
+  reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
+    return this.#inSteps(options, (steps) =>
+      reconfigure(this, change, steps, (request, call) =>
+        this.write(CallKind.reconfig, CONFIG_PATH, call, () => request),
+      ),
+    );
+  }
+
+  protected abstract readConfigZnode(options: CallOptions | undefined): Promise<ZnodeData>;
+
+  // ---- watches ----
+
+  watch(path: string, listener: (event: WatchEvent) => void, options?: WatchOptions): () => void;
+  watch(path: string, options?: WatchOptions): AsyncIterableIterator<WatchEvent>;
+  watch(
+    path: string,
+    listener?: ((event: WatchEvent) => void) | WatchOptions,
+    options?: WatchOptions,
+  ): (() => void) | AsyncIterableIterator<WatchEvent> {
+    const refusal = this.watchRefusal(path);
+    if (refusal !== null) throw refusal;
+    return watchOf(this.watchOwner, path, listener, options);
+  }
+
+  removeWatches(path: string, kind: WatchKind = 'any', options?: CallOptions): Promise<void> {
+    return this.runLocally('removeWatches', path, options, () => {
+      if (!this.watchOwner.remove(path, checkedKind(kind, path)))
+        throw ZabError.fromNumber(Err.noWatcher, checkedPath(path));
+    });
+  }
+
+  /** The error for a new persistent watch, or null if it is accepted. */
+  protected abstract watchRefusal(path: string): ZabError | null;
+
+  // ---- closing ----
+
+  close(options?: CallOptions): Promise<void> {
+    warnOfOthers('close', options);
+    return this.#inSteps(options, (steps) => {
+      const isFirst = this.#queuedEnds === 0;
+      const closing = this.#end(() => this.startClose());
+      // It waits for a `set`, but the recipes must learn of it now.
+      if (isFirst && this.#queuedEnds !== 0 && !this.isFinal && this.ending === null) this.closeCalled.abort(null);
+      return untilAborted(closing, this.signalOf(steps));
+    });
+  }
+
+  detach(options?: CallOptions): Promise<void> {
+    warnOfOthers('detach', options);
+    return this.#inSteps(options, (steps) =>
+      untilAborted(
+        this.#end(() => this.startDetach()),
+        this.signalOf(steps),
+      ),
+    );
+  }
+
+  /** Starts to end the session after the earlier sets, unless it is already ending by then. */
+  #end(start: () => Promise<void>): Promise<void> {
+    const end = (): Promise<void> => (this.isFinal ? Promise.resolve() : (this.ending ?? start()));
+    if (!this.sets.claimsCall()) return end();
+    this.#queuedEnds++;
+    return this.sets.add('', undefined, null, () => {
+      this.#queuedEnds--;
+      return end();
+    });
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Called only while the session is neither ending nor final. Sets `ending` unless it completes immediately. */
+  protected abstract startClose(): Promise<void>;
+
+  /** Like {@link startClose}, for `detach`. */
+  protected abstract startDetach(): Promise<void>;
+
+  /** The error for a new call, or null if it is accepted. With `canWait`, a suspended session accepts it too. */
+  protected refusal(path: string, signal: AbortSignal | undefined, canWait: boolean): ZabError | null {
+    if (this.isFinal || this.ending !== null) return this.endError('not-done', path);
+    if (this.currentState === 'suspended' && !canWait) return this.suspendedError(path);
+    if (signal?.aborted) return abortError(signal, path, 'not-done');
+    return null;
+  }
+
+  /** The error for a call of a session that is ending or has ended. */
+  protected endError(outcome: Outcome, path: string): ZabError {
+    const code = this.endReason?.code ?? 'SESSION_EXPIRED';
+    const why = this.endReason?.why ?? `the session is ${this.isFinal ? this.currentState : 'being closed'}`;
+    return new ZabError(code, `${path === '' ? code : `${code} ${path}`}: ${why}`, outcome, path);
+  }
+
+  /** The error for a call that is rejected because the session is suspended. */
+  protected abstract suspendedError(path: string): ZabError;
+
+  protected abstract isEmbargoed(): boolean | Promise<boolean>;
+
+  /** Why the session is suspended, for the errors of recipes. */
+  protected abstract suspensionReason(): string;
+}

@@ -1,0 +1,86 @@
+import { ZabError } from '../../base/model/errors.ts';
+import { brand } from '../../base/util/brand.ts';
+import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+
+/** The reason with which a shutdown aborts work and rejects calls. */
+export class ShutdownError extends ZabError {
+  constructor() {
+    super('NODE_STOPPED', 'NODE_STOPPED: the node is shutting down', 'not-done');
+  }
+}
+brand(ShutdownError, 'ShutdownError');
+
+/** Counts work that is in progress. */
+class Running {
+  readonly #waiters: (() => void)[] = [];
+  #count = 0;
+
+  enter(): () => void {
+    this.#count++;
+    return () => {
+      if (--this.#count === 0) for (const resolve of this.#waiters.splice(0)) resolve();
+    };
+  }
+
+  /** Runs `first`, and resolves when there is no work. */
+  none(first?: () => void): Promise<void> {
+    return new Promise((resolve) => {
+      const leave = this.enter();
+      this.#waiters.push(resolve);
+      first?.();
+      leave();
+    });
+  }
+}
+
+/**
+ * What a shutdown waits for, in two phases. Jobs are told to end, and can write until they have. Then the writes that
+ * were accepted finish, and no others are, because under load there would always be some.
+ */
+export class Drain {
+  readonly #started = new AbortController();
+  readonly #jobs = new Running();
+  readonly #writes = new Running();
+  #isSealed = false;
+  #parent: Drain | undefined;
+
+  /** Aborted by {@link start}. */
+  get signal(): AbortSignal {
+    return this.#started.signal;
+  }
+
+  /** Registers a job. Call the returned function once, when it has ended. */
+  enter(): () => void {
+    return this.#jobs.enter();
+  }
+
+  /** The same for a write that takes several requests. Undefined if it comes too late. */
+  enterWrite(): (() => void) | undefined {
+    if (this.#parent !== undefined) return this.#parent.enterWrite();
+    return this.#isSealed ? undefined : this.#writes.enter();
+  }
+
+  /** Aborts the signal, and resolves when no job is running. */
+  start(reason: unknown): Promise<void> {
+    return this.#jobs.none(() => this.#started.abort(reason));
+  }
+
+  /** Accepts no further write, and resolves when none is running. */
+  seal(): Promise<void> {
+    this.#isSealed = true;
+    return this.#writes.none();
+  }
+
+  /** Makes `parent` start this drain and wait for it, until the returned function is called. */
+  follow(parent: Drain | undefined): () => void {
+    if (parent === undefined || parent === this) return () => {};
+    this.#parent = parent;
+    const listener = { aborted: (): void => void this.start(parent.signal.reason).then(parent.enter()) };
+    if (parent.signal.aborted) listener.aborted();
+    else listenToAbort(parent.signal, listener);
+    return () => {
+      this.#parent = undefined;
+      unlistenToAbort(parent.signal, listener);
+    };
+  }
+}

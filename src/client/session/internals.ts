@@ -1,0 +1,64 @@
+import type Long from 'long';
+import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
+import type { Random } from '../../seams/random.ts';
+import type { Contact } from './contact.ts';
+import type { Drain } from './drain.ts';
+import type { LeaseTerms } from './lease-terms.ts';
+
+/** The key under which a session exposes its non-public state to the recipes. */
+export const INTERNALS: unique symbol = Symbol.for('zab-ensemble.session-internals');
+
+export interface SessionInternals {
+  /** The clock of the session's timeout, and the default of its recipes. */
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Aborted when `close()` is called, which is before any other client can see its effect. */
+  readonly closing: AbortSignal;
+  /** Whether calls wait while the session is suspended (`transparentFailover`). */
+  readonly retainsCalls?: boolean;
+  /** Ends the recipes on this session when its node shuts down. A network session has none. */
+  readonly drain?: Drain;
+  readonly lease: LeaseTerms;
+  /** That of its replica. A node has one too, and a network session has none. */
+  readonly contact?: Contact;
+  /** The age of what the session reads and watches, in ms. */
+  staleness(): number;
+  /** Whether new holds must wait for the holders from before a restore or a forced membership. */
+  isEmbargoed(): boolean | Promise<boolean>;
+  /** Whether a znode exists now, in the replica of this process. A network session has none. */
+  readonly hasZnode?: (path: string) => boolean;
+  /** The process that has it, as `host:pid`. Undefined with a custom clock, so that a simulation is reproducible. */
+  readonly processName?: string;
+  /** Undefined if the application has set none. */
+  readonly logger?: Logger;
+  /** Admits the requests that `call` makes before it returns up to twice the limits on calls in flight. */
+  withReserve<T>(call: () => T): T;
+  /**
+   * Lets the reads that `call` makes before it returns pass the session's calls in flight, if it is in process and
+   * connected. They would otherwise take a round trip in a busy session.
+   */
+  atOnce<T>(call: () => T): T;
+  /** A timeout that no leader undercuts, in ms (docs/internals/protocol/sessions.md#holds). */
+  assuredTimeout(): number;
+  /** When the session was last suspended, by `clock.now()`. */
+  suspendedAt(): number;
+  /** Why calls cannot be served now; undefined if no reason is known. */
+  unavailableReason(): unknown;
+}
+
+/** The key under which a simulated clock learns of the holds of its process. */
+export const HOLD_OBSERVER: unique symbol = Symbol.for('zab-ensemble.hold-observer');
+
+export interface ObservingClock extends Clock {
+  /** A hold has started. The returned function is called when it is in doubt or has ended. */
+  [HOLD_OBSERVER]?: (sessionId: Long, timeout: number, path: string) => () => void;
+}
+
+/** Empty for a session that this library did not create. */
+export const internalsOf = (session: object): Partial<SessionInternals> =>
+  (session as { readonly [INTERNALS]?: Partial<SessionInternals> })[INTERNALS] ?? {};
+
+/** Sees through a proxy, such as a simulation puts around a session. */
+export const isSameSession = (a: object, b: object): boolean =>
+  (internalsOf(a).closing ?? a) === (internalsOf(b).closing ?? b);

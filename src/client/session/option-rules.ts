@@ -1,0 +1,143 @@
+import { ZabError } from '../../base/model/errors.ts';
+import { closest } from '../../base/util/closest.ts';
+import { emitHostWarning } from '../../base/util/host-warning.ts';
+import type { Logger, ObjectLogger } from '../../seams/logger.ts';
+import { loggerOf } from './logging.ts';
+
+/*
+ * Validates an options object against a table of rules. An error names the type of an invalid value but never the
+ * value, which might be a misplaced secret.
+ */
+
+/** Reports an option that is unknown or has no effect. */
+export type Warn = (message: string) => void;
+
+/** Checks the value of the option `name`, and returns the value to use. Throws BAD_OPTIONS. */
+export type OptionRule = (value: unknown, name: string, warn: Warn) => unknown;
+
+/** A rule for every option of `Options`: the compiler rejects a table that lacks one. */
+export type OptionRules<Options> = Readonly<Record<keyof Options, OptionRule>>;
+
+/** Emits each distinct warning once, as a process warning and to the logger in `options`. */
+export function warnerOf(options?: { readonly logger?: Logger | ObjectLogger }): Warn {
+  const logger = loggerOf(options?.logger);
+  const seen = new Set<string>();
+  return (message) => {
+    if (seen.has(message)) return;
+    seen.add(message);
+    emitHostWarning(message);
+    logger?.('warn', message);
+  };
+}
+
+/** A checked copy of `options`, without those that are unknown or undefined. */
+export function checkedOptions<Options extends object>(
+  options: Options,
+  rules: OptionRules<Options>,
+  warn: Warn,
+  required: readonly (keyof Options)[] = [],
+): Options {
+  return fields(rules, { required })(options, '', warn) as Options;
+}
+
+interface FieldsSettings<Options> {
+  readonly required?: readonly (keyof Options)[];
+  /** Keeps unknown fields in the copy, for another library that might support them. */
+  readonly keepsUnknown?: boolean;
+}
+
+/** An object of options. */
+export function fields<Options>(
+  rules: OptionRules<Options>,
+  { required = [], keepsUnknown = false }: FieldsSettings<Options> = {},
+): OptionRule {
+  const known = Object.keys(rules) as (keyof Options & string)[];
+  return (value, name, warn) => {
+    const given = record(value, name || '(all)', warn) as Readonly<Record<string, unknown>>;
+    const prefix = name === '' ? '' : `${name}.`;
+    const copy: [string, unknown][] = [];
+    for (const key of Object.keys(given)) {
+      if (Object.hasOwn(rules, key) || given[key] === undefined) continue;
+      const shown = /^[\w$.-]+$/.test(key) ? key : JSON.stringify(key);
+      warn(`option ${prefix}${shown} is unknown; the closest match is ${prefix}${closest(key, known)}`);
+      if (keepsUnknown) copy.push([key, given[key]]);
+    }
+    for (const key of known) {
+      const field = given[key];
+      if (field !== undefined || required.includes(key)) copy.push([key, rules[key](field, prefix + key, warn)]);
+    }
+    return Object.fromEntries(copy);
+  };
+}
+
+/** A value for which `accepts` returns true. `expected` completes the phrase "must be". */
+export function typed(expected: string, accepts: (value: unknown) => boolean): OptionRule {
+  return (value, name) => {
+    if (accepts(value)) return value;
+    throw new ZabError('BAD_OPTIONS', `option ${name}: must be ${expected}, not ${typeName(value)}`);
+  };
+}
+
+function typeName(value: unknown): string {
+  if (value === undefined || value === null) return String(value);
+  if (value === '') return 'an empty string';
+  if (typeof value !== 'object') return `a ${typeof value}`;
+  if (Array.isArray(value)) return 'a list';
+  return isRecord(value) ? 'an object' : `an instance of ${value.constructor?.name}`;
+}
+
+/** A list, a Map, bytes or a promise in its place would be read as an object without options. */
+const isRecord = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && !(Symbol.iterator in value) && !(value instanceof Promise);
+
+/** The code that uses the option checks its value, together with its range and its default. */
+export const checkedOnUse: OptionRule = (value) => value;
+
+export const boolean: OptionRule = typed('true or false', (value) => typeof value === 'boolean');
+export const number: OptionRule = typed('a number', (value) => typeof value === 'number');
+export const string: OptionRule = typed('a string', (value) => typeof value === 'string');
+export const callback: OptionRule = typed('a function', (value) => typeof value === 'function');
+/** An object whose keys the application chooses. */
+export const record: OptionRule = typed('an object', isRecord);
+
+/** An implementation of a seam. */
+export function withMethods(...methods: readonly string[]): OptionRule {
+  const has = (value: unknown, method: string): boolean =>
+    typeof (value as Record<string, unknown> | null)?.[method] === 'function';
+  return typed(`an object with ${methods.join(', ')}`, (value) => methods.every((method) => has(value, method)));
+}
+
+const list: OptionRule = typed('a list', Array.isArray);
+
+export function listOf(rule: OptionRule): OptionRule {
+  return (value, name, warn) =>
+    Array.from(list(value, name, warn) as unknown[], (item, i) => rule(item, `${name}[${i}]`, warn));
+}
+
+/** Null counts as absent. */
+export function orNull(rule: OptionRule): OptionRule {
+  return (value, name, warn) => (value === null ? undefined : rule(value, name, warn));
+}
+
+/** A value, or a function whose results are validated. As long as it returns the same object, so does the wrapper. */
+export function renewable(rule: OptionRule): OptionRule {
+  return (source, name, warn) => {
+    if (typeof source !== 'function') return rule(source, name, warn);
+    let last: { readonly given: unknown; readonly checked: unknown } | null = null;
+    return (): unknown => {
+      const given: unknown = source();
+      if (last === null || last.given !== given) last = { given, checked: rule(given, name, warn) };
+      return last.checked;
+    };
+  };
+}
+
+/** Warns about each of the named options that is set although it has no effect because of `reason`. */
+export function warnIneffective<Options>(
+  options: Options,
+  names: readonly (keyof Options & string)[],
+  reason: string,
+  warn: Warn,
+): void {
+  for (const name of names) if (options[name]) warn(`option ${name} has no effect ${reason}`);
+}

@@ -1,0 +1,208 @@
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { detached } from '../../base/util/detached.ts';
+import type { CallSettler } from './call-settler.ts';
+import { abortError, Call, CallKind } from './calls.ts';
+import { existingPaths, multiOfSets, type SetOperation, type SetSteps, setOne } from './set.ts';
+
+/** The most sets in one transaction, and its size in bytes. Every server accepts a request of that size. */
+const MAX_BATCH_SETS = 100;
+const MAX_BATCH_BYTES = 60_000;
+/** How often a batch is planned while other clients create or delete its znodes. Its sets then run one by one. */
+const MAX_BATCH_ATTEMPTS = 3;
+
+/** Counts the waiting calls towards the session's limits. */
+export interface CallLimits {
+  /** Counts the call and returns null, or returns its error. `waiting` calls are already counted. */
+  admit(call: Call, waiting: number): ZabError | null;
+  release(call: Call): void;
+}
+
+/** What a call does when its turn comes: a `set`, or a function that makes any other call. */
+type Task = SetOperation | (() => Promise<unknown>);
+
+/** Its `cxid` is 1 while it is part of a batch in flight. */
+class QueuedCall extends Call {
+  isCounted = false;
+  /** Whether another call with the same signal does its work, and knows the outcome of an abort. */
+  isDelegated = false;
+
+  constructor(
+    path: string,
+    readonly task: Task,
+    readonly signal: AbortSignal | undefined,
+    resolve: (value: never) => void,
+    reject: (error: unknown) => void,
+    settler: CallSettler,
+    readonly onSettled: (call: QueuedCall) => void,
+  ) {
+    super(CallKind.setData, 0, path, null, resolve, reject, settler);
+  }
+
+  override aborted(): void {
+    if (!this.isDelegated) super.aborted();
+  }
+
+  override succeed(value: unknown): void {
+    super.succeed(value);
+    this.onSettled(this);
+  }
+
+  override fail(error: unknown): void {
+    super.fail(error);
+    this.onSettled(this);
+  }
+}
+
+/**
+ * Runs the `set` calls of a session in order with its other calls. A set can need several requests, so later calls
+ * wait here until it has settled. Consecutive sets that have waited share one transaction, so that they do not take a
+ * commit each.
+ */
+export class SetQueue {
+  readonly #session: Session;
+  readonly #settler: CallSettler;
+  readonly #limits: CallLimits;
+  readonly #steps: SetSteps;
+  /** The calls whose turn has not come, in order. */
+  readonly #waiting = new Set<QueuedCall>();
+  /** These and the calls that have started. A new call that bypassed the queue could settle before them. */
+  readonly #unsettled = new Set<QueuedCall>();
+  #isBusy = false;
+  /** Whether the session's next call comes from this queue. */
+  #isOwnCall = false;
+
+  constructor(session: Session, settler: CallSettler, limits: CallLimits) {
+    this.#session = session;
+    this.#settler = settler;
+    this.#limits = limits;
+    this.#steps = {
+      create: (...args) => this.#pass(() => session.create(...args)),
+      setData: (...args) => this.#pass(() => session.setData(...args)),
+      multi: (...args) => this.#pass(() => session.multi(...args)),
+      exists: (...args) => this.#pass(() => session.exists(...args)),
+      getChildren: (...args) => this.#pass(() => session.getChildren(...args)),
+    };
+  }
+
+  /** Whether a new call must go through {@link add}. The session asks once for each call. */
+  claimsCall(): boolean {
+    if (this.#unsettled.size === 0) return false;
+    const isOwn = this.#isOwnCall;
+    this.#isOwnCall = false;
+    return !isOwn;
+  }
+
+  /** `bytes` is the size of the call's request; null exempts it from the limits. */
+  add<T>(path: string, signal: AbortSignal | undefined, bytes: number | null, task: Task): Promise<T> {
+    if (signal?.aborted) return Promise.reject(abortError(signal, path, 'not-done'));
+    return new Promise<T>((resolve, reject) => {
+      const call = new QueuedCall(path, task, signal, resolve, reject, this.#settler, this.#settled);
+      call.bytes = bytes ?? 0;
+      if (this.#isBusy && bytes !== null) {
+        const excess = this.#limits.admit(call, this.#waiting.size);
+        if (excess !== null) return reject(excess);
+        call.isCounted = true;
+      }
+      if (signal !== undefined) call.listen(signal);
+      this.#unsettled.add(call);
+      this.#waiting.add(call);
+      if (!this.#isBusy) this.#advance();
+    });
+  }
+
+  readonly #settled = (call: QueuedCall): void => {
+    this.#unsettled.delete(call);
+    this.#take(call);
+  };
+
+  #take(call: QueuedCall): void {
+    if (this.#waiting.delete(call) && call.isCounted) this.#limits.release(call);
+  }
+
+  #pass<T>(call: () => Promise<T>): Promise<T> {
+    this.#isOwnCall = true;
+    try {
+      return call();
+    } catch (error) {
+      return Promise.reject(error);
+    } finally {
+      this.#isOwnCall = false;
+    }
+  }
+
+  /** Starts the waiting calls, up to and including the next sets. */
+  #advance(): void {
+    this.#isBusy = true;
+    for (const call of this.#waiting) {
+      if (typeof call.task !== 'function') {
+        // The calls that follow belong to other callers.
+        void detached(() => this.#run(this.#takeSets()).then(() => this.#advance()));
+        return;
+      }
+      this.#take(call);
+      void this.#delegate(call, this.#pass(call.task));
+    }
+    this.#isBusy = false;
+  }
+
+  #delegate(call: QueuedCall, work: Promise<unknown>): Promise<void> {
+    call.isDelegated = true;
+    return work.then(
+      (value) => call.succeed(value),
+      (error: unknown) => call.fail(error),
+    );
+  }
+
+  /** The first waiting call, which is a set, and the sets after it that fit into the same transaction. */
+  #takeSets(): QueuedCall[] {
+    const calls: QueuedCall[] = [];
+    let bytes = 0;
+    for (const call of this.#waiting) {
+      bytes += call.bytes;
+      const fits = bytes <= MAX_BATCH_BYTES && calls.length < MAX_BATCH_SETS;
+      if (typeof call.task === 'function' || (calls.length !== 0 && !fits)) break;
+      this.#take(call);
+      calls.push(call);
+    }
+    return calls;
+  }
+
+  /** Settles all of these sets. */
+  async #run(calls: readonly QueuedCall[]): Promise<void> {
+    if (calls.length > 1) await this.#tryBatch(calls);
+    for (const call of calls) {
+      if (call.settled) continue;
+      const work = setOne(this.#steps, setOf(call), call.signal).then((created) => ({ created }));
+      await this.#delegate(call, work);
+    }
+  }
+
+  /** Leaves the sets unsettled if the transaction certainly was not applied, so that each gets its own error. */
+  async #tryBatch(all: readonly QueuedCall[]): Promise<void> {
+    for (let attempt = 0; attempt < MAX_BATCH_ATTEMPTS; attempt++) {
+      let calls: readonly QueuedCall[] = [];
+      try {
+        const existing = await existingPaths(this.#steps, all.map(setOf));
+        // A request that waited for a leader would be sent even if some of its sets were aborted in the meantime.
+        if (this.#session.state !== 'connected') return;
+        calls = all.filter((call) => !call.settled);
+        const { operations, created } = multiOfSets(calls.map(setOf), existing);
+        for (const call of calls) call.cxid = 1;
+        await this.#steps.multi(operations);
+        for (const [index, call] of calls.entries()) call.succeed({ created: created[index] });
+        return;
+      } catch (error) {
+        if (!(error instanceof ZabError)) throw error;
+        const { code, message, outcome } = error;
+        for (const call of calls) {
+          call.cxid = 0;
+          if (outcome === 'unknown') call.fail(new ZabError(code, message, outcome, call.path, { cause: error }));
+        }
+        if (code !== 'NO_NODE' && code !== 'NODE_EXISTS') return;
+      }
+    }
+  }
+}
+
+const setOf = (call: QueuedCall): SetOperation => call.task as SetOperation;

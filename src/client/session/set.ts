@@ -1,0 +1,91 @@
+import type { CreateOptions, DataInput, MultiOperation, VersionOptions } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import { isSequential, Op } from '../../base/model/codes.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import type { Acl, CreateRequest } from '../../base/model/records.ts';
+import { parentsOf } from '../../tree/paths.ts';
+import { badArgument, checkOptions } from './arguments.ts';
+import { copyOfOperation } from './copies.ts';
+import { createRequest } from './operations.ts';
+import { createPath, exists } from './subtrees.ts';
+
+/*
+ * Create-or-set. ZooKeeper has no such request, so it takes several, of which exactly one succeeds. `SetQueue` keeps
+ * the session's later calls from overtaking them.
+ */
+
+/** The calls that the steps of a `set` use. */
+export type SetSteps = Pick<Session, 'create' | 'setData' | 'multi' | 'exists' | 'getChildren'>;
+
+/** A `set`, as the operation that creates its znode. */
+export type SetOperation = Extract<MultiOperation, { type: 'create' }>;
+
+/** The request that creates the znode of a `set`. Throws BAD_ARGUMENTS. */
+export function setRequest(
+  path: string,
+  data: DataInput,
+  options: CreateOptions | undefined,
+  defaultAcl: readonly Acl[],
+): CreateRequest {
+  checkOptions('set', options, path);
+  const request = createRequest(path, data, options, Op.create, defaultAcl);
+  if (isSequential(request.flags)) throw badArgument('set cannot create a sequential znode: use create', path);
+  if ((options as VersionOptions | undefined)?.version !== undefined)
+    throw badArgument('set takes no version: for a compare-and-set use setData(path, data, { version: 3 })', path);
+  return request;
+}
+
+/** A copy of the arguments of a `set`. */
+export function setOperation(path: string, data: DataInput, options: CreateOptions | undefined): SetOperation {
+  const { mode, ttl, acl } = options ?? {};
+  return copyOfOperation({ type: 'create', path, data, mode, ttl, acl }) as SetOperation;
+}
+
+/** Resolves to whether the znode was created. */
+export async function setOne(steps: SetSteps, set: SetOperation, signal: AbortSignal | undefined): Promise<boolean> {
+  const { path, data = null, mode, ttl, acl } = set;
+  for (;;) {
+    try {
+      await steps.setData(path, data, { signal });
+      return false;
+    } catch (error) {
+      if (!(error instanceof ZabError && error.code === 'NO_NODE')) throw error;
+    }
+    try {
+      await createPath(steps, path, data, { mode, ttl, acl, signal });
+      return true;
+    } catch (error) {
+      if (!(error instanceof ZabError && error.code === 'NODE_EXISTS')) throw error;
+    }
+  }
+}
+
+/** Which znodes of these sets exist, including their parents. */
+export async function existingPaths(steps: SetSteps, sets: readonly SetOperation[]): Promise<Set<string>> {
+  const paths = [...new Set(sets.flatMap(({ path }) => [...parentsOf(path), path]))];
+  const found = await Promise.all(paths.map((path) => exists(steps, path, undefined)));
+  return new Set(paths.filter((_, index) => found[index]));
+}
+
+/** One multi that performs the sets in order if exactly `existing` exist, and whether each set creates its znode. */
+export function multiOfSets(
+  sets: readonly SetOperation[],
+  existing: Set<string>,
+): { readonly operations: MultiOperation[]; readonly created: boolean[] } {
+  const operations: MultiOperation[] = [];
+  const created = sets.map((set) => {
+    const { path, data = null } = set;
+    if (existing.has(path)) {
+      operations.push({ type: 'setData', path, data });
+      return false;
+    }
+    for (const parent of parentsOf(path)) {
+      if (!existing.has(parent)) operations.push({ type: 'create', path: parent });
+      existing.add(parent);
+    }
+    operations.push(set);
+    existing.add(path);
+    return true;
+  });
+  return { operations, created };
+}

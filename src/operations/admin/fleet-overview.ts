@@ -1,0 +1,66 @@
+import type { ServerSpec } from '../../api/members.ts';
+import { Wakeup } from '../../io/async/wakeup.ts';
+import type { ServiceHost } from '../../server/node/service.ts';
+import type { Surveyed } from '../../server/replica/survey.ts';
+import type { Decision, FleetHealth, InstanceDiagnosis } from '../../zab/extension.ts';
+import { addressOf, formatAddress } from '../fleet/status.ts';
+
+/** How often an inquiry looks for its answer, in ms. */
+const PERIOD = 10;
+
+/** Why the health is unknown. */
+type Obstacle = 'no quorum' | 'no answer' | 'old leader' | 'not permitted';
+
+type Listed = Pick<InstanceDiagnosis, 'id' | 'address' | 'role'>;
+type Undiagnosed = Listed & Readonly<Record<Exclude<keyof InstanceDiagnosis, keyof Listed>, null>>;
+
+/** The field `fleet` of `/api/overview` (docs/operations/admin-page.md#as-json). Null stands for unknown. */
+export interface FleetOverview {
+  readonly state: 'current' | Obstacle;
+  readonly leaderId: number | null;
+  readonly targetVoters: number | null;
+  readonly failuresTolerated: number | null;
+  /** The machine or zone that has a majority of the votes. Null if there is none, and absent if that is unknown. */
+  readonly majorityIn?: string | null;
+  readonly instances: readonly (InstanceDiagnosis | Undiagnosed)[];
+  readonly decisions: readonly Decision[] | null;
+}
+
+/** The fleet as its leader sees it now, or else the members that this instance last knew, without their health. */
+export async function fleetOverview(host: ServiceHost, fleet: Surveyed, canMonitor: boolean): Promise<FleetOverview> {
+  const { node } = host;
+  const health = canMonitor ? await askLeader(host, fleet) : 'not permitted';
+  const leaderId = node.serving ? (node.leaderId ?? null) : null;
+  const decisions = canMonitor ? fleet.reports.decisions : null;
+  if (typeof health !== 'string') return { state: 'current', leaderId, ...health, decisions };
+  const failuresTolerated = health === 'old leader' ? node.metrics().failuresTolerated : null;
+  const { version, servers } = node.members;
+  // Until it has synchronised, a new instance has a placeholder for itself in version 0.
+  const instances = servers.filter(({ id }) => id !== node.id || !version.isZero()).map(undiagnosed);
+  return { state: health, leaderId, targetVoters: null, failuresTolerated, instances, decisions };
+}
+
+async function askLeader({ node, clock, isCutOff }: ServiceHost, fleet: Surveyed): Promise<FleetHealth | Obstacle> {
+  if (!node.serving) return 'no quorum';
+  if (fleet.verdict === null) return 'old leader';
+  const answer = fleet.reports.inquire();
+  // The inquiry and its answer each travel with a ping. A sync causes one, which saves the wait for a heartbeat.
+  const ping = (): Promise<unknown> => node.sync().catch(() => {});
+  if (node.role !== 'leading') void ping().then(ping);
+  const deadline = clock.now() + fleet.patience;
+  for (const pause = new Wakeup(clock); node.serving; await pause.wait(PERIOD)) {
+    if (clock.now() > deadline) return 'no answer';
+    const health = isCutOff() ? undefined : answer();
+    if (health !== undefined) return health;
+  }
+  return 'no quorum';
+}
+
+const undiagnosed = (server: ServerSpec): Undiagnosed => ({
+  id: server.id,
+  address: formatAddress(addressOf(server)),
+  role: server.role === 'observer' ? 'observer' : 'voter',
+  isSpare: null,
+  problems: null,
+  cutOffFrom: null,
+});

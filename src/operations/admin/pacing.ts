@@ -1,0 +1,52 @@
+import PQueue from 'p-queue';
+import { afterTurn, monotonicNow } from '../../base/util/host-timers.ts';
+
+/* Keeps HTTP requests from starving the replica, which shares their thread. */
+
+/** Resolves after this turn of the event loop, so that the replica's I/O comes first. */
+export const nextTurn = (): Promise<void> => new Promise((resolve) => afterTurn(resolve)());
+
+/** Gives each caller its own turn of the event loop, in order. */
+export class Turns {
+  #last: Promise<void> = Promise.resolve();
+
+  take(): Promise<void> {
+    this.#last = this.#last.then(nextTurn);
+    return this.#last;
+  }
+}
+
+/** Limits for requests that read files or walk the tree: how many run concurrently, and how many can be queued. */
+const MAX_RUNNING = 2;
+const MAX_WAITING = 100;
+
+/** Limits the long requests in flight, each of which might hold a past tree. */
+export class LongRequests {
+  readonly #queue = new PQueue({ concurrency: MAX_RUNNING });
+
+  get isFull(): boolean {
+    return this.#queue.size >= MAX_WAITING;
+  }
+
+  /** Undefined, without running `work`, if the signal aborts while it waits. */
+  run<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+    return this.#queue.add(async () => (signal.aborted ? undefined : work()));
+  }
+}
+
+/** How long a search runs before it yields, in ms, because it shares the thread with the application and the replica. */
+const SLICE = 5;
+
+/** Periodically yields to the event loop. */
+export class TimeSlice {
+  #until = monotonicNow() + SLICE;
+
+  get isDue(): boolean {
+    return monotonicNow() > this.#until;
+  }
+
+  async take(): Promise<void> {
+    await nextTurn();
+    this.#until = monotonicNow() + SLICE;
+  }
+}

@@ -1,0 +1,158 @@
+import type { Session } from '../../api/session.ts';
+import { Perms } from '../../base/model/codes.ts';
+import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
+import type { Acl, Id } from '../../base/model/records.ts';
+import { formatZxid } from '../../base/model/zxid.ts';
+import { allocBytes, writeOctets } from '../../base/util/bytes.ts';
+import { checkedPath } from '../../client/session/arguments.ts';
+import { checkedId, discardDeadLetter, retryDeadLetter } from '../../recipes/queues/dead-letters.ts';
+import { parentsOf } from '../../recipes/queues/layout.ts';
+import { clockOf } from '../../recipes/waits.ts';
+import type { ServiceHost } from '../../server/node/service.ts';
+import { PageError } from './page-error.ts';
+
+/** A change that the page requests. `data` is in base64, and `version` is the one that the page displays. */
+export type PageChange =
+  | {
+      readonly kind: 'create';
+      readonly path: string;
+      readonly data: string;
+      readonly acl: readonly Acl[];
+      readonly isSequential: boolean;
+    }
+  | { readonly kind: 'setData'; readonly path: string; readonly data: string; readonly version: number }
+  | { readonly kind: 'delete'; readonly path: string; readonly version: number }
+  | { readonly kind: 'setAcl'; readonly path: string; readonly acl: readonly Acl[]; readonly version: number }
+  /** `path` is that of a queue, and `id` that of one of its dead letters. */
+  | { readonly kind: 'retry' | 'discard'; readonly path: string; readonly id: string };
+
+const STATUS: Partial<Record<ErrorCode, number>> = {
+  NO_AUTH: 403,
+  NO_NODE: 404,
+  NODE_EXISTS: 409,
+  NOT_EMPTY: 409,
+  BAD_VERSION: 409,
+  CONNECTION_LOSS: 503,
+  NODE_STOPPED: 503,
+  OVERLOADED: 503,
+  SESSION_EXPIRED: 503,
+};
+
+/** Messages for the user of the page. */
+const TEXT: Partial<Record<ErrorCode, string>> = {
+  NO_AUTH: 'The ACL does not permit this with these credentials.',
+  NO_NODE: 'The znode no longer exists.',
+  NODE_EXISTS: 'The znode already exists.',
+  NOT_EMPTY: 'The znode has children. Delete them first.',
+  NO_CHILDREN_FOR_EPHEMERALS: 'An ephemeral znode cannot have children.',
+  BAD_VERSION: 'Another client has changed the znode.',
+};
+
+/**
+ * Applies a change with the rights of `ids`, in a temporary session, and returns the path. The leader checks ACLs,
+ * quotas and versions as for any client. Throws a {@link PageError}.
+ */
+export async function submitChange(
+  change: unknown,
+  ids: readonly Id[],
+  host: ServiceHost,
+  signal: AbortSignal,
+): Promise<string> {
+  const requested = readChange(change);
+  if (host.report.mode === null || host.report.mode === 'read-only')
+    throw new PageError(503, 'The server has no quorum. Nothing was changed.');
+  let session: Session | undefined;
+  try {
+    session = await host.openSession(ids, { signal });
+    await checkIdentity(requested.path, (change as Fields).czxid, session, signal);
+    return await applyChange(requested, session, signal);
+  } catch (error) {
+    if (!(error instanceof ZabError)) throw error;
+    const { code, outcome, message } = error;
+    const outcomeNote = outcome === 'unknown' ? ' The outcome is unknown: check the znode.' : '';
+    throw new PageError(STATUS[code] ?? 400, (TEXT[code] ?? message) + outcomeNote, code);
+  } finally {
+    // A session that cannot be closed is detached, and expires.
+    session?.close().catch(() => session?.detach().catch(() => {}));
+  }
+}
+
+/** A znode that was deleted and created again can have the displayed version, but not the displayed `czxid`. */
+async function checkIdentity(path: string, czxid: unknown, session: Session, signal: AbortSignal): Promise<void> {
+  if (czxid === undefined) return;
+  const stat = await session.exists(path, { signal });
+  if (stat !== null && formatZxid(stat.czxid) !== czxid) throw new ZabError('BAD_VERSION', `${path} was replaced`);
+}
+
+async function applyChange(change: PageChange, session: Session, signal: AbortSignal): Promise<string> {
+  const { path } = change;
+  switch (change.kind) {
+    case 'create': {
+      const mode = change.isSequential ? 'persistentSequential' : 'persistent';
+      return (await session.create(path, bytesOf(change.data), { acl: change.acl, mode, signal })).path;
+    }
+    case 'setData':
+      await session.setData(path, bytesOf(change.data), { version: change.version, signal });
+      return path;
+    case 'delete':
+      await session.delete(path, { version: change.version, signal });
+      return path;
+    case 'setAcl':
+      await session.setAcl(path, change.acl, { version: change.version, signal });
+      return path;
+    case 'retry':
+    case 'discard': {
+      const context = { session, parents: parentsOf(checkedPath(path)), clock: clockOf(session) };
+      const settle = change.kind === 'retry' ? retryDeadLetter : discardDeadLetter;
+      if (!(await settle(context, checkedId(change.id, path), signal)))
+        throw new PageError(404, 'The dead letter no longer exists.');
+      // Its failure record is deleted in the background.
+      await session.sync().catch(() => {});
+      return path;
+    }
+  }
+}
+
+function bytesOf(base64: string): Uint8Array {
+  const octets = atob(base64);
+  const bytes = allocBytes(octets.length);
+  writeOctets(bytes, octets, 0);
+  return bytes;
+}
+
+// ---- request validation ----
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
+const isText = (value: unknown): value is string => typeof value === 'string';
+const isBase64 = (value: unknown): boolean =>
+  isText(value) && /^[A-Za-z0-9+/]*={0,2}$/.test(value) && value.length % 4 === 0;
+const isVersion = (value: unknown): boolean =>
+  Number.isInteger(value) && (value as number) >= -1 && (value as number) <= 0x7fffffff;
+const isEntry = (value: unknown): boolean =>
+  isFields(value) &&
+  isText(value.scheme) &&
+  isText(value.id) &&
+  Number.isInteger(value.perms) &&
+  ((value.perms as number) & ~Perms.ALL) === 0;
+const isAcl = (value: unknown): boolean => Array.isArray(value) && value.length > 0 && value.every(isEntry);
+
+const REQUIRED_FIELDS: Readonly<Record<PageChange['kind'], Readonly<Record<string, (value: unknown) => boolean>>>> = {
+  create: { data: isBase64, acl: isAcl, isSequential: (value) => typeof value === 'boolean' },
+  setData: { data: isBase64, version: isVersion },
+  delete: { version: isVersion },
+  setAcl: { acl: isAcl, version: isVersion },
+  retry: { id: isText },
+  discard: { id: isText },
+};
+
+function readChange(requested: unknown): PageChange {
+  if (!isFields(requested) || !isText(requested.kind) || !Object.hasOwn(REQUIRED_FIELDS, requested.kind))
+    throw new PageError(400, 'Unknown kind of change.');
+  const needed = { path: isText, ...REQUIRED_FIELDS[requested.kind as PageChange['kind']] };
+  for (const [name, isValid] of Object.entries(needed)) {
+    if (!isValid(requested[name])) throw new PageError(400, `The field ${name} is missing or invalid.`);
+  }
+  return requested as unknown as PageChange;
+}

@@ -1,0 +1,60 @@
+import { formatZxid } from '../../base/model/zxid.ts';
+import { signerOf } from '../../recipes/locks/signature.ts';
+import { split } from '../../recipes/own-znode.ts';
+import type { ServiceHost } from '../../server/node/service.ts';
+import type { Caller } from './caller.ts';
+import { checkHasTree } from './page-error.ts';
+import { operators } from './policy.ts';
+import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
+
+/* The page's API for sessions and watches. */
+
+/** The maximum number of sessions, of watches, and of ephemeral znodes per session in one response. */
+const MAX_ROWS = 1000;
+
+export function sessions(host: ServiceHost, caller: Caller): unknown {
+  const { node, report } = host;
+  checkHasTree(host);
+  const seesClients = operators('cons')(caller, host) === undefined;
+  const connections = seesClients ? report.connections() : [];
+  const clients = new Map(connections.map((connection) => [connection.sessionId.toString(), connection]));
+  const owned = new Map(visibleEphemerals(report, caller).map(([id, paths]) => [id.toString(), paths]));
+  const all = report.allSessions();
+  // The id of a session is enough to take it over. A Stat reveals that of an ephemeral znode's owner anyway.
+  const seesAll = operators('dump')(caller, host) === undefined;
+  const listed = seesAll ? all : all.filter(({ id }) => owned.has(id.toString()));
+  return {
+    total: all.length,
+    server: node.id,
+    seesClients,
+    sessions: listed.slice(0, MAX_ROWS).map(({ id, timeout }) => {
+      const client = clients.get(id.toString());
+      const ephemerals = owned.get(id.toString()) ?? [];
+      return {
+        id: formatZxid(id),
+        timeout,
+        ephemerals: ephemerals.slice(0, MAX_ROWS),
+        process: ephemerals
+          .slice(0, MAX_ROWS)
+          .map((path) => signerOf(split(path)[1]))
+          .find(Boolean),
+        ephemeralCount: ephemerals.length,
+        client: client && {
+          remote: client.remote,
+          isSecure: client.isSecure,
+          latency: client.latency,
+          requests: client.received,
+        },
+      };
+    }),
+  };
+}
+
+export function watches(host: ServiceHost, caller: Caller): unknown {
+  const all = visibleWatches(host.report, caller, 'wchp');
+  const idOf = operators('wchp')(caller, host) === undefined ? formatZxid : (): string => 'hidden';
+  return {
+    total: all.length,
+    watches: all.slice(0, MAX_ROWS).map(([path, ids]) => ({ path, sessions: ids.map(idOf) })),
+  };
+}

@@ -1,0 +1,234 @@
+/* The types and the client of the server's api/ routes (src/nodejs/http/page.ts). Null stands for unknown. */
+
+export interface MemberView {
+  readonly id: number;
+  readonly host: string;
+  readonly status: string;
+  readonly isUp: boolean | null;
+  readonly zxid: string | null;
+  readonly clients: number | null;
+}
+
+export interface InstanceView {
+  readonly id: number;
+  readonly address: string | null;
+  readonly role: string;
+  readonly isSpare: boolean | null;
+  readonly problems: readonly string[] | null;
+  readonly cutOffFrom: readonly number[] | null;
+}
+
+export interface DecisionView {
+  readonly time: number;
+  readonly leaderId: number;
+  readonly text: string;
+  readonly failure?: string;
+}
+
+/** See src/operations/admin/fleet-overview.ts. */
+export interface FleetView {
+  readonly state: 'current' | 'no quorum' | 'no answer' | 'old leader' | 'not permitted';
+  readonly leaderId: number | null;
+  readonly targetVoters: number | null;
+  readonly failuresTolerated: number | null;
+  readonly majorityIn?: string | null;
+  readonly instances: readonly InstanceView[];
+  readonly decisions: readonly DecisionView[] | null;
+}
+
+export interface Status {
+  readonly id: number;
+  /** Null while the server does not serve. */
+  readonly mode: string | null;
+  readonly epoch: number | null;
+}
+
+export type Metrics = Readonly<Record<string, number | null>>;
+
+export interface Overview extends Status {
+  readonly ensembleId: string | null;
+  readonly zxid: string | null;
+  readonly version: string;
+  readonly time: number;
+  readonly members: readonly MemberView[];
+  /** Null for static members. Absent if a load balancer has chosen an instance of release 0.3.0. */
+  readonly fleet?: FleetView | null;
+  /** The bounds of the number of further failures that the quorum survives. -1 stands for no quorum. */
+  readonly tolerated: { readonly least: number; readonly most: number };
+  /** Whether this server is replacing a corrupt or diverged history. */
+  readonly isRepairing: boolean | null;
+  /** The servers that this one, as the leader, is bringing up to date. */
+  readonly synchronising: readonly number[];
+  /** Null if these credentials cannot monitor the server. */
+  readonly metrics: Metrics | null;
+}
+
+/** For a child that these credentials cannot read, only the name is included. */
+export type ChildView =
+  | { readonly name: string; readonly isHidden: true }
+  | {
+      readonly name: string;
+      readonly isHidden?: false;
+      readonly children: number;
+      readonly bytes: number;
+      readonly isEphemeral: boolean;
+    };
+
+export interface AclEntry {
+  readonly perms: number;
+  readonly scheme: string;
+  readonly id: string;
+}
+
+export interface Znode {
+  readonly path: string;
+  readonly exists: boolean;
+  readonly isHidden?: boolean;
+  readonly stat?: Readonly<Record<string, string | number | null>>;
+  readonly acl?: readonly AclEntry[];
+  /** In base64. */
+  readonly data?: string | null;
+  readonly children?: readonly ChildView[];
+  /** The position of `children` among all children. */
+  readonly page?: { readonly from: number; readonly size: number; readonly total: number };
+  /** Set if damaged files end a past tree early: its last transaction. */
+  readonly damagedAfter?: string;
+  /** Set if the transactions of a past tree after this one are not known to be committed. */
+  readonly unconfirmedAfter?: string;
+  /** The changes that these credentials permit. Absent if the page is read-only. */
+  readonly may?: Readonly<Record<PageChange['kind'], boolean>>;
+}
+
+/** The request body of api/change (src/operations/admin/page-changes.ts). */
+export type PageChange =
+  | {
+      readonly kind: 'create';
+      readonly path: string;
+      readonly data: string;
+      readonly acl: readonly AclEntry[];
+      readonly isSequential: boolean;
+    }
+  | { readonly kind: 'setData'; readonly path: string; readonly data: string; readonly version: number }
+  | { readonly kind: 'delete'; readonly path: string; readonly version: number }
+  | { readonly kind: 'setAcl'; readonly path: string; readonly acl: readonly AclEntry[]; readonly version: number };
+
+export interface DeadLetterChange {
+  readonly kind: 'retry' | 'discard';
+  /** Of the queue. */
+  readonly path: string;
+  readonly id: string;
+}
+
+/**
+ * The path that was changed or, after a version conflict, the current state of the znode. In that case nothing was
+ * changed.
+ */
+export type ChangeResponse = { readonly path: string; readonly znode?: undefined } | { readonly znode: Znode };
+
+export interface HistoryEntry {
+  readonly type: string;
+  readonly time: number;
+  readonly zxid: string;
+  readonly session: string | null;
+  /** The start of the data, in base64. */
+  readonly data: string | null;
+  /** The size of all data. */
+  readonly bytes: number;
+  /** Set if the change is not known to be committed. */
+  readonly unconfirmed?: true;
+}
+
+export interface History {
+  readonly total: number;
+  readonly changes: readonly HistoryEntry[];
+  /** Whether an ACL hides earlier changes, or all. */
+  readonly isHidden: boolean;
+}
+
+export interface SessionView {
+  readonly id: string;
+  readonly timeout: number;
+  /** The first of `ephemeralCount` paths. */
+  readonly ephemerals: readonly string[];
+  readonly ephemeralCount: number;
+  /** As `host:pid`, if one of its locks says so. */
+  readonly process?: string;
+  readonly client?: {
+    readonly remote: string;
+    readonly isSecure: boolean;
+    readonly latency: { readonly average: number; readonly max: number };
+  };
+}
+
+/** The storage key for a credential such as `digest user:password`. The value is discarded with the tab. */
+const CREDENTIALS = 'authorization';
+/** That for the client secret, which a user needs in addition. */
+const SECRET = 'secret';
+
+export const credentials = {
+  get: (): string => sessionStorage.getItem(CREDENTIALS) ?? '',
+  set(text: string): void {
+    if (text === '') for (const key of [CREDENTIALS, SECRET]) sessionStorage.removeItem(key);
+    else sessionStorage.setItem(CREDENTIALS, text);
+    if (text.startsWith('secret ')) sessionStorage.setItem(SECRET, text);
+  },
+};
+
+/** `Authorization` is left to the browser, which might need it for a proxy. */
+const authHeaders = (): Record<string, string> => {
+  const [text, secret] = [credentials.get(), sessionStorage.getItem(SECRET)];
+  return {
+    ...(text !== '' && { 'Zab-Authorization': encodeURIComponent(text) }),
+    ...(secret !== null && secret !== text && { 'Zab-Authorization-2': encodeURIComponent(secret) }),
+  };
+};
+
+/** The server requires credentials, or different ones. */
+export class AccessDeniedError extends Error {}
+
+/** No response came from the server itself. */
+export class UnreachableError extends Error {}
+
+async function request<T>(url: string, init: RequestInit): Promise<T> {
+  let response: Response;
+  let body: string;
+  try {
+    response = await fetch(url, init);
+    body = await response.text();
+  } catch (cause) {
+    throw new UnreachableError('The server is not responding.', { cause });
+  }
+  const { ok, status, headers } = response;
+  if (headers.get('Content-Type') !== 'application/json') {
+    if (status === 500) throw new Error('The request failed. The log of the server has the cause.');
+    throw new UnreachableError(`A proxy responded in place of the server, with status ${status}.`);
+  }
+  const answer = JSON.parse(body);
+  if (ok || answer.znode !== undefined) return answer;
+  const Failure = status === 401 || status === 403 ? AccessDeniedError : Error;
+  throw new Failure(answer.error ?? `status ${status}`);
+}
+
+export function fetchApi<T>(
+  name: string,
+  parameters: Readonly<Record<string, string | number | undefined>>,
+  signal: AbortSignal,
+): Promise<T> {
+  const query = new URLSearchParams();
+  for (const [key, value] of Object.entries(parameters)) if (value !== undefined) query.set(key, String(value));
+  return request(`api/${name}?${query}`, { signal, headers: authHeaders() });
+}
+
+export function requestChange(
+  change: (PageChange & { readonly czxid?: unknown }) | DeadLetterChange,
+  signal: AbortSignal,
+): Promise<ChangeResponse> {
+  const headers = { ...authHeaders(), 'Content-Type': 'application/json' };
+  return request('api/change', { method: 'POST', signal, headers, body: JSON.stringify(change) });
+}
+
+export function base64(data: Uint8Array): string {
+  let text = '';
+  for (let at = 0; at < data.length; at += 0x2000) text += String.fromCharCode(...data.subarray(at, at + 0x2000));
+  return btoa(text);
+}

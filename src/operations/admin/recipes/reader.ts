@@ -1,0 +1,95 @@
+import { Perms } from '../../../base/model/codes.ts';
+import type { Stat } from '../../../base/model/records.ts';
+import type { ServiceHost } from '../../../server/node/service.ts';
+import { pathProblem } from '../../../tree/paths.ts';
+import type { ZnodeData } from '../../../tree/znode-data.ts';
+import type { Caller } from '../caller.ts';
+import { TimeSlice } from '../pacing.ts';
+import type { Excerpt, Some } from './views.ts';
+
+const EXCERPT_BYTES = 300;
+
+/** Reads the tree with a caller's rights, or with all, and yields to the replica. What is hidden counts as missing. */
+export class Reader {
+  readonly #host: ServiceHost;
+  readonly #caller: Caller | undefined;
+  readonly #slice = new TimeSlice();
+
+  constructor(host: ServiceHost, caller?: Caller) {
+    this.#host = host;
+    this.#caller = caller;
+  }
+
+  get now(): number {
+    return this.#host.clock.wall();
+  }
+
+  stat(path: string): Stat | undefined {
+    return this.#mayRead(path) ? this.#host.node.tree.exists(path) : undefined;
+  }
+
+  data(path: string): ZnodeData | undefined {
+    return this.#mayRead(path) ? this.#host.node.tree.getData(path) : undefined;
+  }
+
+  count(parent: string): number {
+    return this.stat(parent)?.numChildren ?? 0;
+  }
+
+  /** Visits the children of a znode, newest first, until `visit` returns false. */
+  async children(parent: string, visit: (name: string, children: number) => unknown): Promise<void> {
+    if (!this.#mayRead(parent)) return;
+    let steps = 0;
+    for (const [name, children] of this.#host.eachChild(parent)) {
+      if (visit(name, children) === false) return;
+      if (++steps % 64 === 0 && this.#slice.isDue) await this.#slice.take();
+    }
+  }
+
+  /** The `count` least of the children for which `itemOf` returns something. */
+  async least<Item>(
+    parent: string,
+    count: number,
+    itemOf: (name: string) => Item | undefined,
+    compare: (a: Item, b: Item) => number,
+  ): Promise<Some<Item>> {
+    const items: Item[] = [];
+    let total = 0;
+    const trim = (): Item[] => items.sort(compare).splice(count);
+    await this.children(parent, (name) => {
+      const item = itemOf(name);
+      if (item === undefined) return;
+      total++;
+      if (items.push(item) > count + 1000) trim();
+    });
+    trim();
+    return { total, items };
+  }
+
+  /** Maps items, and yields between them. */
+  async each<Item, View>(items: readonly Item[], viewOf: (item: Item) => View | Promise<View>): Promise<View[]> {
+    const views: View[] = [];
+    for (const item of items) {
+      views.push(await viewOf(item));
+      await this.pause();
+    }
+    return views;
+  }
+
+  async pause(): Promise<void> {
+    if (this.#slice.isDue) await this.#slice.take();
+  }
+
+  #mayRead(path: string): boolean {
+    return pathProblem(path) === null && (this.#caller?.permitsAt(path, Perms.READ) ?? this.#caller === undefined);
+  }
+}
+
+export function excerptOf(znode: ZnodeData | undefined): Excerpt | null {
+  if (znode === undefined) return null;
+  const start = (znode.data ?? new Uint8Array()).subarray(0, EXCERPT_BYTES);
+  const text = new TextDecoder().decode(start, { stream: true });
+  const isBinary = /[^\P{Cc}\s]|\ufffd/u.test(text);
+  const hex = (): string => Array.from(start, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
+  return { text: isBinary ? hex() : text, isBinary, bytes: znode.stat.dataLength };
+}

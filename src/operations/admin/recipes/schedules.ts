@@ -1,0 +1,54 @@
+import { childPath } from '../../../recipes/own-znode.ts';
+import { nextDue } from '../../../recipes/schedules/pacer.ts';
+import { electionPath, historyPath, lastPath } from '../../../recipes/schedules/run-log.ts';
+import { ABANDONED, type History, parseHistory, recordsOf, withResult } from '../../../recipes/schedules/runs.ts';
+import { storedTimetable } from '../../../recipes/schedules/timetable.ts';
+import { contendersAt } from './locks.ts';
+import type { Reader } from './reader.ts';
+import type { RunView, ScheduleView } from './views.ts';
+
+const MAX_TEXT = 1000;
+
+/** Shows `count` runs and as many candidates. */
+export async function scheduleAt(path: string, count: number, reader: Reader): Promise<ScheduleView> {
+  const history = await historyAt(path, reader);
+  const last = Number(reader.data(lastPath(path))?.text()) || history.through;
+  const times = history.times.length > MAX_TEXT ? undefined : storedTimetable(history.times, undefined);
+  const next = times && nextDue(times, last, reader.now);
+  const first = times && last > 0 ? times.next(last) : Number.POSITIVE_INFINITY;
+  const records = recordsOf(history);
+  const success = records.find(({ status }) => status === 'done');
+  const runs = records.slice(0, count).map(
+    ({ status, due, lastDue, attempts, label, started, ended, error }): RunView => ({
+      status: status.slice(0, MAX_TEXT),
+      due,
+      lastDue,
+      attempts,
+      label: label?.slice(0, MAX_TEXT),
+      started,
+      ended,
+      error: error?.slice(0, MAX_TEXT),
+    }),
+  );
+  return {
+    kind: 'schedule',
+    path,
+    times: times?.definition ?? '',
+    next: Number.isFinite(next) ? next! : null,
+    overdueSince: first < reader.now ? first : null,
+    lastSuccess: success === undefined ? null : (success.ended ?? success.due),
+    runs: { total: records.length, items: runs },
+    candidates: await contendersAt(electionPath(path), count, reader),
+  };
+}
+
+/** An attempt whose process is gone is shown as the next runner will record it. */
+async function historyAt(path: string, reader: Reader): Promise<History> {
+  const history = parseHistory(reader.data(historyPath(path))?.text() ?? '');
+  const { open } = history;
+  if (open?.status !== 'running') return history;
+  let isAlive = false;
+  const parent = electionPath(path);
+  await reader.children(parent, (name) => !(isAlive = `${reader.stat(childPath(parent, name))?.czxid}` === open.token));
+  return isAlive ? history : withResult(history, open, ABANDONED);
+}

@@ -1,0 +1,142 @@
+import type Long from 'long';
+import { counterOf, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
+import { badArgument } from '../../client/session/arguments.ts';
+import { Disk } from '../../io/storage/disk.ts';
+import { parentDirOf, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../../io/storage/layout.ts';
+import { openDirs, storeDirsOf } from '../../io/storage/placement.ts';
+import { isSnappy } from '../../io/storage/snappy.ts';
+import { type Steps, step } from '../../io/storage/steps.ts';
+import { EMPTY_WATERMARK, encodeSlot, SLOT_BYTES } from '../../io/storage/watermark.ts';
+import { JuteWriter } from '../../io/wire/jute.ts';
+import { EPOCH_TIME, epochAfterBackup, MAX_RESTORED_EPOCH, markRestored } from '../../server/replica/restored-state.ts';
+import {
+  type Backup,
+  isServerDirectory,
+  loadBackup,
+  type ReadState,
+  readWithRetry,
+  store,
+  summaryOf,
+} from './backup.ts';
+import { newestIn } from './backup-names.ts';
+import { type ArchiveOptions, checkPaths, findFiles, namesIfDirectory } from './data-files.ts';
+import { runToCompletion } from './run-steps.ts';
+
+/**
+ * Restores a backup into a new server's empty data directory. The output depends only on the backup, so the directories
+ * of all servers agree, whenever each is restored.
+ */
+export function restore(source: string, dataDir: string, options: ArchiveOptions): Promise<Backup> {
+  return runToCompletion(options.clock, put(source, dataDir, options), options.signal);
+}
+
+/** What the data directory of a server that has never run can contain. */
+const NO_DATA = /^(?:myid|initialize|lost\+found|version-2|zab-ensemble\.(?:lock.*|session)|.*\.cfg(?:\..*)?)$/;
+/** The same for its `version-2`, with what an interrupted restore leaves. */
+const NO_HISTORY = /^(?:lost\+found|tmp\.[\da-f]+)$/;
+
+function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<Backup> {
+  checkPaths({ source, dataDir }, options);
+  const { dataLogDir = dataDir } = options;
+  const disk = new Disk(options.fs, true, options.gunzip);
+  const reading = yield* findSource(disk, source, { ...options, dataLogDir: undefined });
+  for (const directory of new Set([dataDir, dataLogDir])) yield* requireEmpty(disk, directory, NO_DATA);
+  return yield* putState(source, reading, dataDir, options);
+}
+
+/** Writes the state that `reading` returns into a data directory without a history. `source` names it. */
+export function* putState(
+  source: string,
+  reading: Steps<ReadState>,
+  dataDir: string,
+  options: ArchiveOptions,
+): Steps<Backup> {
+  const { dataLogDir = dataDir, clock } = options;
+  const disk = new Disk(options.fs, true, options.gunzip);
+  const unlocks: Steps<void>[] = [];
+  try {
+    const configured = yield* openDirs(disk, { dataDir, dataLogDir }, function* (directory) {
+      unlocks.push(yield* disk.lock(`${directory}/zab-ensemble.lock`, { waiting() {}, lost() {} }));
+    });
+    const { snapshots, logs } = storeDirsOf(configured);
+    for (const directory of new Set([snapshots, logs])) yield* requireEmpty(disk, directory, NO_HISTORY);
+    // The new ensemble must not derive the same epoch from the clock as one that has just stopped.
+    yield* step((done) => clock.setTimer(EPOCH_TIME - (clock.wall() % EPOCH_TIME), () => done(null)));
+    let restored!: Backup;
+    function* restoring(): Steps<ReadState> {
+      const { tree, unconfirmedAfter } = yield* reading;
+      restored = { ...summaryOf(source, tree), ...(unconfirmedAfter && { unconfirmedAfter }) };
+      markRestored(tree, zxidAfter(tree.lastZxid));
+      return { tree };
+    }
+    const { file, zxid } = yield* store(disk, snapshots, restoring());
+    yield* writeWatermark(disk, snapshots, zxid);
+    return { ...restored, file };
+  } finally {
+    for (const unlock of unlocks) yield* unlock;
+  }
+}
+
+/** The counter is kept, so that different backups never result in the same zxid. */
+function zxidAfter(zxid: Long): Long {
+  const epoch = epochAfterBackup(zxid);
+  if (epoch > MAX_RESTORED_EPOCH)
+    throw badArgument(`too few epochs are left after ${formatZxid(zxid)}: nothing was restored`);
+  return makeZxid(epoch, counterOf(zxid));
+}
+
+/** Records that the snapshot is the entire history, although it has no log. */
+function* writeWatermark(disk: Disk, directory: string, zxid: Long): Steps<void> {
+  const slot = new JuteWriter(SLOT_BYTES);
+  encodeSlot(slot, 0, { ...EMPTY_WATERMARK, ends: [zxid] });
+  const bytes = new Uint8Array(2 * SLOT_BYTES);
+  for (const at of [0, SLOT_BYTES]) bytes.set(slot.view(), at);
+  yield* disk.replace(directory, WATERMARK_FILE, bytes);
+}
+
+/** Determines what kind of source `source` is. Returns the steps that read its state. */
+function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps<Steps<ReadState>> {
+  if ((yield* disk.size(source)) < 0) throw badArgument(`${source} does not exist`);
+  const names = yield* namesIfDirectory(disk, source);
+  if (names === undefined) return readFile(disk, source, options);
+  if (isServerDirectory(source, names)) return readWithRetry(() => findFiles(source, options, source), options);
+  if (names.includes('version-2')) return readWithRetry(() => findFiles(source, options), options);
+  const newest = newestIn(source, names);
+  if (newest === undefined)
+    throw badArgument(`${source} holds no backup named snapshot.<zxid> or backup.…: specify the file itself`);
+  const path = `${source}/${newest.name}`;
+  return readBackup(disk, { path, zxid: newest.zxid, compression: yield* compressionOf(disk, path) });
+}
+
+function* readBackup(disk: Disk, file: SnapshotFile): Steps<ReadState> {
+  return { tree: yield* loadBackup(disk, file) };
+}
+
+function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<ReadState> {
+  const named = snapshotAt(path);
+  // A root keeps its slash: on Windows, `C:` alone is the current directory of that drive.
+  const directory = path.includes('/') ? parentDirOf(path).replace(/^(?:[a-z]:)?$/i, '$&/') : '.';
+  if (named === undefined || !isServerDirectory(directory, yield* disk.readdir(directory))) {
+    return yield* readBackup(disk, { path, zxid: ZXID_NONE, compression: yield* compressionOf(disk, path) });
+  }
+  const state = yield* readWithRetry(() => findFiles(directory, options, directory), options);
+  const { tree } = state;
+  if (zxidEquals(tree.lastZxid, named.zxid)) return state;
+  throw badArgument(
+    `${path} is not a valid backup: the files next to it continue to ${formatZxid(tree.lastZxid)}. Restore ${directory} to include them`,
+  );
+}
+
+function* compressionOf(disk: Disk, path: string): Steps<SnapshotFile['compression']> {
+  const start = (yield* disk.readStart(path, 2)) ?? [];
+  if (start[0] === 0x1f && start[1] === 0x8b) return 'gzip';
+  return isSnappy(start) ? 'snappy' : 'none';
+}
+
+function* requireEmpty(disk: Disk, directory: string, allowed: RegExp): Steps<void> {
+  if ((yield* disk.size(directory)) < 0) return;
+  const found = (yield* disk.readdir(directory)).filter((name) => !allowed.test(name)).sort();
+  if (found.length === 0) return;
+  const more = found.length > 3 ? ` and ${found.length - 3} more` : '';
+  throw badArgument(`${directory} is not empty: it holds ${found.slice(0, 3).join(', ')}${more}`);
+}

@@ -1,0 +1,177 @@
+import type { EnsembleNode } from '../../api/node.ts';
+import { asError } from '../../base/util/assert.ts';
+import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { Wakeup } from '../../io/async/wakeup.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
+import { byAutopilot } from '../../server/node/reconfiguration.ts';
+import type { Verdict } from '../../server/replica/guidance.ts';
+import type { Surveyed } from '../../server/replica/survey.ts';
+import { diagnose } from './diagnosis.ts';
+import { Domains } from './domains.ts';
+import { HealthHistory } from './health.ts';
+import { type Change, type FleetView, failuresTolerated, MIN_VOTERS, nextChange, voterIds } from './policy.ts';
+import { Releases } from './releases.ts';
+import { addressOf, formatAddress } from './status.ts';
+
+/** How often the leader looks at its learners, and how often while a change waits for them, in ms. */
+const PERIOD = 100;
+const CONFIRM_PERIOD = 10;
+/** The delay after a reconfiguration has failed, in ms. */
+const RETRY_DELAY = 200;
+/** How long one domain can have a majority without a warning, in ms. A deployment causes that for some seconds. */
+const SPREAD_TIME = 30_000;
+/** The largest fleet that is supported (docs/operations/fleet.md#size). */
+const LARGEST_FLEET = 200;
+
+export interface AutopilotHost {
+  /** The node in the replica's thread. */
+  readonly node: EnsembleNode;
+  readonly replica: Surveyed;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Observes the learners during one term of a leader, and carries out the changes of the policy, one at a time. */
+export class Autopilot {
+  readonly #host: AutopilotHost;
+  readonly #wakeup: Wakeup;
+  readonly #stop = new AbortController();
+  readonly #throttle = new LogThrottle();
+  readonly #history = new HealthHistory();
+  readonly #releases = new Releases();
+  /** When the next change can start; Infinity while one is in flight. */
+  #changeAt = 0;
+  /** The voters of the change in flight; empty if it does not alter them. */
+  #nextVoters: readonly number[] = [];
+  /** The verdict, the shutdowns and the connections that were last pinged with it. */
+  #announced = '';
+  #isOversized = false;
+  #riskySince: number | undefined;
+  #completedChanges = 0;
+
+  constructor(host: AutopilotHost) {
+    this.#host = host;
+    this.#wakeup = new Wakeup(host.clock);
+    void this.#run();
+  }
+
+  stop(): void {
+    this.#stop.abort();
+    this.#wakeup.notify();
+  }
+
+  async #run(): Promise<void> {
+    const { node, replica, clock } = this.#host;
+    for (await this.#wakeup.wait(0); !this.#stop.signal.aborted; await this.#wakeup.wait(PERIOD)) {
+      const survey = replica.survey();
+      const { guidance } = replica;
+      const members = node.members.servers;
+      const instances = this.#history.update(survey, members, guidance);
+      const view: FleetView = { ...guidance.autopilot, leaderId: node.id, members, instances };
+      this.#checkSize(survey.progress.length);
+      const change = clock.now() < this.#changeAt ? null : nextChange(view);
+      if (change !== null) void this.#apply(change);
+      const released = this.#releases.update(view, survey, guidance, this.#nextVoters);
+      const verdict = {
+        failuresTolerated: failuresTolerated(view),
+        released,
+        ...this.#concentration(view, survey.now),
+      };
+      replica.publish(verdict);
+      replica.reports.publish(() => diagnose(view, survey, guidance));
+      const before = this.#announced;
+      const links = survey.progress.map(({ id, connection }) => [id, connection < 0]);
+      this.#announced = JSON.stringify([verdict, this.#releases.leaving, links]);
+      if (this.#announced !== before) replica.ping();
+    }
+  }
+
+  /** Further instances are still admitted, because refusing them would halt a rollout that adds before it removes. */
+  #checkSize(size: number): void {
+    const { node, logger } = this.#host;
+    const wasOversized = this.#isOversized;
+    this.#isOversized = size > LARGEST_FLEET;
+    if (wasOversized || !this.#isOversized) return;
+    const text = `the fleet has ${size} instances, but at most ${LARGEST_FLEET} are supported: let the others connect as clients`;
+    logger('warn', `autopilot: ${text}`, { server: node.id });
+  }
+
+  /** A fleet that is all in one place is meant to be, so it gets no warning. */
+  #concentration({ instances, members }: FleetView, now: number): Pick<Verdict, 'isConcentrated' | 'warning'> {
+    const voters = voterIds(members);
+    const found = new Domains(instances).concentration(voters);
+    const isRisky = found?.hasOutsiders === true && voters.length >= MIN_VOTERS;
+    this.#riskySince = isRisky ? (this.#riskySince ?? now) : undefined;
+    if (!isRisky || now - this.#riskySince! < SPREAD_TIME) return { isConcentrated: found !== undefined };
+    const advice = `Run healthy instances in at least three ${found.kind}s, enough in each for its share of the votes`;
+    return {
+      isConcentrated: true,
+      warning: `${found.name} has a majority of the votes, so its loss would stop the whole fleet. ${advice}`,
+    };
+  }
+
+  /** The change is conditional on the membership from which it was computed, and is abandoned when the term ends. */
+  async #apply({ servers, reason }: Change): Promise<void> {
+    const { node, clock, logger } = this.#host;
+    const { signal } = this.#stop;
+    const { version, servers: before } = node.members;
+    const [voters, current] = [voterIds(servers), voterIds(before)];
+    const removed = before.find(({ id }) => !servers.some((server) => server.id === id));
+    const decision = removed ? `${reason} (${removed.id} was at ${formatAddress(addressOf(removed))})` : reason;
+    this.#changeAt = Number.POSITIVE_INFINITY;
+    this.#nextVoters = voters.join() === current.join() ? [] : voters;
+    try {
+      const added = voters.find((id) => !current.includes(id));
+      if (this.#nextVoters.length > 0) await this.#confirm(voters, added);
+      logger('info', `autopilot: ${decision}`, { server: node.id });
+      // The reconfiguration begins with a sync, whose pings carry the decision even if it ends this term.
+      this.#record(decision);
+      await node.reconfigure({ servers }, byAutopilot({ version, signal }));
+      this.#completedChanges++;
+      this.#changeAt = 0;
+      this.#wakeup.notify();
+    } catch (error) {
+      this.#changeAt = clock.now() + RETRY_DELAY;
+      const { message } = asError(error);
+      if (signal.aborted) return;
+      this.#record(decision, message);
+      if (this.#throttle.admits(message, clock.now()))
+        logger('warn', `autopilot: ${reason} failed, and will be retried: ${message}`, { server: node.id });
+    } finally {
+      this.#nextVoters = [];
+    }
+  }
+
+  #record(text: string, failure?: string): void {
+    const { node, replica, clock } = this.#host;
+    const { epoch, id: leaderId } = node;
+    replica.reports.record({ epoch, step: this.#completedChanges, leaderId, time: clock.wall(), text, failure });
+  }
+
+  /**
+   * Rejects unless a new write is stored by a majority of `voters` and by the one that is added. A dead machine or a
+   * hung disk looks healthy for some seconds, and a logged reconfiguration whose voters lack a quorum blocks the
+   * ensemble until they return.
+   */
+  async #confirm(voters: readonly number[], added: number | undefined): Promise<void> {
+    const { node, replica, clock } = this.#host;
+    const { signal } = this.#stop;
+    const session = await node.openSession({ signal, transparentFailover: false });
+    session.close().catch(() => session.detach().catch(() => {}));
+    const writtenAt = replica.survey().now;
+    replica.ping();
+    for (const pause = new Wakeup(clock); ; await pause.wait(CONFIRM_PERIOD)) {
+      signal.throwIfAborted();
+      const timely = replica.survey().progress.filter(({ id, isTimely }) => isTimely && voters.includes(id));
+      const isMajority = (some: typeof timely): boolean =>
+        some.filter(({ isFollower }) => isFollower).length > voters.length / 2;
+      const hasAdded = (some: typeof timely): boolean =>
+        added === undefined || some.some(({ id, report }) => id === added && report?.isLeaving !== true);
+      if (!isMajority(timely)) throw new Error('most of the new voters do not acknowledge writes');
+      if (!hasAdded(timely)) throw new Error(`server ${added} does not acknowledge writes, or is shutting down`);
+      const stored = timely.filter(({ behindSince }) => behindSince > writtenAt);
+      if (isMajority(stored) && hasAdded(stored)) return;
+    }
+  }
+}

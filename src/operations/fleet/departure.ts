@@ -1,0 +1,148 @@
+import type { ServerSpec } from '../../api/members.ts';
+import type { EnsembleNode } from '../../api/node.ts';
+import type { Warn } from '../../client/session/option-rules.ts';
+import { Wakeup } from '../../io/async/wakeup.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
+import type { Guided } from '../../server/replica/guidance.ts';
+import type { Peers } from './peers.ts';
+import { voterIds } from './policy.ts';
+import { type Address, addressOf } from './status.ts';
+
+/** How often an instance looks at the leader's verdict, in ms. */
+const PERIOD = 100;
+/** The pauses between the checks whether the fleet goes on, in ms. Each costs a TLS handshake. */
+const BACKOFF = { min: 200, max: 800 };
+/** How long an instance that has had no vote waits for a leader, in ms. */
+const ELECTION_WAIT = 3000;
+
+export interface DepartureHost {
+  readonly node: EnsembleNode;
+  readonly replica: Guided;
+  readonly peers: Pick<Peers, 'all' | 'get' | 'query' | 'probe'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Logs a warning, or emits it if there is no logger. */
+  readonly alarm: Warn;
+}
+
+/**
+ * The wait at the end of an instance's shutdown. It ends when the leader releases the instance, and otherwise with a
+ * warning: when the time is up, or as soon as no instance is left that would miss it.
+ */
+export class Departure {
+  /** Until {@link wait} is called. */
+  isDraining = true;
+  readonly #host: DepartureHost;
+  readonly #wakeup: Wakeup;
+  readonly #pause: Wakeup;
+  /** Every member since the shutdown began. The leader soon removes an observer that is only paused. */
+  readonly #members = new Map<number, ServerSpec>();
+  #hadVote = false;
+  #isOver = false;
+  #goesOn = true;
+  /** The instance that last showed that the fleet goes on. */
+  #witness: number | undefined;
+  /** The answer of a leader of release 0.3.0, which sends no verdict. */
+  #isReleasedByStatus = false;
+
+  constructor(host: DepartureHost) {
+    this.#host = host;
+    this.#wakeup = new Wakeup(host.clock);
+    this.#pause = new Wakeup(host.clock);
+    this.update();
+  }
+
+  /** Must be called when the node or the verdict has changed. */
+  update(): void {
+    for (const server of this.#host.node.members.servers) this.#members.set(server.id, server);
+    this.#hadVote ||= this.#hasVote;
+    if (this.#isReleased) this.#wakeup.notify();
+  }
+
+  async wait(signal: AbortSignal): Promise<void> {
+    const { node, clock } = this.#host;
+    this.isDraining = false;
+    // The shutdown continues at once, so the warning cannot wait for the loop.
+    signal.addEventListener('abort', () => this.#end());
+    if (!this.#isReleased) void this.#watchFleet();
+    for (let ledAt = clock.now(); !this.#isOver; await this.#wakeup.wait(PERIOD)) {
+      if (node.serving) ledAt = clock.now();
+      if (this.#isReleased || !this.#goesOn || (!this.#hadVote && clock.now() - ledAt >= ELECTION_WAIT))
+        return this.#end();
+    }
+  }
+
+  get #hasVote(): boolean {
+    const { id, members } = this.#host.node;
+    return voterIds(members.servers).includes(id);
+  }
+
+  get #isReleased(): boolean {
+    const { node, replica } = this.#host;
+    return node.serving && (replica.verdict?.released.includes(node.id) ?? this.#isReleasedByStatus);
+  }
+
+  #end(): void {
+    if (this.#isOver) return;
+    const { node, logger, alarm } = this.#host;
+    const fields = { server: node.id };
+    this.#isOver = true;
+    this.#pause.notify();
+    this.#wakeup.notify();
+    if (this.#isReleased) {
+      const advice = 'Start it again, or a replacement, before another voter stops';
+      if (this.#hasVote) logger('info', `no spare can take this vote, so the fleet has one less. ${advice}`, fields);
+    } else if (!this.#hadVote) {
+      logger('warn', 'the shutdown found no leader: keep the data directory until the fleet has one', fields);
+    } else if (this.#goesOn) {
+      const problem = `the shutdown of server ${node.id} ends with its vote, which the fleet needs for a majority`;
+      alarm(`${problem}. Its disk is still needed: keep the data directory, and start this instance again`);
+    } else {
+      const problem = 'the shutdown ends with its vote, because the whole fleet is stopping';
+      logger('warn', `${problem}. Its disk is still needed for the next start`, fields);
+    }
+  }
+
+  async #watchFleet(): Promise<void> {
+    const { node, replica, peers } = this.#host;
+    for (let ms = BACKOFF.min; !this.#isOver && this.#goesOn; ms = Math.min(2 * ms, BACKOFF.max)) {
+      if (node.serving && replica.verdict === null)
+        this.#isReleasedByStatus = (await peers.query(node.leaderId))?.leader?.needed.includes(node.id) === false;
+      // An instance without a vote has nothing to add while it has a leader.
+      if (this.#hadVote || !node.serving) this.#goesOn = await this.#findWitness();
+      this.#wakeup.notify();
+      if (!this.#isOver) await this.#pause.wait(ms);
+    }
+  }
+
+  /** Whether another instance runs and still needs a quorum, or is a member that might only be paused. */
+  async #findWitness(): Promise<boolean> {
+    const { peers, node } = this.#host;
+    for (const [id, address] of this.#others) {
+      const before = peers.get(id)?.status;
+      const found = await peers.probe(address);
+      if (this.#isOver) return this.#goesOn;
+      const mightStay = found === 'silent' && this.#members.has(id) && before?.isLeaving !== true;
+      if (!mightStay && (typeof found === 'string' || (found.isLeaving && !found.isDraining) || found.id === node.id))
+        continue;
+      this.#witness = id;
+      return true;
+    }
+    return false;
+  }
+
+  /** The last witness comes first. If every observer asked every other, a large fleet would stop slowly. */
+  get #others(): [id: number, address: Address][] {
+    const { peers, node } = this.#host;
+    const addresses = new Map(peers.all.map(({ status, address }) => [status.id, address]));
+    // Only the leader queries observers. A voter that is no peer has not responded for long.
+    for (const server of this.#members.values())
+      if (server.role === 'observer' && !addresses.has(server.id)) addresses.set(server.id, addressOf(server));
+    const voters = voterIds(node.members.servers);
+    const rank = (id: number): number => (peers.get(id)?.status.isLeaving ? 2 : Number(id !== this.#witness));
+    return [...addresses]
+      .filter(([id]) => id !== node.id && (this.#hadVote || voters.includes(id)))
+      .sort(([a], [b]) => rank(a) - rank(b));
+  }
+}

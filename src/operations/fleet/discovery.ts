@@ -1,0 +1,125 @@
+import { asError } from '../../base/util/assert.ts';
+import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { notAnAddress, parseAddress } from '../../client/remote/address.ts';
+import { canBeHost } from '../../client/remote/host-syntax.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
+import type { Resolver } from './resolver.ts';
+import { type Address, isHost, MAX_PORT } from './status.ts';
+
+/** After this many ms, a result of `discover` is outdated, and a call in flight no longer prevents another one. */
+const TIMEOUT = 10_000;
+const NOT_RETURNING = 'discover is not returning';
+
+type List = string | readonly string[];
+/** The option `discover`. */
+export type DiscoverySource = List | (() => List | Promise<List>);
+
+/** The addresses that `discover` has produced, and what prevented others. */
+interface Discovered {
+  readonly addresses: readonly Address[];
+  readonly failures: readonly string[];
+}
+
+/** Parses a value of `discover`. An entry without a port gets `port`. Throws an Error that names an invalid entry. */
+export function parseList(list: unknown, port: number): Address[] {
+  const entries: unknown = typeof list === 'string' ? list.split(',') : list;
+  if (!Array.isArray(entries) || !entries.every((entry) => typeof entry === 'string'))
+    throw new TypeError('must be a string or a list of strings');
+  return entries
+    .map((entry: string) => entry.trim())
+    .filter((entry) => entry !== '')
+    .map((entry) => {
+      const isBareIpv6 = /^[^[]*:.*:/.test(entry);
+      const address = isBareIpv6 ? { host: entry, port } : parseAddress(entry, 'discovery', port);
+      if (!isHost(address.host) || !canBeHost(address.host)) throw notAnAddress(entry, 'discovery');
+      if (address.port <= MAX_PORT) return address;
+      throw new RangeError(
+        `the port of ${JSON.stringify(entry)} must be at most ${MAX_PORT}: an instance uses the next two`,
+      );
+    });
+}
+
+export interface DiscoveryHost {
+  readonly source: DiscoverySource;
+  /** The port of entries that have none. */
+  readonly port: number;
+  readonly resolver: Resolver;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** `discover` has returned these addresses, or none if it has failed. */
+  returned(addresses: readonly Address[]): void;
+}
+
+/** Evaluates `discover` periodically, and keeps its last result. */
+export class Discovery {
+  readonly #host: DiscoveryHost;
+  readonly #throttle = new LogThrottle();
+  #startedAt = Number.NEGATIVE_INFINITY;
+  #inFlight: Promise<Discovered> | null = null;
+  #last: (Discovered & { readonly at: number }) | null = null;
+
+  constructor(host: DiscoveryHost) {
+    this.#host = host;
+  }
+
+  get hasReturned(): boolean {
+    return this.#last !== null;
+  }
+
+  /** The last result, unless that had no address. */
+  get addresses(): readonly Address[] | undefined {
+    return this.#last?.addresses.length ? this.#last.addresses : undefined;
+  }
+
+  /** Why the addresses might be incomplete or outdated. */
+  get failures(): readonly string[] {
+    const last = this.#last;
+    return last === null || this.#host.clock.now() - last.at > TIMEOUT ? [NOT_RETURNING] : last.failures;
+  }
+
+  /** Starts an evaluation if one is due. Returns the ms until the next one. */
+  poll(period: number): number {
+    const now = this.#host.clock.now();
+    const left = this.#startedAt + (this.#inFlight === null ? period : TIMEOUT) - now;
+    if (left > 0) return left;
+    if (this.#inFlight !== null) this.#warn(NOT_RETURNING);
+    this.#startedAt = now;
+    void this.#evaluate();
+    return TIMEOUT;
+  }
+
+  async #evaluate(): Promise<void> {
+    const evaluation = discover(this.#host);
+    this.#inFlight = evaluation;
+    const result = await evaluation;
+    if (this.#inFlight === evaluation) this.#inFlight = null;
+    this.#last = { ...result, at: this.#host.clock.now() };
+    // A list of names often has one whose instance is down.
+    if (result.addresses.length === 0) this.#warn(result.failures[0]);
+    else if (this.#throttle.forget('')) this.#host.logger('info', 'discovery works again');
+    this.#host.returned(result.addresses);
+  }
+
+  #warn(cause: string): void {
+    const { clock, logger } = this.#host;
+    if (this.#throttle.admits('', clock.now())) logger('warn', `discovery finds no instances: ${cause}`);
+  }
+}
+
+/** Evaluates `discover` and resolves its names. Never rejects. */
+async function discover({ source, port, resolver }: DiscoveryHost): Promise<Discovered> {
+  try {
+    const listed = parseList(typeof source === 'function' ? await source() : source, port);
+    if (listed.length === 0) return { addresses: [], failures: ['discover has returned no address'] };
+    const results = await Promise.all(listed.map(({ host }) => resolver.resolve(host)));
+    return {
+      addresses: results.flatMap((hosts, i) =>
+        typeof hosts === 'string' ? [] : hosts.map((host) => ({ host, port: listed[i].port })),
+      ),
+      failures: results.filter((hosts) => typeof hosts === 'string'),
+    };
+  } catch (error) {
+    return { addresses: [], failures: [`discover failed: ${asError(error).message}`] };
+  }
+}

@@ -1,0 +1,196 @@
+import type { ServerSpec } from '../../api/members.ts';
+import { DataError } from '../../base/model/errors.ts';
+import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import { LogThrottle } from '../../base/util/log-throttle.ts';
+import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
+import { NO_VERDICT, type Place } from '../../server/replica/guidance.ts';
+import { configText, serversIn, versionOf } from '../../zab/ensemble-config.ts';
+import type { EnsembleInfo } from './ballots.ts';
+import { Departure, type DepartureHost } from './departure.ts';
+import type { ResolvedFleet } from './options.ts';
+import type { Peers } from './peers.ts';
+import { type Address, formatAddress, type InstanceState, specOf } from './status.ts';
+
+export interface MembershipHost extends DepartureHost {
+  readonly fleet: ResolvedFleet;
+  readonly peers: Pick<Peers, 'all' | 'get' | 'ownAddress' | 'announce' | 'query' | 'probe'>;
+  readonly place?: Place;
+  /** The ensemble that the instance has stored. */
+  readonly ensemble: EnsembleInfo;
+  /** Whether it is one of the first voters and has never served. */
+  readonly isNew: boolean;
+  readonly client: Address | undefined;
+  /** The address of this instance, or a guess while that is unknown. */
+  address(): Address;
+  plaintext(): Plaintext;
+  /** The shutdown no longer needs a quorum for its own work. */
+  drained?(): void;
+  dataError(error: DataError): void;
+}
+
+/** The part of an instance that runs alongside the application's node: it connects discovery with the replica. */
+export class Membership {
+  readonly #host: MembershipHost;
+  readonly #throttle = new LogThrottle();
+  #wasLeader = false;
+  #isStopped = false;
+  #failuresTolerated = 0;
+  #guidance = '';
+  #departure: Departure | undefined;
+  #warning: string | undefined;
+  #isHeldBack = false;
+  #isNew: boolean;
+
+  constructor(host: MembershipHost) {
+    this.#host = host;
+    this.#isNew = host.isNew;
+    host.replica.verdictChanged = () => host.clock.defer(() => this.update());
+    this.update();
+  }
+
+  /** Whether the node serves as a member. */
+  get isActive(): boolean {
+    const { node } = this.#host;
+    return node.serving && node.members.servers.some(({ id }) => id === node.id);
+  }
+
+  get state(): Omit<InstanceState, 'id'> {
+    const { node, ensemble } = this.#host;
+    const { version, servers } = node.members;
+    const config = version.isZero() ? ensemble.config : configText(servers, version);
+    return {
+      ensemble: { ...ensemble, id: this.ensembleId, config },
+      ...(this.#isLeader && { leader: this.#leaderState }),
+      isLeaving: this.#isLeaving,
+      isDraining: this.#departure?.isDraining,
+    };
+  }
+
+  get #isLeaving(): boolean {
+    return this.#departure !== undefined;
+  }
+
+  get #isLeader(): boolean {
+    const { node } = this.#host;
+    return node.serving && node.role === 'leading';
+  }
+
+  /** The verdict in the form in which instances of release 0.3.0 read it. */
+  get #leaderState(): InstanceState['leader'] {
+    const { failuresTolerated, released } = this.#host.replica.verdict ?? NO_VERDICT;
+    const leaving = this.#host.peers.all.filter(({ status }) => status.isLeaving).map(({ status }) => status.id);
+    return { failuresTolerated, needed: leaving.filter((id) => !released.includes(id)) };
+  }
+
+  get ensembleId(): string {
+    return this.#host.node.ensembleId ?? this.#host.ensemble.id;
+  }
+
+  /** Must be called when the node or a peer has changed. */
+  update(): void {
+    if (this.#isStopped) return;
+    const { node, peers, replica } = this.#host;
+    const [isLeader, wasLeader] = [this.#isLeader, this.#wasLeader];
+    this.#wasLeader = isLeader;
+    this.#isNew &&= !node.serving;
+    const before = this.#failuresTolerated;
+    const verdict = replica.verdict ?? peers.get(node.leaderId)?.status.leader;
+    this.#failuresTolerated = node.serving ? (verdict?.failuresTolerated ?? 0) : 0;
+    const hasChanged = this.#failuresTolerated !== before;
+    this.#guide();
+    this.#reportConflicts();
+    if (isLeader && (hasChanged || !wasLeader)) peers.announce();
+    this.#departure?.update();
+    const warning = replica.verdict?.warning;
+    if (warning !== undefined && warning !== this.#warning) this.#host.alarm(warning);
+    this.#warning = warning;
+    if (hasChanged) node.emit('failuresTolerated', this.#failuresTolerated);
+  }
+
+  /** Keeps this instance unready even if it serves as a member, or ends that. */
+  holdBack(isHeldBack: boolean): void {
+    if (isHeldBack === this.#isHeldBack) return;
+    this.#isHeldBack = isHeldBack;
+    this.update();
+  }
+
+  /** Reports the shutdown to the leader, which then passes this instance's vote on, if it can. */
+  leave(): void {
+    const { node, peers, replica } = this.#host;
+    this.#departure = new Departure(this.#host);
+    this.update();
+    // The report travels with the answer to a ping, which a sync causes at once.
+    if (node.serving) node.sync().catch(() => {});
+    if (replica.verdict === null) void peers.query(node.leaderId);
+  }
+
+  /** After {@link leave}, waits until the fleet no longer needs this instance. */
+  handOver(signal: AbortSignal): Promise<void> {
+    const departed = this.#departure!.wait(signal);
+    this.#host.drained?.();
+    return departed;
+  }
+
+  /** The members in the latest configuration that any instance has reported. */
+  get latestMembers(): readonly ServerSpec[] {
+    const { version, servers } = this.#host.node.members;
+    const config = this.#reportedConfig;
+    return compareZxid(versionOf(config) ?? ZXID_NONE, version) > 0 ? (serversIn(config) ?? servers) : servers;
+  }
+
+  get #reportedConfig(): string {
+    const { peers, ensemble } = this.#host;
+    const reported = peers.all.flatMap(({ status: { ensemble } }) =>
+      ensemble?.id === this.ensembleId ? ensemble.config : [],
+    );
+    return [...new Set(reported)].reduce((a, b) => (isNewer(b, a) ? b : a), ensemble.config);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  #guide(): void {
+    const { fleet, node, replica, peers, client, place } = this.#host;
+    const others = peers.all.map(({ status, address }) => specOf(status.id, address));
+    const addresses = [specOf(node.id, this.#host.address()), ...others];
+    const config = this.#reportedConfig;
+    const instances = [
+      {
+        id: node.id,
+        spec: peers.ownAddress && specOf(node.id, peers.ownAddress, client),
+        isLeaving: this.#isLeaving,
+        place,
+      },
+      ...peers.all.map(({ status: { id, client, place, isLeaving = false }, address }) => ({
+        id,
+        spec: specOf(id, address, client),
+        isLeaving,
+        place,
+      })),
+    ];
+    const { name, secrets, voters, replaceAfter, stableAfter } = fleet;
+    const own = { isNew: this.#isNew, plaintext: this.#host.plaintext(), failuresTolerated: this.#failuresTolerated };
+    const guidance = { ...own, isHeldBack: this.#isHeldBack, addresses, config, instances };
+    const before = this.#guidance;
+    this.#guidance = JSON.stringify(guidance);
+    if (this.#guidance !== before)
+      replica.guide({ ...guidance, name, secrets, autopilot: { voters, replaceAfter, stableAfter } });
+  }
+
+  #reportConflicts(): void {
+    const { node, peers, fleet, clock, logger } = this.#host;
+    const foreign = peers.all.find(({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId);
+    if (foreign === undefined || node.ensembleId === undefined || !this.#throttle.admits('foreign', clock.now()))
+      return;
+    const other = `the instance at ${formatAddress(foreign.address)} belongs to ensemble ${foreign.status.ensemble?.id}`;
+    const advice =
+      'Decide whose data to keep, and only then stop the instances of the other and empty their directories';
+    const text = `two ensembles have the name ${fleet.name}: ${other}, and this one to ${this.ensembleId}. ${advice}`;
+    logger('error', text, { server: node.id });
+    this.#host.dataError(new DataError('FOREIGN', text));
+  }
+}
+
+const isNewer = (a: string, b: string): boolean =>
+  compareZxid(versionOf(a) ?? ZXID_NONE, versionOf(b) ?? ZXID_NONE) > 0;

@@ -1,0 +1,116 @@
+import { ZabError } from '../../base/model/errors.ts';
+import { asError } from '../../base/util/assert.ts';
+import { isLoopback } from '../../base/util/ip-address.ts';
+import { canBeHost } from '../../client/remote/host-syntax.ts';
+import type { Warn } from '../../client/session/option-rules.ts';
+import { badOption, integerOption } from '../../client/session/options.ts';
+import { HOW_TO_MAKE_SECRET, type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
+import { isLabel } from '../../io/wire/extension.ts';
+import { valuesOf } from '../../server/options/setting.ts';
+import { FLEET_SETTINGS } from '../../server/options/settings.ts';
+import { type DiscoverySource, parseList } from './discovery.ts';
+import { type Address, formatAddress, isHost, MAX_PORT, PORTS_PER_INSTANCE } from './status.ts';
+
+const DEFAULT_PORT = 2880;
+const MAX_STABLE_AFTER = 1000;
+
+/** The options of `FleetOptions` that this layer interprets. */
+export interface FleetSettings {
+  readonly discover: DiscoverySource;
+  readonly name?: string;
+  readonly voters?: number;
+  readonly secret?: SecretOption;
+  readonly allowPlaintext?: boolean;
+  readonly host?: string;
+  readonly listenHost?: string;
+  readonly port?: number;
+  readonly replaceAfter?: number;
+  readonly zone?: string;
+}
+
+/** Where an instance can listen. Without `host` it listens on all addresses, and finds out which one the others use. */
+export interface Slot {
+  readonly host: string | undefined;
+  readonly port: number;
+}
+
+/** {@link FleetSettings} after validation, with every default filled in. Times are in ms. */
+export interface ResolvedFleet {
+  readonly discover: DiscoverySource;
+  readonly name: string;
+  /** The first is used, and all are accepted. Without the option, the name is the secret. */
+  readonly secrets: readonly string[];
+  readonly allowPlaintext: boolean;
+  readonly voters: number;
+  /** The instance takes the first that is free. */
+  readonly slots: readonly Slot[];
+  /** The port of discovered addresses that have none. */
+  readonly defaultPort: number;
+  readonly replaceAfter: number;
+  readonly stableAfter: number;
+  readonly zone: string | undefined;
+}
+
+/** Validates the options of a fleet. Throws BAD_OPTIONS. */
+export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet {
+  const { discover, name = 'default', secret, host, listenHost } = settings;
+  if (!/^[\w.-]{1,100}$/.test(name)) throw badOption('name', 'must have 1 to 100 letters, digits, _, - or .', name);
+  const secrets = secretsOf('secret', secret ?? name);
+  if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || !canBeHost(host)))
+    throw badOption('host', 'must be a name or an address, without a port, at which others reach this instance', host);
+  // Kubernetes passes a label that is missing as an empty variable.
+  const zone = settings.zone || undefined;
+  if (zone !== undefined && !isLabel(zone))
+    throw badOption('zone', 'must have up to 100 ASCII characters, without spaces', zone);
+  const defaultPort = integerOption('port', settings.port ?? DEFAULT_PORT, 1, MAX_PORT);
+  const { voters, replaceAfter, allowPlaintext } = valuesOf(FLEET_SETTINGS, settings);
+  const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
+  const isLocal = slots.every((slot) => isLoopback(slot.host ?? '')) && isLoopback(listenHost ?? 'localhost');
+  if (secret !== undefined) warnIfWeak('secret', secrets, warn, [name]);
+  else if (!isLocal)
+    warn(
+      `option secret is not set, so any process that reaches this instance can join its ensemble. ${HOW_TO_MAKE_SECRET}`,
+    );
+  if (allowPlaintext)
+    warn('option allowPlaintext lets connections between instances go unencrypted; remove it after the rollback');
+  return {
+    discover,
+    name,
+    secrets,
+    allowPlaintext,
+    voters,
+    slots,
+    defaultPort,
+    zone,
+    replaceAfter,
+    stableAfter: Math.min(replaceAfter, MAX_STABLE_AFTER),
+  };
+}
+
+function listed(list: string | readonly string[], port: number): readonly Address[] {
+  try {
+    const addresses = parseList(list, port);
+    if (addresses.length === 0) throw new RangeError('must name at least one host');
+    for (const a of addresses) {
+      const b = addresses.find(
+        ({ host, port }) => host === a.host && port > a.port && port < a.port + PORTS_PER_INSTANCE,
+      );
+      if (b === undefined) continue;
+      const both = `${formatAddress(a)} and ${formatAddress(b)}`;
+      throw new RangeError(`${both} overlap, because each instance uses ${PORTS_PER_INSTANCE} consecutive ports`);
+    }
+    return addresses;
+  } catch (error) {
+    throw new ZabError('BAD_OPTIONS', `option discover: ${asError(error).message}`);
+  }
+}
+
+/** Instances that share a machine need different addresses or ports, so each takes one entry of the list. */
+function slotsOf({ host, port }: FleetSettings, addresses: readonly Address[], defaultPort: number): readonly Slot[] {
+  const isOneMachine = addresses.length > 0 && addresses.every((address) => isLoopback(address.host));
+  const isOnePort = addresses.every((address) => address.port === addresses[0].port);
+  const own = addresses.filter((a) => (host ?? a.host) === a.host && (port ?? a.port) === a.port);
+  if (own.length > 0 && (isOneMachine || !isOnePort))
+    return own.map((a) => ({ host: a.host === 'localhost' ? '127.0.0.1' : a.host, port: a.port }));
+  return [{ host, port: port ?? (isOnePort ? addresses[0]?.port : undefined) ?? defaultPort }];
+}

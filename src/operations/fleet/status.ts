@@ -1,0 +1,151 @@
+import type { ServerSpec } from '../../api/members.ts';
+import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
+import { type Check, integer, listOf, optional, shape } from '../../base/util/shape.ts';
+import { MAX_SERVER_ID } from '../../client/session/session-id.ts';
+import { MAX_SECRETS } from '../../io/auth/secrets.ts';
+import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
+import { isPlace } from '../../io/wire/extension.ts';
+import { resolveServers } from '../../server/membership/resolve-servers.ts';
+import type { Place } from '../../server/replica/guidance.ts';
+import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
+import { isEnsembleId } from '../../zab/identity.ts';
+import type { BallotState, EnsembleInfo } from './ballots.ts';
+
+/* The messages of the discovery port (docs/internals/protocol/discovery.md). */
+
+/** The number of consecutive ports that an instance uses: for discovery, the quorum and elections. */
+export const PORTS_PER_INSTANCE = 3;
+export const MAX_PORT = 65536 - PORTS_PER_INSTANCE;
+
+/** The most addresses or ids in one list of a status, and the most members in its configuration. */
+export const MAX_INSTANCES = 1000;
+const MAX_CONFIG_LENGTH = 256 << 10;
+/** A member has at most a line for itself, its group and its weight. */
+const MAX_CONFIG_LINES = 3 * MAX_INSTANCES + 1;
+/** A status has four levels, and four values for each address. The rest is room for later releases. */
+const LIMITS: JsonLimits = { depth: 16, values: 10 * MAX_INSTANCES };
+
+/** The address of a discovery port. */
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface EncryptionState {
+  /** Identifies each of its secrets, first the one that it uses. */
+  readonly secrets: readonly string[];
+  readonly plaintext: Plaintext;
+}
+
+/** What an instance reports about itself. */
+export interface InstanceState extends BallotState {
+  /** Set once it belongs to an ensemble. */
+  readonly ensemble?: EnsembleInfo;
+  /** Set while it is the leader. An instance that is shutting down waits while its id is `needed`. */
+  readonly leader?: { readonly failuresTolerated: number; readonly needed: readonly number[] };
+  readonly isLeaving?: boolean;
+  /** Set while its shutdown still waits for jobs and writes, which need a quorum. */
+  readonly isDraining?: boolean;
+  /**
+   * Set while it looks for another instance with its id. Until then, the id says nothing about that member's address.
+   */
+  readonly isTentative?: boolean;
+  readonly client?: Address;
+  readonly place?: Place;
+  /** Until it has an ensemble: the name of the data in its directory. */
+  readonly seed?: string;
+  /** Until then, if it is to restore a backup: the newest in its store, '' if there is none, or null if it cannot tell. */
+  readonly backup?: string | null;
+  /** Absent on a connection in plaintext, and from an instance of release 0.3.0. */
+  readonly encryption?: EncryptionState;
+}
+
+/** A request, or a response. */
+export interface InstanceStatus extends InstanceState {
+  /** A random number that identifies the process. */
+  readonly run: number;
+  /** Orders the messages of one run. */
+  readonly seq: number;
+  /** Undefined until the instance knows its own address. */
+  readonly host?: string;
+  readonly port: number;
+  /** The addresses that it knows, each with the ms since it was last discovered or reached. */
+  readonly known: readonly (Address & { readonly age: number })[];
+  /** In a response: the source address of the request. */
+  readonly source?: string;
+}
+
+/** The entry of an instance in the configuration. */
+export const specOf = (id: number, { host, port }: Address, client?: Address): ServerSpec => ({
+  id,
+  host,
+  quorumPort: port + 1,
+  electionPort: port + 2,
+  ...(client && { client }),
+});
+
+export const addressOf = ({ host, quorumPort }: ServerSpec): Address => ({ host, port: quorumPort - 1 });
+
+export const formatAddress = ({ host, port }: Address): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+
+/** Excludes the characters that would change the meaning of a configuration line. */
+export const isHost: Check = (value) => typeof value === 'string' && /^[\w.:%-]{1,255}$/.test(value);
+
+/**
+ * An instance stores the configuration that it finds, so one that no node can start with would fail every later start.
+ */
+function isConfig(text: unknown): boolean {
+  if (typeof text !== 'string' || text.length > MAX_CONFIG_LENGTH || versionOf(text) === undefined) return false;
+  if (text.split('\n', MAX_CONFIG_LINES + 1).length > MAX_CONFIG_LINES) return false;
+  try {
+    return resolveServers(serversIn(text) ?? []).length <= MAX_INSTANCES;
+  } catch {
+    return false;
+  }
+}
+
+const isFlag: Check = (value) => typeof value === 'boolean';
+const isWord: Check = (value) => typeof value === 'string' && value.length <= 64;
+const isId = integer(0, MAX_SERVER_ID);
+const isPort = integer(1, MAX_PORT);
+const isEnsemble = shape({ id: isEnsembleId, config: isConfig, seed: optional(isWord) });
+const isBallot = shape({ round: integer(1), by: isId });
+const isKnown = shape({ host: isHost, port: isPort, age: integer(0) });
+
+const STATE = {
+  id: isId,
+  promised: optional(isBallot),
+  accepted: optional(shape({ ballot: isBallot, plan: isEnsemble })),
+  ensemble: optional(isEnsemble),
+};
+
+export const isInstanceState = shape(STATE) as (value: unknown) => value is InstanceState;
+
+/** Unknown fields are allowed, for later releases. */
+export const isInstanceStatus = shape({
+  ...STATE,
+  leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId, MAX_INSTANCES) })),
+  isLeaving: optional(isFlag),
+  isDraining: optional(isFlag),
+  isTentative: optional(isFlag),
+  place: optional(isPlace),
+  seed: optional(isWord),
+  backup: optional((value) => value === null || isWord(value)),
+  client: optional(shape({ host: isHost, port: integer(1, 65535) })),
+  encryption: optional(shape({ secrets: listOf(isWord, MAX_SECRETS), plaintext: isWord })),
+  run: integer(0),
+  seq: integer(0),
+  host: optional(isHost),
+  port: isPort,
+  known: listOf(isKnown, MAX_INSTANCES),
+  source: optional(isHost),
+}) as (value: unknown) => value is InstanceStatus;
+
+/** Undefined if the text is not JSON, or exceeds the limits. */
+export function parseJson(text: string): unknown {
+  try {
+    return parseLimitedJson(text, LIMITS);
+  } catch {
+    return undefined;
+  }
+}

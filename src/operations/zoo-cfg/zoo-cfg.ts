@@ -1,0 +1,296 @@
+import { ZabError } from '../../base/model/errors.ts';
+import { MAX_SERVER_ID } from '../../client/session/session-id.ts';
+import { readServerId } from '../../io/storage/layout.ts';
+import { MemberLines } from '../../server/membership/member-lines.ts';
+import type { ServerLine } from '../../server/membership/server-line.ts';
+import { finishAdmin, newAdminSettings } from './admin-settings.ts';
+import { finishClientAuth, newClientAuth } from './client-auth.ts';
+import type { ConfigDraft, ZooCfgOptions } from './draft.ts';
+import { type Property, readProperties } from './properties.ts';
+import { NO_QUORUM_SASL, quorumSaslProblems } from './quorum-sasl.ts';
+import { closestKey, settingOf } from './settings.ts';
+
+/** The contents of the other files that belong to a configuration file. */
+export interface ZooCfgContext {
+  /** Text of `<dataDir>/myid`; undefined if the file does not exist. */
+  readonly myid?: string;
+  /** Text of the file that `dynamicConfigFile` names. */
+  readonly dynamicText?: string;
+}
+
+/** A parsed configuration file. */
+export interface ZooCfg {
+  /** For `createEnsembleNode`. */
+  readonly options: ZooCfgOptions;
+  /** One line for each key that is unknown, has no effect or behaves differently than in ZooKeeper. */
+  readonly warnings: string[];
+  /** If false (`datadir.autocreate=false`), the directories must exist when the server starts. */
+  readonly autocreate: boolean;
+  /** From the keys `ssl.*` and `ssl.quorum.*`. */
+  readonly tls: ConfigDraft['tls'];
+  /** The SASL settings. */
+  readonly sasl: ConfigDraft['sasl'];
+  /** The settings for client authentication. */
+  readonly auth: ConfigDraft['auth'];
+  /** From the keys `admin.*`. */
+  readonly admin: ConfigDraft['admin'];
+}
+
+/** A setting and its location in a file, for messages. */
+interface LocatedProperty extends Property {
+  readonly where: string;
+}
+
+/** Explains two common mistakes: comments and quotation marks are part of a value. */
+function hint(value: string): string {
+  if (/\s[#!]/.test(value)) return '. A comment must be on its own line';
+  return /^(["']).*\1$/.test(value) ? '. Quotation marks are part of the value' : '';
+}
+
+/** Collects the warnings and errors of a file, so that one run reports all of them. */
+class Diagnostics {
+  readonly warnings: string[] = [];
+  readonly errors: string[] = [];
+
+  /** Runs `take`, and records an error if the value is invalid. */
+  check(property: LocatedProperty, take: () => void): void {
+    try {
+      take();
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      this.errors.push(`${shown(property)}: ${error.message}${hint(property.value)}`);
+    }
+  }
+
+  warn(property: LocatedProperty, text: string): void {
+    this.warnings.push(`${shown(property)} ${text}`);
+  }
+}
+
+/** Keys whose values are passwords, or digests, which are just as secret. All keys for SASL match. */
+const SECRET = /(?:^|\.)sasl\.|pass|pwd|digest$|secret|credential|private/i;
+
+/**
+ * Keeps secrets out of messages and logs. The value of an unknown key can be a secret too: the key might be misspelt,
+ * or the line might be the continuation of another.
+ */
+function shown({ where, key, value }: LocatedProperty): string {
+  const isKnown = MemberLines.has(key) || settingOf(withoutPrefix(key)) !== undefined;
+  if (!isKnown) return value === '' ? where : `${where}: ${key}`;
+  return `${where}: ${key}=${SECRET.test(key) && value !== '' ? '(not shown)' : value}`;
+}
+
+const PREFIX = 'zookeeper.';
+const withoutPrefix = (key: string): string => (key.startsWith(PREFIX) ? key.slice(PREFIX.length) : key);
+
+/** The largest server id with which ZooKeeper starts while TTL znodes are enabled. */
+const MAX_ID_WITH_TTLS = 254;
+
+/**
+ * Parses a ZooKeeper configuration file, as described in the administrator's guide of ZooKeeper 3.8. Omitted settings
+ * get ZooKeeper's defaults where the difference is observable (tickTime 3000, digests, no TTL znodes, no purging). A
+ * file with at most one server line describes a standalone server.
+ *
+ * A key is an error if ignoring it would make the server weaker than the file specifies (Kerberos, revocation checks, a
+ * UDP election). Unknown keys and other keys without effect produce a warning. Throws a ZabError with code BAD_OPTIONS
+ * whose message has one line per error, with the line number, key, value and rule.
+ */
+export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext = {}): ZooCfg {
+  const found = new Diagnostics();
+  const draft: ConfigDraft = {
+    options: { tickTime: 3000, digest: true, extendedTypes: false, standaloneEnabled: true },
+    tls: { client: { keyStore: {}, trustStore: {} }, quorum: { keyStore: {}, trustStore: {} } },
+    admin: newAdminSettings(),
+    sasl: { quorum: { ...NO_QUORUM_SASL } },
+    auth: newClientAuth(),
+    purgeInterval: 0,
+    autocreate: true,
+  };
+  const members = new MemberLines();
+  const properties = propertiesOf(text, '', found);
+  const isDynamic = properties.some(({ key }) => key === 'dynamicConfigFile');
+  for (const property of properties) {
+    if (!MemberLines.has(property.key)) applySetting(property, draft, found);
+    else if (isDynamic) found.check(property, () => refuse('must be in the file that dynamicConfigFile names'));
+    else found.check(property, () => members.add(property.key, property.value));
+  }
+  if (isDynamic) applyDynamicFile(dynamicText, members, found);
+  finish(draft, members, myid, found);
+  if (found.errors.length > 0) throw new ZabError('BAD_OPTIONS', found.errors.join('\n'));
+  const { options, autocreate, tls, sasl, auth, admin } = draft;
+  return { options: options as ZooCfgOptions, warnings: found.warnings, autocreate, tls, sasl, auth, admin };
+}
+
+function refuse(rule: string): never {
+  throw new RangeError(rule);
+}
+
+/** The settings of a file. As in Java, the last occurrence of a repeated key wins. */
+function propertiesOf(text: string, file: string, found: Diagnostics): LocatedProperty[] {
+  let all: LocatedProperty[] = [];
+  try {
+    all = readProperties(text).map((property) => ({ ...property, where: `${file}line ${property.line}` }));
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    found.errors.push(`${file}${error.message}`);
+  }
+  const last = new Map<string, LocatedProperty>();
+  for (const property of all) {
+    const before = last.get(property.key);
+    if (before !== undefined) found.warn(before, `is overridden by line ${property.line}`);
+    last.set(property.key, property);
+  }
+  return [...last.values()];
+}
+
+function applySetting(property: LocatedProperty, draft: ConfigDraft, found: Diagnostics): void {
+  const setting = settingOf(property.key);
+  const meant = withoutPrefix(property.key);
+  if (setting === undefined && meant !== property.key && settingOf(meant) !== undefined) {
+    return found.warn(
+      property,
+      `has no effect: ZooKeeper adds the prefix ${PREFIX} to the keys of this file itself, so write ${meant}`,
+    );
+  }
+  if (setting === undefined) {
+    // A line without a value might be the continuation of a secret, so its key is not shown.
+    const match = property.value === '' ? '' : `; the closest match is ${closestKey(property.key)}`;
+    return found.warn(property, `is unknown and has no effect${match}`);
+  }
+  found.check(property, () => setting(property.value, draft, (text) => found.warn(property, text)));
+}
+
+function applyDynamicFile(text: string | undefined, members: MemberLines, found: Diagnostics): void {
+  if (text === undefined) return void found.errors.push('dynamicConfigFile: no such file');
+  const properties = propertiesOf(text, 'dynamic file, ', found);
+  // ZooKeeper would start a standalone server, which acknowledges writes that its ensemble never gets.
+  if (properties.length === 0) found.errors.push('dynamicConfigFile: the file has no server lines');
+  for (const property of properties) {
+    if (MemberLines.has(property.key)) found.check(property, () => members.add(property.key, property.value));
+    else
+      found.check(property, () => refuse('is not allowed in a dynamic file: only server, group and weight lines are'));
+  }
+}
+
+// ---- settings that depend on several lines ----
+
+function finish(draft: ConfigDraft, members: MemberLines, myid: string | undefined, found: Diagnostics): void {
+  const { options } = draft;
+  if (options.dataDir === undefined) found.errors.push('dataDir: must be set');
+  if (options.minSessionTimeout !== undefined && options.maxSessionTimeout !== undefined) {
+    if (options.minSessionTimeout > options.maxSessionTimeout)
+      found.errors.push('minSessionTimeout: must not exceed maxSessionTimeout');
+  }
+  if (draft.purgeInterval === 0) {
+    options.snapRetainCount = Number.POSITIVE_INFINITY;
+    found.warnings.push('autopurge.purgeInterval is 0: old snapshots and logs are never deleted');
+  }
+  const warn = (text: string): void => void found.warnings.push(text);
+  found.errors.push(
+    ...[finishAdmin(draft, warn), finishClientAuth(draft, warn)].filter((error) => error !== undefined),
+  );
+  found.errors.push(...quorumSaslProblems(draft.sasl));
+  applyServers(draft, members, myid, found);
+  if (options.standalone) dropQuorumTls(options, found);
+  applyClientPorts(draft, members, found);
+  if (options.extendedTypes && (options.id ?? 0) > MAX_ID_WITH_TTLS) {
+    found.warnings.push(
+      `extendedTypesEnabled: with this setting, ZooKeeper does not start a server with an id above ${MAX_ID_WITH_TTLS}`,
+    );
+  }
+}
+
+function applyServers(draft: ConfigDraft, members: MemberLines, myid: string | undefined, found: Diagnostics): void {
+  const { options, peerType } = draft;
+  const { standaloneEnabled } = options;
+  const servers = members.specs();
+  const voters = servers.filter(({ role }) => role !== 'observer').length;
+  found.errors.push(...members.problems());
+  const own = ownId(myid, found);
+  options.standalone = standaloneEnabled === true && servers.length <= 1;
+  if (servers.length === 0) {
+    if (!standaloneEnabled) found.errors.push('standaloneEnabled=false: requires server lines');
+    options.id = own ?? 1;
+    // A standalone server opens no quorum port, so this address is never used.
+    options.servers = [{ id: options.id, host: 'localhost', quorumPort: 2888, electionPort: 3888 }];
+    return;
+  }
+  if (voters === 0) found.errors.push('server lines: at least one server must be a participant');
+  if (voters === 1 && servers.length > 1 && standaloneEnabled) {
+    found.errors.push('server lines: one participant with observers requires standaloneEnabled=false');
+  }
+  options.servers = servers;
+  options.id = own ?? (options.standalone ? servers[0].id : undefined);
+  if (options.id === undefined) {
+    if (myid === undefined)
+      found.errors.push('myid: the file does not exist in dataDir. It must contain the id of this server');
+    return;
+  }
+  // No other server connects to a standalone server, so the id in its only line does not matter.
+  if (options.standalone) options.servers = [{ ...servers[0], id: options.id }];
+  const self = options.servers.find(({ id }) => id === options.id);
+  if (self !== undefined && ANY.test(self.host)) options.listenHost = '::';
+  if (self === undefined) found.errors.push(`myid: there is no line server.${options.id}`);
+  else if (peerType !== undefined && peerType !== self.role) {
+    found.warnings.push(`peerType=${peerType} has no effect: the line server.${self.id} says ${self.role}`);
+  }
+}
+
+function dropQuorumTls(options: ConfigDraft['options'], found: Diagnostics): void {
+  for (const key of ['sslQuorum', 'portUnification'] as const) {
+    if (!options[key]) continue;
+    options[key] = false;
+    found.warnings.push(`${key} has no effect: a standalone server has no port for other servers`);
+  }
+}
+
+/** The server id in `myid`; undefined if the file does not exist or is not valid. */
+function ownId(myid: string | undefined, found: Diagnostics): number | undefined {
+  if (myid === undefined) return undefined;
+  const id = readServerId(myid);
+  if (id !== undefined && id <= MAX_SERVER_ID) return id;
+  found.errors.push(
+    `myid: must be an integer from 0 to ${MAX_SERVER_ID}, not ${JSON.stringify(myid.split(/\r|\n/, 1)[0].slice(0, 80))}`,
+  );
+  return undefined;
+}
+
+/** Applies the client port keys, and the client ports in this server's own server line. */
+function applyClientPorts(draft: ConfigDraft, { servers }: MemberLines, found: Diagnostics): void {
+  const { options, clientPortAddress, secureClientPortAddress } = draft;
+  const own = options.id === undefined ? undefined : servers.get(options.id);
+  applyClientPort(options, ['clientPort', 'clientHost'], clientPortAddress, own?.client, found);
+  applyClientPort(options, ['secureClientPort', 'secureClientHost'], secureClientPortAddress, own?.secure, found);
+  if (options.clientPortUnification && options.clientPort === undefined) {
+    options.clientPortUnification = false;
+    found.warnings.push('client.portUnification has no effect: clientPort is not set');
+  }
+  if (options.clientPort === undefined && options.secureClientPort === undefined) {
+    found.warnings.push('clientPort is not set: no client can connect');
+  }
+}
+
+/** The port of the server line must not contradict the keys. */
+function applyClientPort(
+  options: ConfigDraft['options'],
+  [port, host]: ['clientPort', 'clientHost'] | ['secureClientPort', 'secureClientHost'],
+  address: string | undefined,
+  line: ServerLine['client'] | undefined,
+  found: Diagnostics,
+): void {
+  if (address !== undefined && options[port] === undefined) found.errors.push(`${port}Address: requires ${port}`);
+  if (address !== undefined) options[host] = listenAddress(address);
+  if (line === undefined || line === null) return;
+  const [givenPort, givenHost] = [options[port], options[host]];
+  const isOtherHost = givenHost !== undefined && !ANY.test(givenHost) && givenHost !== line.host;
+  if (givenPort !== undefined && (givenPort !== line.port || isOtherHost)) {
+    found.errors.push(`${port}: differs from the line server.${options.id}`);
+  }
+  options[port] = line.port;
+  options[host] = listenAddress(line.host);
+}
+
+/** In Java, 0.0.0.0 means all IPv4 and IPv6 addresses, unless IPv6 is disabled. */
+const listenAddress = (host: string): string => (ANY.test(host) ? '::' : host);
+
+const ANY = /^(?:0\.0\.0\.0|::)$/;

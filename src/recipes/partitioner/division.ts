@@ -1,0 +1,131 @@
+import type { KeptSession } from '../../api/kept-session.ts';
+import type { Session } from '../../api/session.ts';
+import { octetsFromText } from '../../base/util/bytes.ts';
+import { abortable, until } from '../../io/async/waits.ts';
+import type { Clock } from '../../seams/clock.ts';
+import { awaitCleanupBriefly } from '../cleanup.ts';
+import { Group } from '../groups/group.ts';
+import { Election } from '../locks/election.ts';
+import { childPath } from '../own-znode.ts';
+import { recordCodec } from '../records.ts';
+import { unlessUnknown } from '../retry.ts';
+import type { LiveValue } from '../values/live-value.ts';
+import { SharedValue } from '../values/shared-value.ts';
+import { divide, type Plan } from './divide.ts';
+import type { Work } from './item-works.ts';
+import { ItemWorks } from './item-works.ts';
+
+/** A participating process. */
+export interface Participant {
+  readonly id: string;
+  readonly work: Work;
+  /** Receives the errors that must end the run. */
+  readonly fail: (error: unknown) => void;
+}
+
+/** The bytes per lock in a closeSession, excluding its parent's path: the znode's name and a length. */
+const ENTRY_BYTES = 64;
+/** How long the planner waits to observe a plan that it wrote, in ms. It might have been deleted immediately. */
+const RETRY = 1000;
+
+/** The name of an item's znode. */
+const nameOf = (item: string): string => encodeURIComponent(item).replaceAll('.', '%2E');
+
+/** The bytes that the locks of these items add to the transaction that closes their session. */
+export function lockBytes(path: string, items: readonly string[]): number {
+  const each = octetsFromText(childPath(path, 'items/')).length + ENTRY_BYTES;
+  return items.reduce((sum, item) => sum + each + nameOf(item).length, 0);
+}
+
+/**
+ * Items with one lock each. An elected planner writes the assignment of items to members, and each member takes the
+ * locks of its items.
+ */
+export class Division {
+  readonly plannerPath: string;
+  readonly itemsPath: string;
+  readonly #source: Session | KeptSession;
+  readonly #membersPath: string;
+  readonly #items: readonly string[];
+  readonly #clock: Clock;
+  readonly #plan: SharedValue<Plan>;
+
+  constructor(source: Session | KeptSession, path: string, items: readonly string[], clock: Clock) {
+    this.plannerPath = childPath(path, 'planner');
+    this.itemsPath = childPath(path, 'items');
+    this.#source = source;
+    this.#membersPath = childPath(path, 'members');
+    this.#items = items;
+    this.#clock = clock;
+    this.#plan = new SharedValue<Plan>(source, childPath(path, 'plan'), { codec: recordCodec(), initial: {}, clock });
+  }
+
+  /** Runs until it fails, with ABORTED after `signal`. All work has finished by then. */
+  async participate({ id, work, fail }: Participant, signal: AbortSignal): Promise<void> {
+    const [source, clock] = [this.#source, this.#clock];
+    const election = (path: string): Election => new Election(source, path, { label: id, clock });
+    const works = new ItemWorks(
+      work,
+      (item, turn, ending) => election(childPath(this.itemsPath, nameOf(item))).lead(turn, { signal: ending }),
+      fail,
+    );
+    await using group = new Group(source, this.#membersPath, { clock });
+    await using plan = await this.#plan.follow({ signal });
+    const member = group.join(id);
+    const reassign = (): void => {
+      const { value } = plan.current;
+      works.assign(new Set(Object.keys(value).filter((item) => value[item] === id)));
+    };
+    plan.on('change', reassign);
+    plan.on('end', fail);
+    let planning: Promise<unknown> | undefined;
+    try {
+      reassign();
+      await until(
+        signal,
+        (planning = election(this.plannerPath).lead((term) => this.#divide(group, plan, term.signal), { signal })),
+      );
+    } finally {
+      plan.off('change', reassign);
+      await works.end();
+      await awaitCleanupBriefly(clock, signal, Promise.all([member.close(), planning?.catch(() => {})]));
+    }
+  }
+
+  /** Unassigns all items. Only safe while no other process can be the planner. */
+  async clearPlan(signal: AbortSignal): Promise<void> {
+    while (Object.keys((await this.#plan.get({ signal })).value).length > 0)
+      await this.#plan.set({}, { signal }).catch(unlessUnknown);
+  }
+
+  /** Keeps the plan balanced for the current members. One process at a time runs this. */
+  async #divide(group: Group, plan: LiveValue<Plan>, signal: AbortSignal): Promise<never> {
+    for (;;) {
+      const members = await group.when(() => true, { signal });
+      const seen = plan.current;
+      const next = divide(
+        this.#items,
+        members.map(({ id }) => id),
+        seen.value,
+      );
+      const isRight = next === seen.value;
+      if (!isRight) await this.#plan.trySet(next, seen.version, { signal }).catch(unlessUnknown);
+      if (plan.current === seen && group.members === members) await this.#change(group, plan, isRight, signal);
+    }
+  }
+
+  /** Resolves when the members or the plan change, or after a delay if the plan is out of date. */
+  #change(group: Group, plan: LiveValue<Plan>, isRight: boolean, signal: AbortSignal): Promise<void> {
+    return abortable<void>(signal, (resolve) => {
+      const changed = (): void => resolve();
+      const timer = isRight ? null : this.#clock.setTimer(RETRY, changed);
+      group.on('change', changed);
+      plan.on('change', changed);
+      return () => {
+        if (timer !== null) this.#clock.clearTimer(timer);
+        group.off('change', changed);
+        plan.off('change', changed);
+      };
+    });
+  }
+}

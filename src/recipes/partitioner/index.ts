@@ -1,0 +1,1 @@
+export { Partitioner, type PartitionerOptions } from './partitioner.ts';

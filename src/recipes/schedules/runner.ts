@@ -1,0 +1,207 @@
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { sleep, until } from '../../io/async/waits.ts';
+import { checkedDelay, messageOf, type Retries } from '../attempts.ts';
+import { awaitCleanup } from '../cleanup.ts';
+import type { Term } from '../locks/election.ts';
+import { type AttemptTerms, attemptJob } from './attempt.ts';
+import type { Pacer } from './pacer.ts';
+import { type LogReading, RunLog } from './run-log.ts';
+import {
+  ABANDONED,
+  type AttemptResult,
+  type History,
+  type OpenRun,
+  type RunRecord,
+  recordsOf,
+  spanOf,
+  trimmed,
+  withOutcome,
+  withResult,
+} from './runs.ts';
+import { storedTimetable, type Timetable } from './timetable.ts';
+
+/** What a runner needs from its schedule. */
+export interface RunnerHost extends AttemptTerms, Retries {
+  readonly label: string;
+  readonly keep: number;
+  readonly times: Timetable;
+  readonly pacer: Pacer;
+  /** Aborted when the process leaves the schedule. */
+  readonly stop: AbortSignal;
+  /** Returns whether the application has handled the failure. */
+  failed(error: unknown, due: Date, attempt: number): boolean;
+  report(event: 'interrupted' | 'missed', record: RunRecord): void;
+}
+
+/** The next state of the log, and the event that its write causes. */
+interface Change {
+  readonly history: History;
+  readonly last?: number;
+  readonly event?: Parameters<RunnerHost['report']>;
+}
+
+/** How often a runner that finds another one at work looks again, in ms. Its own term is about to end. */
+const RECHECK = 100;
+
+/**
+ * Runs a schedule for one term of its election. Each step is a compare-and-set on the log, so a deposed process that
+ * believes it still leads can neither start an attempt twice nor replace an outcome.
+ */
+export class Runner {
+  readonly #host: RunnerHost;
+  readonly #session: Session;
+  readonly #term: Term;
+  readonly #token: string;
+  readonly #log: RunLog;
+  /** The value of `last` that this term knows. It still holds if the znodes are deleted. */
+  #last = 0;
+
+  constructor(host: RunnerHost, session: Session, term: Term) {
+    this.#host = host;
+    this.#session = session;
+    this.#term = term;
+    this.#token = term.token.toString();
+    this.#log = new RunLog(session, host.path, host.clock);
+  }
+
+  async run(): Promise<void> {
+    const { signal } = this.#term;
+    while (!signal.aborted) {
+      const found = await this.#read(signal);
+      const { open, through } = found.history;
+      if (open?.status === 'running') await this.#takeOver(found, open);
+      else if (open !== undefined) await this.#retry(found, open);
+      else if (through !== 0 && through !== found.last) await this.#catchUp(found);
+      else await this.#advance(found);
+    }
+  }
+
+  /** Ends the attempt of an earlier term. */
+  async #takeOver(found: LogReading, open: OpenRun): Promise<void> {
+    const { signal } = this.#term;
+    if (open.token === this.#token || (await this.#log.isAbandoned(open, signal)))
+      await this.#await(this.#commit(found, ended(found, open, ABANDONED)));
+    else await sleep(this.#host.clock, RECHECK, signal);
+  }
+
+  /** Accounts for the due times that an earlier release has passed. */
+  async #catchUp(found: LogReading): Promise<void> {
+    const { history, last } = found;
+    const passed = spanOf('unknown', storedTimetable(history.times, this.#host.times), history.through, last);
+    await this.#await(this.#commit(found, { history: { ...withOutcome(history, passed), through: last } }));
+  }
+
+  /** Waits for the next due time and starts its run. */
+  async #advance(found: LogReading): Promise<void> {
+    const { times, pacer, attempts } = this.#host;
+    const isRecorded = found.history.times === times.definition;
+    // If the timetable has changed, only the times of the previous one were due until now.
+    const inForce = storedTimetable(found.history.times, times);
+    const step = await pacer.nextStep(inForce, found.last, isRecorded, this.#term.signal);
+    if (step === undefined) return;
+    const { time, isDue, accounted, now } = step;
+    const missed = spanOf('missed', inForce, accounted, isDue ? time - 1 : time);
+    const last = inForce === times ? time : Math.max(time, now);
+    const history = { ...withOutcome(found.history, missed), through: last, times: times.definition };
+    const change: Change = { history, last, event: missed && ['missed', missed] };
+    if (isDue) await this.#attempt(found, change, this.#opened(time, 1, attempts, now));
+    else await this.#await(this.#commit(found, change));
+  }
+
+  async #retry(found: LogReading, open: OpenRun): Promise<void> {
+    const now = await this.#host.pacer.backOff(open, this.#term.signal);
+    await this.#attempt(found, { history: found.history }, this.#opened(open.due, open.attempts + 1, open.limit, now));
+  }
+
+  #opened(due: number, attempts: number, limit: number, started: number): OpenRun {
+    return { status: 'running', due, attempts, limit, started, label: this.#host.label, token: this.#token };
+  }
+
+  /** Records the start of an attempt together with `change`, runs the job, and records its result. */
+  async #attempt(found: LogReading, change: Change, open: OpenRun): Promise<void> {
+    const start = async (): Promise<boolean> => {
+      if (!(await this.#commit(found, { ...change, history: { ...change.history, open } }))) return false;
+      if (!this.#term.signal.aborted) return true;
+      await this.#amend((now) => withdrawn(now, open, found.history.open));
+      return false;
+    };
+    if (!(await this.#await(start()))) return;
+    const host = this.#host;
+    const { backoff, clock } = host;
+    const began = clock.now();
+    const ending = await attemptJob(host, this.#term, new Date(open.due), open.attempts);
+    const isLast = open.attempts >= open.limit;
+    let result: AttemptResult = {
+      status: ending.status,
+      ended: open.started! + Math.round(clock.now() - began),
+      error: ending.status === 'done' ? undefined : messageOf(ending.error),
+      delay: ending.status === 'interrupted' ? 0 : undefined,
+    };
+    let isHandled = false;
+    try {
+      if (ending.status === 'failed' && !isLast)
+        result = { ...result, delay: checkedDelay(await backoff(open.attempts, ending.error)) };
+    } finally {
+      await this.#await(this.#amend((now) => ended(now, open, result))).finally(() => {
+        if (ending.status === 'failed') isHandled = host.failed(ending.error, new Date(open.due), open.attempts);
+      });
+    }
+    if (ending.status === 'failed' && isLast && !isHandled) throw ending.error;
+  }
+
+  /** Changes the record of this term's attempt, unless another process has ended it. Continues after the term. */
+  async #amend(change: (found: LogReading) => Change): Promise<void> {
+    for (;;) {
+      const found = await this.#read();
+      const { open } = found.history;
+      if (open?.status !== 'running' || open.token !== this.#token) return;
+      if (await this.#commit(found, change(found))) return;
+    }
+  }
+
+  async #read(signal?: AbortSignal): Promise<LogReading> {
+    const found = await this.#log.read(signal);
+    this.#last = found.last || this.#last;
+    return { ...found, last: this.#last };
+  }
+
+  /** Resolves to whether the change was certainly written. */
+  async #commit(found: LogReading, { history, last = found.last, event }: Change): Promise<boolean> {
+    let isCertain = true;
+    try {
+      if (!(await this.#log.write(found, last, trimmed(history, this.#host.keep)))) return false;
+      this.#last = last;
+    } catch (error) {
+      if (!(error instanceof ZabError) || error.outcome !== 'unknown') throw error;
+      // If it was written, no other process will report it.
+      isCertain = false;
+    }
+    if (event !== undefined) this.#host.report(...event);
+    return isCertain;
+  }
+
+  /**
+   * Waits for a write even after the term, because the next runner must find it. A process that leaves without a
+   * quorum waits only briefly, and gets undefined.
+   */
+  async #await<T>(write: Promise<T>): Promise<T | undefined> {
+    const { stop } = this.#host;
+    return until(stop, write).catch(() => awaitCleanup(this.#session, write, stop).then(() => undefined));
+  }
+}
+
+function ended({ history: before }: LogReading, open: OpenRun, result: AttemptResult): Change {
+  const history = withResult(before, open, result);
+  return { history, event: result.status === 'interrupted' ? ['interrupted', recordsOf(history)[0]] : undefined };
+}
+
+/** Takes back the start of an attempt for which the job was never called, so that the next runner makes it. */
+function withdrawn({ history, last }: LogReading, { due }: OpenRun, previous: OpenRun | undefined): Change {
+  const restored = { ...history, open: previous };
+  if (previous !== undefined) return { history: restored };
+  if (last === due) return { history: { ...restored, through: due - 1 }, last: due - 1 };
+  // An earlier release has moved on.
+  const missed: RunRecord = { status: 'missed', due, attempts: 0 };
+  return { history: withOutcome(restored, missed), event: ['missed', missed] };
+}

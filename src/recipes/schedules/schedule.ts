@@ -1,0 +1,206 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
+import type { Session } from '../../api/session.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { badArgument, show } from '../../client/session/arguments.ts';
+import { GuardedEmitter } from '../../client/session/listeners.ts';
+import { anySignal } from '../../io/async/waits.ts';
+import type { Clock } from '../../seams/clock.ts';
+import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout } from '../attempts.ts';
+import { inSession } from '../in-session.ts';
+import { sessionOf } from '../kept-session.ts';
+import { Election, type Term } from '../locks/election.ts';
+import { checkedOptions, recipePath, refuseLookalikes } from '../options.ts';
+import { childPath } from '../own-znode.ts';
+import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
+import { checkedWait, clockOf, type Usage, withWaitOptions } from '../waits.ts';
+import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
+import type { Occurrence } from './attempt.ts';
+import { ClockPoll } from './clock-poll.ts';
+import { nextDue, Pacer } from './pacer.ts';
+import { electionPath, type LogReading, RunLog } from './run-log.ts';
+import { Runner, type RunnerHost } from './runner.ts';
+import { MAX_KEPT, MAX_LABEL, recordsOf, runOf, type ScheduledRun } from './runs.ts';
+import { storedTimetable, timetableOf, warnOfBothDays } from './timetable.ts';
+
+/** Options of a {@link Schedule} with a fixed interval. */
+export interface ScheduleOptions {
+  /** The interval between starts of the job, in ms. */
+  readonly every: number;
+  /** Shifts the start times, which are multiples of `every` since the Unix epoch, in ms. @default 0 */
+  readonly offset?: number | undefined;
+  /**
+   * How often the job can start for one due time, from 1 to 100. With 1 it runs at most once. With more it runs at
+   * least once: a failed or interrupted attempt is repeated.
+   *
+   * @default 1
+   */
+  readonly attempts?: number | undefined;
+  /**
+   * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1.
+   *
+   * @default 1 s, doubled for each attempt up to 5 minutes
+   */
+  readonly backoff?: ((attempt: number, error: unknown) => number | Promise<number>) | undefined;
+  /**
+   * The time limit of an attempt, in ms. It then fails with OPERATION_TIMEOUT, its signal is aborted, and the schedule
+   * no longer waits for it.
+   *
+   * @default no limit
+   */
+  readonly timeout?: number | undefined;
+  /** The history retains this many successful runs, and as many other records. From 1 to 100. @default 20 */
+  readonly keep?: number | undefined;
+  /** Identifies this process in the schedule's election and history. @default '' */
+  readonly label?: string | undefined;
+  /** @default the session's clock */
+  readonly clock?: Clock | undefined;
+}
+
+/** Options of a {@link Schedule} with a cron expression. */
+export interface CronScheduleOptions extends Omit<ScheduleOptions, 'every' | 'offset'> {
+  /** A cron expression of five fields, or of six with the seconds first, such as `30 2 * * MON-FRI`. */
+  readonly cron: string;
+  /** The IANA time zone of the expression, such as `Europe/Berlin`. @default 'UTC' */
+  readonly timeZone?: string | undefined;
+}
+
+/** Events of a {@link Schedule}. */
+export interface ScheduleEvents {
+  /** An attempt in this process threw or timed out. Attempts are numbered from 1. */
+  failed: [error: unknown, due: Date, attempt: number];
+  /**
+   * This process has recorded that an attempt was interrupted, here or in another process. The status is `retrying` if
+   * another attempt follows.
+   */
+  interrupted: [run: ScheduledRun];
+  /** This process has recorded that the job was not started for the times from `due` to `lastDue`. */
+  missed: [run: ScheduledRun];
+  /**
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error goes to
+   * `listenerError` of the session.
+   */
+  listenerError: [error: unknown, listener: string];
+}
+
+const OPTIONS = ['every', 'offset', 'cron', 'timeZone', 'attempts', 'backoff', 'timeout', 'keep', 'label', 'clock'];
+const ADVICE = Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'it is called attempts']));
+const RUN: Usage = {
+  call: 'Schedule.run',
+  takes: ['signal'],
+  advice: Object.fromEntries(OPTIONS.map((name) => [name, 'pass it to the constructor'])),
+};
+
+function lossOf(event: 'interrupted' | 'missed', { due, lastDue, status }: ScheduledRun): string {
+  const times = lastDue > due ? `${due.toISOString()} to ${lastDue.toISOString()}` : due.toISOString();
+  if (event === 'missed') return `the job was not started for ${times}`;
+  return `the job for ${times} was interrupted, and is ${status === 'retrying' ? '' : 'not '}repeated`;
+}
+
+/**
+ * A distributed scheduler: runs a job periodically, each time in one process of a group, and records the outcome of
+ * every due time. By default an occurrence starts at most once. An occurrence that is late, because no process was
+ * running or the previous run took too long, starts immediately. Of several late occurrences only the last one runs.
+ */
+export class Schedule extends GuardedEmitter<ScheduleEvents> {
+  readonly #source: Session | KeptSession;
+  readonly #election: Election;
+  readonly #poll: ClockPoll;
+  readonly #terms: Omit<RunnerHost, 'job' | 'stop'>;
+
+  constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
+    super(listenerErrorsOf(source));
+    const checked = checkedOptions(options, path);
+    const { label, keep = 20, clock = clockOf(source) } = checked;
+    if ('cron' in checked) refuseLookalikes(checked, { timezone: 'timeZone', tz: 'timeZone' }, path);
+    warnOfUnknown('Schedule', checked, OPTIONS, ADVICE);
+    if ('cron' in checked) warnOfBothDays(checked.cron);
+    const timeout = checkedTimeout(checked.timeout, path);
+    if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEPT)
+      throw badArgument(`keep must be an integer from 1 to ${MAX_KEPT}, not ${show(keep)}`, path);
+    const times = timetableOf(checked);
+    this.#source = source;
+    this.#election = new Election(source, electionPath(recipePath(path)), { label, clock });
+    this.#poll = new ClockPoll(source, childPath(path, 'clocks'), clock);
+    this.#terms = {
+      ...checkedRetries(checked, 1, path),
+      path,
+      clock,
+      timeout,
+      keep,
+      times,
+      label: String(label ?? '').slice(0, MAX_LABEL),
+      pacer: new Pacer(source, path, this.#poll, clock),
+      failed: (error, due, attempt) => {
+        if (this.emit('failed', error, due, attempt)) return true;
+        // The error of the last attempt goes to the caller of `run`.
+        if (attempt < this.#terms.attempts)
+          warnOfUnheard(source, path, 'failed', `attempt ${attempt} for ${due.toISOString()} failed`, error);
+        return false;
+      },
+      report: (event, record) => {
+        const run = runOf(record);
+        if (!this.emit(event, run)) warnOfUnheard(source, path, event, lossOf(event, run), run.error);
+      },
+    };
+  }
+
+  /**
+   * Participates until `signal` is aborted or the node shuts down, and then resolves when the running job has finished.
+   * If the event `failed` has no listener, the failure of a run's last attempt stops `run`, which rejects with its
+   * error.
+   */
+  async run(
+    job: (occurrence: Occurrence, attempt: number) => unknown,
+    options: { readonly signal?: AbortSignal | undefined } = {},
+  ): Promise<void> {
+    const { path } = this.#terms;
+    if (typeof job !== 'function') throw badArgument('the job must be a function');
+    const { signal } = checkedWait(options, path, RUN);
+    const over = new AbortController();
+    const end = anySignal([signal, over.signal]);
+    const stop = anySignal([signal, shutdownSignal(this.#source)]);
+    const host: RunnerHost = { ...this.#terms, job, stop: stop.signal };
+    const finished = delayShutdown(this.#source);
+    const voting = this.#poll.participate(end.signal);
+    try {
+      await this.#election.lead((term) => this.#lead(host, term), { signal });
+    } catch (error) {
+      if (!signal?.aborted && !isShuttingDown(this.#source)) throw error;
+    } finally {
+      over.abort();
+      end.unsubscribe();
+      stop.unsubscribe();
+      voting.then(finished, finished);
+      await voting;
+    }
+  }
+
+  /** The recorded runs, newest first, including one that is in progress. The process need not call `run`. */
+  async history(options?: WaitOptions): Promise<ScheduledRun[]> {
+    return recordsOf((await this.#view(options)).history).map(runOf);
+  }
+
+  /** The newest record of {@link history}. Undefined if there is none. */
+  async lastRun(options?: WaitOptions): Promise<ScheduledRun | undefined> {
+    return (await this.history(options)).at(0);
+  }
+
+  /** The due time that starts next. It is in the past if it is overdue, and undefined if there is none. */
+  async nextRun(options?: WaitOptions): Promise<Date | undefined> {
+    const { last, history } = await this.#view(options);
+    const due = nextDue(storedTimetable(history.times, this.#terms.times), last, this.#terms.clock.wall());
+    return Number.isFinite(due) ? new Date(due) : undefined;
+  }
+
+  async #lead(host: RunnerHost, term: Term): Promise<void> {
+    await this.#poll.now(0, term.signal);
+    await new Runner(host, await sessionOf(this.#source, term.signal), term).run();
+  }
+
+  #view(options: WaitOptions | undefined): Promise<LogReading> {
+    const { path, clock } = this.#terms;
+    return withWaitOptions({ clock, source: this.#source, path }, options, ({ signal }) =>
+      inSession(this.#source, signal, (session) => new RunLog(session, path, clock).view(signal), true),
+    );
+  }
+}

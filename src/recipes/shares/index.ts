@@ -1,9 +1,0 @@
-export type { Occurrence } from './attempt.ts';
-export { Partitioner, type PartitionerOptions } from './partitioner.ts';
-export type { ScheduledRun } from './runs.ts';
-export {
-  type CronScheduleOptions,
-  Schedule,
-  type ScheduleEvents,
-  type ScheduleOptions,
-} from './schedule.ts';

@@ -1,0 +1,104 @@
+import type Long from 'long';
+import type { Summary } from '../../base/metrics/instruments.ts';
+import type { ServerMetrics } from '../../base/metrics/server-metrics.ts';
+import { EventType, type EventTypeCode, Perms } from '../../base/model/codes.ts';
+import type { Id } from '../../base/model/records.ts';
+import type { Access } from '../../client/session/access.ts';
+import type { TreeEvents, TreeWatcher } from '../../client/session/tree-events.ts';
+import type { ReadRequest, SetWatchesRequest } from '../../io/wire/client-requests.ts';
+import type { JuteWriter } from '../../io/wire/jute.ts';
+import { inner } from '../../tree/paths.ts';
+import { WatchTable } from '../../tree/watches.ts';
+import type { ReplicaControl } from '../replica/hooks.ts';
+import type { Client, ReadService } from './client.ts';
+import { Reads } from './reads.ts';
+
+/**
+ * Serves client reads from the local tree, and sends clients their watch events (docs/internals/protocol/watches.md).
+ */
+export class ClientReads implements ReadService, TreeWatcher {
+  readonly watches = new WatchTable<Client>();
+  /** The number of events sent. */
+  events = 0;
+  readonly #control: ReplicaControl;
+  readonly #access: Access;
+  readonly #tree: TreeEvents;
+  readonly #reads: Reads<Client>;
+  readonly #metrics: ServerMetrics;
+  #wasWatching = false;
+
+  constructor(control: ReplicaControl, access: Access, tree: TreeEvents, metrics: ServerMetrics) {
+    this.#metrics = metrics;
+    this.#control = control;
+    this.#access = access;
+    this.#tree = tree;
+    this.#reads = new Reads(() => control.tree, access, this.watches);
+    tree.add(this);
+  }
+
+  answer(client: Client, record: ReadRequest, auth: readonly Id[], w: JuteWriter): number {
+    const err = this.#reads.answer(client, record, auth, w);
+    this.update();
+    return err;
+  }
+
+  dataLength(path: string): number {
+    const { table } = this.#control.tree;
+    const slot = table.find(inner(path));
+    return slot === 0 ? 0 : table.dataLength(slot);
+  }
+
+  restoreWatches(client: Client, { since, lists }: SetWatchesRequest): void {
+    this.watches.catchUp(this.#control.tree, since, lists, client, (_, type, path) => {
+      // Undefined for a deleted znode. It no longer has an ACL, so every client can learn of its deletion.
+      if (this.#access.permits(path, Perms.READ, client.auth) !== false) this.#deliver(client, type, path, null);
+    });
+    this.#listen();
+  }
+
+  /**
+   * Whether there were watches at the last {@link update}. The live value would toggle the tree's events whenever a
+   * watch fires and is set again within the turn.
+   */
+  get isWatching(): boolean {
+    return this.#wasWatching;
+  }
+
+  /**
+   * A client gets no event for a znode that it cannot read, not even through a watch on a parent, because the name
+   * alone can be a secret (ZOOKEEPER-4799). The event still consumes a one-shot watch.
+   */
+  readonly onEvent: TreeWatcher['onEvent'] = (type, path, zxid, acl) => {
+    let fired = 0;
+    this.watches.trigger(type, path, (client) => {
+      fired++;
+      if (this.#access.permitsBy(acl, Perms.READ, client.auth)) this.#deliver(client, type, path, zxid);
+    });
+    if (fired > 0) this.#firedBy(type).add(fired);
+  };
+
+  #firedBy(type: EventTypeCode): Summary {
+    const { createdWatches, deletedWatches, changedWatches, childrenWatches } = this.#metrics;
+    if (type === EventType.nodeCreated) return createdWatches;
+    if (type === EventType.nodeDeleted) return deletedWatches;
+    return type === EventType.nodeDataChanged ? changedWatches : childrenWatches;
+  }
+
+  /**
+   * Enables or disables the tree's events. Must not be called while a watch fires, because the tree is then in the
+   * middle of a change.
+   */
+  update(): void {
+    if (this.watches.hasAny !== this.#wasWatching) this.#listen();
+  }
+
+  #deliver(client: Client, type: number, path: string, zxid: Long | null): void {
+    this.events++;
+    client.event(type, path, zxid);
+  }
+
+  #listen(): void {
+    this.#wasWatching = this.watches.hasAny;
+    this.#tree.changed();
+  }
+}

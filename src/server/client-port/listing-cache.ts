@@ -1,0 +1,63 @@
+import type { Stat } from '../../base/model/records.ts';
+import { THRESHOLDS } from '../../base/util/thresholds.ts';
+import { writeNames } from '../../io/wire/client-replies.ts';
+import type { JuteWriter } from '../../io/wire/jute.ts';
+import type { ZnodeTree } from '../../tree/tree.ts';
+
+interface Listing {
+  /** The Stat of the znode when it was listed. */
+  readonly stat: Stat;
+  readonly bytes: Uint8Array;
+}
+
+/** The memory cost of an entry apart from its names, in bytes. */
+const ENTRY_OVERHEAD = 512;
+
+const hasSameChildren = (a: Stat, b: Stat): boolean =>
+  a.pzxid.equals(b.pzxid) && a.czxid.equals(b.czxid) && a.numChildren === b.numChildren;
+
+/**
+ * An LRU cache of the encoded child lists of one tree, because all watchers of a znode request the same list after each
+ * change.
+ */
+export class ListingCache {
+  /** By slot, the most recently used last. */
+  readonly #listings = new Map<number, Listing>();
+  readonly #tree: ZnodeTree;
+  #bytes = 0;
+
+  constructor(tree: ZnodeTree) {
+    this.#tree = tree;
+  }
+
+  /** Writes the names of the children of the znode in `slot`. */
+  write(w: JuteWriter, slot: number, stat: Stat): void {
+    if (stat.numChildren < THRESHOLDS.cachedListingChildren) return writeNames(w, this.#tree.table.childNames(slot));
+    const cached = this.#take(slot);
+    if (cached !== undefined && hasSameChildren(cached.stat, stat)) {
+      w.raw(cached.bytes);
+      return this.#put(slot, cached);
+    }
+    const from = w.pos;
+    writeNames(w, this.#tree.table.childNames(slot));
+    if (w.pos - from <= THRESHOLDS.listingCacheBytes)
+      this.#put(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
+  }
+
+  #take(slot: number): Listing | undefined {
+    const listing = this.#listings.get(slot);
+    if (listing === undefined) return undefined;
+    this.#listings.delete(slot);
+    this.#bytes -= ENTRY_OVERHEAD + listing.bytes.length;
+    return listing;
+  }
+
+  #put(slot: number, listing: Listing): void {
+    this.#listings.set(slot, listing);
+    this.#bytes += ENTRY_OVERHEAD + listing.bytes.length;
+    for (const oldest of this.#listings.keys()) {
+      if (this.#bytes <= THRESHOLDS.listingCacheBytes) return;
+      this.#take(oldest);
+    }
+  }
+}

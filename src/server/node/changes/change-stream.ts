@@ -1,0 +1,316 @@
+import type Long from 'long';
+import type { ChangeSet, ZnodeChange } from '../../../api/changes.ts';
+import type { EnsembleNode } from '../../../api/node.ts';
+import { Op } from '../../../base/model/codes.ts';
+import { ZabError } from '../../../base/model/errors.ts';
+import type { Txn } from '../../../base/model/records.ts';
+import { compareZxid, copyOfLong, formatZxid, ZXID_NONE, zxidEquals } from '../../../base/model/zxid.ts';
+import { THRESHOLDS } from '../../../base/util/thresholds.ts';
+import { stoppedError } from '../../../client/session/calls.ts';
+import { changeOf, foundIn, writesOf } from '../../../client/session/znode-changes.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
+import { decodeTxn } from '../../../io/wire/txn.ts';
+import { isComplete } from '../../../tree/closed-paths.ts';
+import { ExactSnapshot } from '../../../tree/exact-snapshot.ts';
+import { PathFilter } from '../../../tree/path-filter.ts';
+import { restorePoint } from '../../../tree/tree-diff.ts';
+import type { ReplicaControl } from '../../replica/hooks.ts';
+import { type LogBatch, txnsIn } from '../../replica/log-batches.ts';
+import type { ResolvedOptions } from '../../replica/options.ts';
+import { LiveBuffer, type Selection, sizeOf } from './live-buffer.ts';
+import { formatPosition, type Position } from './position.ts';
+
+/** The wait before a failed sync or read is repeated, in ms. */
+const RETRY_DELAY = 100;
+/** The work of examining a transaction or a znode, besides its data, in bytes. */
+const ITEM_WORK = 400;
+
+/** The parts of a node that its streams use. */
+export interface StreamHost {
+  readonly node: Pick<EnsembleNode, 'serving' | 'ensembleId' | 'sync'>;
+  readonly replica: Pick<ReplicaControl, 'tree' | 'readBatch'>;
+  readonly options: Pick<ResolvedOptions, 'id' | 'clock' | 'logger' | 'maxRequestBytes'>;
+  /** Set once the node has stopped. */
+  ended(): { readonly cause: Error | null } | null;
+}
+
+/** What a stream does next: it delivers an element, waits, or continues. */
+type Step = ChangeSet | Promise<ChangeSet | undefined> | undefined;
+
+interface StreamOptions {
+  readonly since: Position | null;
+  readonly copyIfLost: boolean;
+  readonly signal: AbortSignal | undefined;
+}
+
+/**
+ * A change stream. The consumer drives it: each element is produced on request, from the {@link LiveBuffer} if that
+ * begins at the cursor, and from the log otherwise. So it holds at most one buffer and one batch.
+ */
+export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>, Abortable {
+  readonly #host: StreamHost;
+  readonly #registry: Set<ChangeStream>;
+  readonly #path: string;
+  readonly #options: StreamOptions;
+  readonly #filter: PathFilter;
+  readonly #live: LiveBuffer;
+  readonly #elements = this.#run();
+  /** Everything up to this zxid has been delivered or skipped. */
+  #cursor: Long = ZXID_NONE;
+  /** The rest of a batch from the log. */
+  #replay: Iterator<ChangeSet | undefined, void> | null = null;
+  /** The work since the event loop last had a turn, in bytes. */
+  #work = 0;
+  #hasDiverged = false;
+  #isClosed = false;
+  /** Ends the current wait. */
+  wake: () => void = () => {};
+
+  /** The stream is in `registry` from the first `next` to its end. */
+  constructor(host: StreamHost, registry: Set<ChangeStream>, path: string, options: StreamOptions) {
+    this.#host = host;
+    this.#registry = registry;
+    this.#path = path;
+    this.#options = options;
+    this.#filter = new PathFilter(path, true);
+    this.#live = new LiveBuffer(this.#filter);
+  }
+
+  // ---- the consumer ----
+
+  next(): Promise<IteratorResult<ChangeSet, undefined>> {
+    return this.#elements.next();
+  }
+
+  /** Also ends a `next` that is waiting. */
+  return(): Promise<IteratorResult<ChangeSet, undefined>> {
+    this.aborted();
+    return this.#elements.return(undefined);
+  }
+
+  aborted(): void {
+    this.#isClosed = true;
+    this.#registry.delete(this);
+    this.wake();
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  // ---- the replica ----
+
+  applied(txn: Txn, closed: readonly string[]): void {
+    if (this.#live.add(txn, closed)) this.wake();
+  }
+
+  resume(): void {
+    const { lastZxid } = this.#host.replica.tree;
+    if (!zxidEquals(this.#live.to, lastZxid)) this.#live.restart(lastZxid);
+    this.wake();
+  }
+
+  diverged(): void {
+    this.#hasDiverged = true;
+  }
+
+  // ---- elements ----
+
+  get #isOver(): boolean {
+    return this.#isClosed || this.#host.ended() !== null;
+  }
+
+  async *#run(): AsyncGenerator<ChangeSet, undefined> {
+    const { signal, since } = this.#options;
+    if (signal?.aborted) return;
+    listenToAbort(signal, this);
+    this.#registry.add(this);
+    try {
+      for (let step: Step = this.#begin(since); !this.#isOver; ) {
+        try {
+          const element = step instanceof Promise ? await step : step;
+          if (element !== undefined && !this.#isOver) yield element;
+          step = this.#isOver ? undefined : this.#step();
+        } catch (error) {
+          step = this.#recover(error);
+        }
+      }
+      const cause = this.#host.ended()?.cause;
+      if (cause && !this.#isClosed) throw stoppedError('not-done', cause, this.#path);
+    } finally {
+      this.#registry.delete(this);
+      unlistenToAbort(signal, this);
+    }
+  }
+
+  #step(): Step {
+    if (this.#hasDiverged) throw this.#lost("this server's history had diverged from the ensemble's");
+    if (this.#work > THRESHOLDS.changeTurnBytes) return this.#turn();
+    const replayed = this.#replay?.next();
+    if (replayed?.done === false) return replayed.value;
+    this.#replay = null;
+    if (!zxidEquals(this.#cursor, this.#live.from)) return this.#read(this.#live.from);
+    const selection = this.#live.take();
+    this.#cursor = this.#live.from;
+    return selection === undefined ? this.#wait() : this.#elementOf(selection);
+  }
+
+  /** Starts again with a copy, if the error and the options allow that. */
+  #recover(error: unknown): Step {
+    if (!this.#options.copyIfLost || !(error instanceof ZabError) || error.code !== 'EXPIRED_HISTORY') throw error;
+    const { logger, id } = this.#host.options;
+    logger('info', `a change stream continues with a copy: ${error.message}`, { server: id });
+    this.#replay = null;
+    return this.#begin(null);
+  }
+
+  *#elementsIn(batch: LogBatch): Generator<ChangeSet | undefined, void> {
+    for (const bytes of txnsIn(batch)) {
+      const selection = this.#select(decodeTxn(bytes));
+      this.#cursor = selection.header.zxid;
+      if (selection.writes.length === 0) this.#work += ITEM_WORK + bytes.length;
+      yield selection.writes.length === 0 ? undefined : this.#elementOf(selection);
+    }
+    this.#cursor = batch.last;
+    if (batch.skipped >= THRESHOLDS.changeProgressTxns) yield this.#element(batch.last, false, []);
+  }
+
+  #select({ header, body }: Txn): Selection {
+    if (body.type !== Op.closeSession) return { header, writes: writesOf(body, [], this.#filter) };
+    if (isComplete(body.paths, this.#host.options.maxRequestBytes))
+      return { header, writes: writesOf(body, body.paths, this.#filter) };
+    throw this.#lost(`the log does not list all ephemeral znodes that ${formatZxid(header.zxid)} deleted`);
+  }
+
+  #elementOf(selection: Selection): ChangeSet {
+    const { header, writes } = selection;
+    this.#work += sizeOf(selection);
+    const changes = writes.map((write) => changeOf(header, write));
+    return this.#element(header.zxid, false, changes);
+  }
+
+  #element(zxid: Long, isCopy: boolean, changes: readonly ZnodeChange[]): ChangeSet {
+    return { zxid: copyOfLong(zxid), position: formatPosition(zxid, this.#host.node.ensembleId), isCopy, changes };
+  }
+
+  // ---- the start ----
+
+  /** Sets the cursor and starts the live buffer. Without `since`, it resolves with a copy. */
+  async #begin(since: Position | null): Promise<ChangeSet | undefined> {
+    const { node, replica } = this.#host;
+    const isAhead = (): boolean => since !== null && compareZxid(since.zxid, replica.tree.lastZxid) > 0;
+    // Another member can be ahead of this one.
+    for (let isSynced = false; !this.#isOver && (!node.serving || (isAhead() && !isSynced)); ) {
+      if (node.serving) isSynced = await this.#sync();
+      else await this.#wait();
+    }
+    if (this.#isOver) return;
+    this.#hasDiverged = false;
+    this.#cursor = since?.zxid ?? replica.tree.lastZxid;
+    this.#live.restart(replica.tree.lastZxid);
+    if (since === null) return this.#copy();
+    if (since.ensembleId !== undefined && node.ensembleId !== undefined && since.ensembleId !== node.ensembleId)
+      throw this.#lost(`the position belongs to ensemble ${since.ensembleId}, not to ${node.ensembleId}`);
+    if (isAhead()) throw this.#lost(`the history of this ensemble ends at ${formatZxid(replica.tree.lastZxid)}`);
+  }
+
+  async #sync(): Promise<boolean> {
+    let isSynced: boolean | undefined;
+    const settled = (value: boolean) => (): void => {
+      isSynced = value;
+      this.wake();
+    };
+    this.#host.node.sync().then(settled(true), settled(false));
+    while (isSynced === undefined && !this.#isOver) await this.#wait();
+    if (!isSynced) await this.#pause();
+    return isSynced === true;
+  }
+
+  async #copy(): Promise<ChangeSet | undefined> {
+    const snapshot = new ExactSnapshot(this.#host.replica.tree, this.#path);
+    const changes: ZnodeChange[] = [];
+    try {
+      for (let [record] = snapshot.next(); record !== undefined; [record] = snapshot.next()) {
+        if (this.#filter.has(record.path)) changes.push(foundIn(record));
+        this.#work += ITEM_WORK + (record.data?.length ?? 0);
+        if (this.#work > THRESHOLDS.changeTurnBytes) await this.#turn();
+        if (this.#isOver) return;
+      }
+    } finally {
+      snapshot.close();
+    }
+    return this.#element(snapshot.zxid, true, changes);
+  }
+
+  // ---- the log ----
+
+  /**
+   * Tries to get the next batch after the cursor. A read can fail because it overlaps a purge or a synchronisation, so
+   * only a second failure shows that the transactions are gone.
+   */
+  async #read(upTo: Long, hasFailed = false): Promise<undefined> {
+    const { node, replica } = this.#host;
+    if (this.#isOver) return;
+    if (!node.serving) return this.#wait();
+    const restored = restorePoint(replica.tree.table);
+    if (compareZxid(this.#cursor, restored) < 0)
+      throw this.#lost(`the state was replaced by a restore at ${formatZxid(restored)}`);
+    if (compareZxid(this.#cursor, upTo) > 0)
+      throw this.#lost(`the history of this ensemble ends at ${formatZxid(upTo)}`);
+    let response: [error: Error | null, batch?: LogBatch] | undefined;
+    replica.readBatch({ path: this.#path, after: this.#cursor, upTo }, (...given) => {
+      response = given;
+      this.wake();
+    });
+    while (response === undefined && !this.#isOver) await this.#wait();
+    const [error = null, batch] = response ?? [];
+    if (batch !== undefined) {
+      this.#replay = this.#elementsIn(batch);
+      return;
+    }
+    const isFinal = error !== null && !isShortage(error);
+    if (isFinal && hasFailed) throw this.#lost(`the log of this server does not have them: ${error.message}`, error);
+    await this.#pause();
+    return isFinal ? this.#read(upTo, true) : undefined;
+  }
+
+  #lost(reason: string, cause?: Error): ZabError {
+    const what = `the changes of ${this.#path} after ${formatZxid(this.#cursor)} are not available, because ${reason}`;
+    const advice = this.#options.copyIfLost ? '' : '. Start again with a copy: omit since, or set copyIfLost';
+    return new ZabError(
+      'EXPIRED_HISTORY',
+      `EXPIRED_HISTORY: ${what}${advice}`,
+      'not-done',
+      this.#path,
+      cause && { cause },
+    );
+  }
+
+  // ---- waits ----
+
+  #wait(): Promise<undefined> {
+    return new Promise((resolve) => {
+      this.wake = () => resolve(undefined);
+    });
+  }
+
+  async #pause(): Promise<void> {
+    const { clock } = this.#host.options;
+    let isDue = false;
+    const timer = clock.setTimer(RETRY_DELAY, () => {
+      isDue = true;
+      this.wake();
+    });
+    while (!isDue && !this.#isOver) await this.#wait();
+    clock.clearTimer(timer);
+  }
+
+  /** A consumer that awaits only this stream would otherwise block the event loop until it has caught up. */
+  #turn(): Promise<undefined> {
+    this.#work = 0;
+    return new Promise((resolve) => this.#host.options.clock.defer(() => resolve(undefined)));
+  }
+}
+
+/** Whether a read has failed for lack of file descriptors. */
+const isShortage = (error: Error): boolean => ['EMFILE', 'ENFILE'].includes((error as ZabError).code);

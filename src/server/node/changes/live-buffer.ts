@@ -1,0 +1,70 @@
+import type Long from 'long';
+import type { Txn, TxnHeader } from '../../../base/model/records.ts';
+import { ZXID_NONE } from '../../../base/model/zxid.ts';
+import { Fifo } from '../../../base/util/fifo.ts';
+import { THRESHOLDS } from '../../../base/util/thresholds.ts';
+import { type Write, writesOf } from '../../../client/session/znode-changes.ts';
+import type { PathFilter } from '../../../tree/path-filter.ts';
+
+/** What the objects of a transaction or a write take besides paths and data, in bytes. */
+const OVERHEAD = 200;
+
+/** The part of a transaction that a stream delivers. */
+export interface Selection {
+  readonly header: TxnHeader;
+  readonly writes: readonly Write[];
+}
+
+export const sizeOf = ({ writes }: Selection): number =>
+  writes.reduce((sum, write) => sum + OVERHEAD + write.path.length + dataLength(write), OVERHEAD);
+
+const dataLength = (write: Write): number => ('data' in write ? (write.data?.length ?? 0) : 0);
+
+/**
+ * The latest transactions of a subtree, until a stream's consumer takes them. It has all of them between `from` and
+ * `to`. When it is full it starts again, and the stream reads the ones before `from` from the log.
+ */
+export class LiveBuffer {
+  /** The zxid after which it begins. */
+  from: Long = ZXID_NONE;
+  /** The last transaction that it has examined. */
+  to: Long = ZXID_NONE;
+  readonly #filter: PathFilter;
+  readonly #selections = new Fifo<Selection>();
+  #bytes = 0;
+  #skipped = 0;
+
+  constructor(filter: PathFilter) {
+    this.#filter = filter;
+  }
+
+  restart(zxid: Long): void {
+    this.from = zxid;
+    this.to = zxid;
+    this.#selections.clear();
+    this.#bytes = 0;
+  }
+
+  /** Examines the transaction after `to`. Returns whether there is something new to take. */
+  add({ header, body }: Txn, closed: readonly string[]): boolean {
+    const writes = writesOf(body, closed, this.#filter);
+    const isSelected = writes.length > 0 || ++this.#skipped >= THRESHOLDS.changeProgressTxns;
+    if (isSelected) {
+      if (this.#bytes > THRESHOLDS.changeBufferBytes) this.restart(this.to);
+      const selection = { header, writes };
+      this.#selections.push(selection);
+      this.#bytes += sizeOf(selection);
+      this.#skipped = 0;
+    }
+    this.to = header.zxid;
+    return isSelected;
+  }
+
+  /** Removes the next transaction, or all skipped ones if there is none. `from` advances past what is removed. */
+  take(): Selection | undefined {
+    const selection = this.#selections.shift();
+    this.from = selection?.header.zxid ?? this.to;
+    if (selection !== undefined) this.#bytes -= sizeOf(selection);
+    return selection;
+  }
+}

@@ -1,0 +1,21 @@
+import type Long from 'long';
+import { formatZxid, type LongInput, longOf } from '../../../base/model/zxid.ts';
+import { badArgument, show } from '../../../client/session/arguments.ts';
+
+/** A point in the history of an ensemble. Zxids alone repeat in a fleet that was founded again. */
+export interface Position {
+  readonly zxid: Long;
+  readonly ensembleId: string | undefined;
+}
+
+export const formatPosition = (zxid: Long, ensembleId: string | undefined): string =>
+  ensembleId === undefined ? formatZxid(zxid) : `${formatZxid(zxid)}@${ensembleId}`;
+
+/** Reads the option `since`. */
+export function checkedPosition(since: LongInput, path: string): Position {
+  const [, text, ensembleId] = (typeof since === 'string' && /^(.*)@([\da-f]{16})$/.exec(since)) || [];
+  const zxid = longOf(text ?? since);
+  if (zxid === undefined)
+    throw badArgument(`since must be the position of an earlier change or a zxid, not ${show(since)}`, path);
+  return { zxid, ensembleId };
+}

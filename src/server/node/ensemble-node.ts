@@ -1,0 +1,732 @@
+import type Long from 'long';
+import type { ChangeSet, ChangesOptions } from '../../api/changes.ts';
+import type { NodeSession } from '../../api/kept-session.ts';
+import type { Members, MembersChange, ReconfigureOptions } from '../../api/members.ts';
+import type { EnsembleNode, NodeEvents, Role } from '../../api/node.ts';
+import type { CallOptions } from '../../api/operations.ts';
+import type { Session, SessionOptions } from '../../api/session.ts';
+import type { TreeReader } from '../../api/tree.ts';
+import type { WatchEvent, WatchOptions } from '../../api/watches.ts';
+import { Op } from '../../base/model/codes.ts';
+import type { DataError, ZabError } from '../../base/model/errors.ts';
+import type { Id, Request, Txn } from '../../base/model/records.ts';
+import { frozenLong, ZXID_NONE } from '../../base/model/zxid.ts';
+import { detached } from '../../base/util/detached.ts';
+import { Access } from '../../client/session/access.ts';
+import { warnOfOthers } from '../../client/session/arguments.ts';
+import { Authentication } from '../../client/session/authentication.ts';
+import { CallSettler } from '../../client/session/call-settler.ts';
+import {
+  abortError,
+  Call,
+  CallKind,
+  lostError,
+  nextCxid,
+  notServing,
+  stoppedError,
+} from '../../client/session/calls.ts';
+import { copyOfServers } from '../../client/session/copies.ts';
+import { inSteps, withDeadline } from '../../client/session/deadline.ts';
+import { INTERNALS, type SessionInternals } from '../../client/session/internals.ts';
+import { GuardedEmitter, logListenerErrors } from '../../client/session/listeners.ts';
+import { LocalTree } from '../../client/session/local-tree.ts';
+import { copyOfChange, copyOfOptions } from '../../client/session/members.ts';
+import { ReadyCalls } from '../../client/session/ready.ts';
+import { SessionIds } from '../../client/session/session-id.ts';
+import { INSPECT, nodeSummary } from '../../client/session/summary.ts';
+import { TreeEvents } from '../../client/session/tree-events.ts';
+import { WatchOwner, watchOf } from '../../client/session/watch-owner.ts';
+import { Watches } from '../../client/session/watches.ts';
+import type { MemoryMeter } from '../../seams/memory-meter.ts';
+import { eachChild } from '../../tree/each-child.ts';
+import type { TxnResult, ZnodeTree } from '../../tree/tree.ts';
+import { configText, serversIn } from '../../zab/ensemble-config.ts';
+import type { SessionTouch } from '../../zab/messages.ts';
+import { ClientPort } from '../client-port/client-port.ts';
+import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '../replica/hooks.ts';
+import type { ResolvedOptions } from '../replica/options.ts';
+import type { SavedState } from '../replica/restore.ts';
+import type { Surveyed } from '../replica/survey.ts';
+import { Alarms } from './alarms.ts';
+import { ChangeStreams } from './changes/change-streams.ts';
+import { NodeLifecycle } from './lifecycle.ts';
+import { BudgetWatch } from './memory/budget-watch.ts';
+import { PortOpening } from './port-opening.ts';
+import { isByAutopilot, leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
+import type { PortName, Service, ServiceHost } from './service.ts';
+import { AbandonedSessions, type SessionRecord } from './sessions/abandoned.ts';
+import { KeptNodeSession } from './sessions/node-session.ts';
+import { Sessions } from './sessions/sessions.ts';
+import { Shutdown } from './shutdown.ts';
+
+/** Event loop stalls of at least this length are logged, in ms. */
+const LONG_STALL = 1000;
+
+/** How long a stop waits for ports and storage to be released, in ms, or two ticks if that is longer. */
+const STOP_TIMEOUT = 5000;
+/** The stop timeout is split into this many timers, so that a blocked event loop does not use it up. */
+const STOP_STEPS = 10;
+
+/** The identity that bypasses all ACLs. Servers trust each other to assert it. */
+const SUPER: Id = Object.freeze({ scheme: 'super', id: '' });
+
+/** The parts of a replica that a {@link LocalNode} uses. */
+export interface Engine extends ReplicaControl {
+  /**
+   * Opens ports and storage and joins the ensemble. If that fails, `done` gets the error. It is
+   * called once, never before this returns.
+   */
+  start(done: (error: Error | null) => void): void;
+  /**
+   * Leaves the ensemble, from any state. `done` is called once, never before this returns, when all
+   * resources are released.
+   */
+  stop(done: () => void): void;
+  metrics(): Record<string, number>;
+  /** Tells a node in another thread, which answers the readiness probes. */
+  shutdownBegun?(): void;
+  /** Set for an instance of a fleet, unless the replica is in another thread. */
+  readonly surveyed?: Surveyed;
+  /** The open ports, if they belong to a node in another thread. */
+  readonly ports?: EnsembleNode['ports'];
+}
+
+/** What only some nodes have. */
+export interface NodeExtras {
+  readonly services?: readonly Service[];
+  /** Creates the holder for the sessions of an application in another thread. */
+  readonly guests?: (host: HolderHost) => SessionHolder;
+  /** Only for a node whose storage has a lock. */
+  readonly sessionRecord?: SessionRecord;
+  /** Set for the node of an application, except in the test tools whose users cause outages on purpose. */
+  readonly hasAlarms?: boolean;
+  /** Set if the memory budget follows from the memory of this thread. */
+  readonly memory?: MemoryMeter;
+}
+
+/** The public interface of a replica, with its sessions, watches and events. */
+export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNode {
+  readonly id: number;
+  readonly tree: TreeReader;
+  readonly closed: Promise<void>;
+  /** The sequence of `shutdown()`, to which a layer above the node can add steps. */
+  readonly shutdownSequence: Shutdown;
+  readonly alarms: Alarms | undefined;
+  readonly [INTERNALS]: Partial<SessionInternals>;
+  /** Called when the application changes the members. */
+  reconfiguring: () => void = () => {};
+  /** Called when a port has opened or moved. */
+  portsChanged: () => void = () => {};
+  readonly #options: ResolvedOptions;
+  readonly #engine: Engine;
+  readonly #events = new TreeEvents();
+  readonly #watches: Watches;
+  readonly #nodeWatches: WatchOwner;
+  readonly #changes: ChangeStreams;
+  readonly #budget: BudgetWatch;
+  readonly #sessions: Sessions;
+  readonly #abandoned: AbandonedSessions | undefined;
+  /** Serves network clients, if a client port is configured. */
+  readonly #port: ClientPort;
+  readonly #servesClients: boolean;
+  readonly #services: readonly Service[];
+  readonly #serviceHost: ServiceHost;
+  readonly #opening: PortOpening;
+  /** All parts of this process that have sessions. */
+  readonly #holders: readonly SessionHolder[];
+  /** Represents the sessions of an application in another thread. */
+  readonly #guests: SessionHolder | null;
+  readonly #tree: LocalTree;
+  /** The node's own syncs, by cxid. Each waits for the leader's response and for all earlier calls to settle. */
+  readonly #syncs = new Map<number, { readonly call: Call; awaited: number }>();
+  readonly #settler = new CallSettler();
+  readonly #ready = new ReadyCalls();
+  #session: KeptNodeSession | null = null;
+  #lastCxid = 0;
+  #starting: Promise<void> | null = null;
+  readonly #life = new NodeLifecycle();
+  #role: Role = 'stopped';
+  #leaderId: number | undefined;
+  #epoch = 0;
+  #members: Members;
+  #ensembleId: string | undefined;
+  #ports: EnsembleNode['ports'] = {};
+  /** Resolves when the replica has released everything, or the wait for that has timed out; never rejects. */
+  readonly #released: Promise<void>;
+  #resolveReleased!: () => void;
+  #resolveStart: () => void = () => {};
+  #rejectStart: (error: unknown) => void = () => {};
+
+  constructor(
+    options: ResolvedOptions,
+    engine: (hooks: ReplicaHooks) => Engine,
+    { services = [], guests, sessionRecord, hasAlarms, memory }: NodeExtras = {},
+  ) {
+    super(logListenerErrors(options.logger));
+    this.#services = services;
+    this.alarms = hasAlarms ? new Alarms(options) : undefined;
+    this.#opening = new PortOpening(options);
+    this.id = options.id;
+    this.#options = options;
+    this.#members = { version: options.configVersion, servers: serversIn(configText(options.servers)) ?? [] };
+    this.#watches = new Watches(this.#events);
+    this.#nodeWatches = new WatchOwner(this.#watches, this.listenerFailed);
+    this.#engine = engine(this.#hooks());
+    this[INTERNALS] = { contact: this.#engine.contact };
+    this.#changes = new ChangeStreams({
+      node: this,
+      replica: this.#engine,
+      options,
+      ended: () => (this.#life.hasEnded ? this.#life : null),
+    });
+    const access = new Access(() => this.#engine.tree, options.skipAcl, options.auth);
+    const authentication = new Authentication(options.auth, options.random);
+    const ids = new SessionIds(options.id, options.clock, options.random, options.sessionIds);
+    const taken = (id: Long, by: SessionHolder) => {
+      for (const holder of this.#holders) if (holder !== by) holder.taken(id);
+    };
+    const log = (text: string): void => options.logger('warn', text, { server: options.id });
+    // With a replica thread, the application's node warns.
+    const warn = guests === undefined ? (this.alarms?.raise ?? log) : () => {};
+    this.#budget = new BudgetWatch(options, { control: this.#engine, access, meter: memory, warn });
+    const host: HolderHost = {
+      control: this.#engine,
+      access,
+      authentication,
+      audit: options.audit,
+      ids,
+      taken,
+      explainQuota: this.#budget.explain,
+    };
+    this.#sessions = new Sessions(options, host, this.#watches, this.listenerFailed, (id, state) =>
+      this.emit('session', id, state),
+    );
+    this.#abandoned = sessionRecord && new AbandonedSessions(sessionRecord, this.#sessions);
+    this.#sessions.drain.signal.addEventListener('abort', () => this.#engine.shutdownBegun?.());
+    this.#port = new ClientPort(options, host, this.#events);
+    this.#servesClients = this.#port.isEnabled;
+    this.#guests = guests?.(host) ?? null;
+    this.#holders = [this.#port.sessions, ...(this.#guests === null ? [] : [this.#guests]), this.#sessions];
+    const restore = (state: SavedState): Promise<Long> =>
+      new Promise((resolve, reject) => {
+        this.#engine.restore(state, (error, zxid) => (error === null ? resolve(zxid as Long) : reject(error)));
+      });
+    this.#serviceHost = {
+      node: this,
+      report: this.#port.report,
+      access,
+      authentication,
+      fourLetterWords: options.port.fourLetterWords,
+      audit: options.audit,
+      logger: options.logger,
+      clock: options.clock,
+      fleet: () => this.#engine.surveyed,
+      isCutOff: () => this.#engine.contact?.isCutOff === true,
+      isStopping: () => this.isStopping,
+      eachChild: (path) => eachChild(this.#engine.tree, path),
+      listening: this.#listening,
+      openSession: (ids, call) => this.#openSessionAs(ids, call),
+      restore,
+    };
+    this.#tree = new LocalTree(this.#engine, options.clock);
+    this.tree = this.#tree;
+    this.#released = new Promise((resolve) => {
+      this.#resolveReleased = resolve;
+    });
+    this.closed = this.#released.then(() => {
+      if (this.#life.cause !== null) throw this.#life.cause;
+    });
+    // A caller that awaits `closed` sees the rejection. Without one it must not end the process.
+    this.closed.catch(() => {});
+    this.shutdownSequence = this.#newShutdown();
+  }
+
+  #newShutdown(): Shutdown {
+    return new Shutdown(this.#options, {
+      sessions: this.#sessions,
+      endKeptSession: (reason) => void this.#session?.end(reason),
+      stop: () => this.stop(),
+      halt: () => this.#end(null),
+      alarm: this.alarms?.raise,
+    });
+  }
+
+  get session(): NodeSession {
+    const { stopped, drain } = this.#sessions;
+    const isEnding = stopped !== null || drain.signal.aborted;
+    // If the application has closed it, the next use gets a new one.
+    if (this.#session === null || (this.#session.isClosed && !isEnding)) {
+      this.#session = new KeptNodeSession(this.#sessions, this.#abandoned);
+      if (stopped !== null) void this.#session.end(stoppedError('not-done', stopped.cause));
+    }
+    // The class has every member. Only the overloads of `ready` and of the emitter's methods need the assertion.
+    return this.#session as unknown as NodeSession;
+  }
+
+  get role(): Role {
+    return this.#role;
+  }
+
+  get leaderId(): number | undefined {
+    return this.#leaderId;
+  }
+
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  get serving(): boolean {
+    return this.#life.state === 'serving';
+  }
+
+  get ensembleId(): string | undefined {
+    return this.#ensembleId;
+  }
+
+  get members(): Members {
+    const { version, servers } = this.#members;
+    return { version: frozenLong(version), servers: copyOfServers(servers) };
+  }
+
+  get ports(): EnsembleNode['ports'] {
+    return this.#life.hasEnded ? {} : { ...(this.#engine.ports ?? this.#ports) };
+  }
+
+  readonly #listening = (name: PortName, port: number): void => {
+    this.#ports = { ...this.#ports, [name]: port };
+    this.portsChanged();
+  };
+
+  /** For a test tool that knows that the node will stay without a quorum: its holds need not wait for their leases. */
+  withdrawLeases(): void {
+    for (const session of this.#sessions.all) session.lease.withdraw();
+  }
+
+  // ---- lifecycle ----
+
+  /** Whether a stop or a shutdown has begun. */
+  get isStopping(): boolean {
+    return this.#life.hasEnded || this.#sessions.stopped !== null || this.#sessions.drain.signal.aborted;
+  }
+
+  start(): Promise<void> {
+    return detached(() => this.#start());
+  }
+
+  #start(): Promise<void> {
+    if (this.#life.state === 'stopped') return Promise.reject(stoppedError('not-done', this.#life.cause));
+    if (this.#starting !== null) return this.#starting;
+    if (this.#sessions.drain.signal.aborted) return Promise.reject(stoppedError('not-done', null));
+    this.#life.enter('starting');
+    this.#starting = new Promise((resolve, reject) => {
+      this.#resolveStart = resolve;
+      this.#rejectStart = reject;
+    });
+    const done = (error: Error | null) => {
+      if (error !== null) this.#fail(error);
+    };
+    try {
+      this.#options.processMeter.start((ms) => this.#blocked(ms));
+      this.#budget.start();
+      this.#opening.begin(this.#services, this.#serviceHost);
+      this.#engine.start(done);
+    } catch (error) {
+      this.#fail(error as Error);
+    }
+    return this.#starting;
+  }
+
+  /** Records an event loop stall, during which the replica could not run. */
+  #blocked(ms: number): void {
+    const { metrics, logger } = this.#options;
+    metrics.pauses.add(ms);
+    if (ms < LONG_STALL) return;
+    logger('warn', `the event loop was blocked for ${Math.round(ms)} ms, which stalled this server`, {
+      server: this.id,
+    });
+  }
+
+  ready(options?: CallOptions): Promise<void> {
+    return inSteps(options, this.#options.clock, undefined, (steps) =>
+      this.#ready.wait(steps, () => {
+        if (this.#life.hasEnded) return stoppedError('not-done', this.#life.cause);
+        return this.serving ? null : notServing();
+      }),
+    );
+  }
+
+  stop(): Promise<void> {
+    // The process goes on without the lock, so the next one cannot conclude that it has ended.
+    if (this.#session !== null && !this.isStopping) this.#abandoned?.spare(this.#session.id);
+    if (!this.#life.hasEnded && this.#leadsOthers) this.#handOver();
+    else this.#end(null);
+    return this.#released;
+  }
+
+  shutdown(options?: { readonly timeout?: number }): Promise<void> {
+    return detached(() => this.shutdownSequence.run(options));
+  }
+
+  get #leadsOthers(): boolean {
+    return (
+      this.#role === 'leading' && this.#members.servers.some(({ id, role }) => id !== this.id && role !== 'observer')
+    );
+  }
+
+  /**
+   * Stops accepting calls and emitting watch events, and stops the node once a quorum has every proposal. The followers
+   * notice immediately and elect the one with the longest log.
+   */
+  #handOver(): void {
+    if (this.#sessions.stopped !== null) return;
+    const committed = this.sync();
+    this.#nodeWatches.end();
+    this.#sessions.finish();
+    const { clock, tickTime } = this.#options;
+    const end = (): void => {
+      clock.clearTimer(timer);
+      this.#end(null);
+    };
+    // Without a quorum, there is no server to hand over to.
+    const timer = clock.setTimer(tickTime, end);
+    committed.then(end, end);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  #fail(error: Error): void {
+    if (this.#life.hasEnded) return;
+    // Until then the error rejects the start.
+    const hasStarted = this.#life.isRunning;
+    this.#end(error);
+    if (!this.emit('fatal', error) && hasStarted) this.alarms?.failed(error);
+  }
+
+  readonly reportDataError = (error: DataError): void => {
+    if (!this.emit('dataError', error)) this.alarms?.dataError(error);
+  };
+
+  /** Settles all pending calls, rejects further ones, and then stops the replica. */
+  #end(cause: Error | null): void {
+    if (this.#life.hasEnded) return;
+    const { state: before, isRunning } = this.#life;
+    this.#life.end(cause);
+    this.#opening.cancel();
+    this.#budget.stop();
+    this.alarms?.setOutage(false);
+    if (isRunning) this.#options.audit?.server('serverStop', 'invoked');
+    else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');
+    this.#rejectStart(cause ?? stoppedError('not-done', null));
+    this.#nodeWatches.end();
+    this.#changes.end();
+    this.#sessions.stop(cause);
+    void this.#session?.end(stoppedError('not-done', cause));
+    this.shutdownSequence.nodeEnded();
+    this.#tree.stop(() => stoppedError('not-done', cause));
+    this.#failSyncs(() => stoppedError('unknown', cause));
+    this.#ready.fail(() => stoppedError('not-done', cause));
+    this.#port.isStopping = true;
+    if (before === 'serving') this.#suspended();
+    const released = () => {
+      this.#changeRole('stopped', undefined, this.#epoch);
+      this.#resolveReleased();
+    };
+    if (before === 'created') return released();
+    this.#options.processMeter.stop();
+    // A replica thread must live until its lock is released, so only the application's node has the timeout.
+    const done = this.#guests === null ? this.#withStopTimeout(released) : released;
+    const stopEngine = () => this.#engine.stop(done);
+    const closePort = () => this.#port.close(stopEngine);
+    // The application might have called this from a callback, in the middle of the replica's turn.
+    this.#options.clock.defer(() => {
+      if (this.#services.length === 0) closePort();
+      else Promise.all(this.#services.map((service) => service.close())).then(closePort);
+    });
+  }
+
+  /**
+   * Returns a function that calls `done`, which is also called at the timeout if that comes first. A write to a hung
+   * disk cannot be cancelled, so the storage holds its lock until the write returns.
+   */
+  #withStopTimeout(done: () => void): () => void {
+    const { clock, logger, tickTime } = this.#options;
+    const timeout = Math.max(STOP_TIMEOUT, 2 * tickTime);
+    let steps = STOP_STEPS;
+    const step = (): void => {
+      if (--steps > 0) {
+        timer = clock.setTimer(timeout / STOP_STEPS, step);
+        return;
+      }
+      const lock = 'the data directory stays locked until its pending operations or this process end';
+      logger('error', `the storage has not closed within ${timeout} ms: ${lock}`, { server: this.id });
+      done();
+    };
+    let timer = clock.setTimer(timeout / STOP_STEPS, step);
+    return () => {
+      clock.clearTimer(timer);
+      if (steps > 0) done();
+      else logger('info', 'the storage has closed, and the data directory is unlocked', { server: this.id });
+    };
+  }
+
+  // ---- calls ----
+
+  sync(options?: CallOptions): Promise<Long> {
+    warnOfOthers('node.sync', options);
+    return inSteps(options, this.#options.clock, undefined, (steps) => this.#sync(steps?.signal));
+  }
+
+  #sync(signal: AbortSignal | undefined): Promise<Long> {
+    if (this.#life.hasEnded) return Promise.reject(stoppedError('not-done', this.#life.cause));
+    if (signal?.aborted) return Promise.reject(abortError(signal, undefined, 'not-done'));
+    const { outstanding } = this.#sessions;
+    const excess = outstanding.refusal(0, false, undefined);
+    if (excess !== null) return Promise.reject(excess);
+    const cxid = nextCxid(this.#lastCxid);
+    const record = { op: Op.sync, path: '/' } as const;
+    const request: Request = { sessionId: ZXID_NONE, cxid, op: Op.sync, auth: [], record, body: null };
+    if (!this.#engine.submit(request)) return this.#sessions.refuse(undefined, signal);
+    this.#lastCxid = cxid;
+    return new Promise<Long>((resolve, reject) => {
+      const call = new Call(CallKind.sync, cxid, '/', null, resolve as (value: never) => void, reject, this.#settler);
+      if (signal !== undefined) call.listen(signal);
+      this.#syncs.set(cxid, { call, awaited: 2 });
+      // Under backpressure, the request can overtake earlier session writes that it must reflect.
+      outstanding.afterAll(() => this.#synced(cxid));
+      outstanding.add(call);
+    });
+  }
+
+  #synced(cxid: number): void {
+    const sync = this.#syncs.get(cxid);
+    if (sync === undefined || --sync.awaited > 0) return;
+    this.#syncs.delete(cxid);
+    sync.call.succeed(this.#tree.lastZxid);
+    this.#sessions.outstanding.remove(sync.call);
+  }
+
+  #failSyncs(errorOf: (call: Call) => ZabError): void {
+    const syncs = [...this.#syncs.values()];
+    this.#syncs.clear();
+    for (const { call } of syncs) {
+      this.#sessions.outstanding.remove(call);
+      call.fail(errorOf(call));
+    }
+  }
+
+  toJSON(): object {
+    return nodeSummary(this);
+  }
+
+  [INSPECT](): object {
+    return nodeSummary(this);
+  }
+
+  openSession(options?: SessionOptions): Promise<Session> {
+    try {
+      return this.#sessions.open(options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
+    const openSuperSession = (call: CallOptions | undefined): Promise<Session> => this.#openSessionAs([SUPER], call);
+    if (!isByAutopilot(options)) this.reconfiguring();
+    try {
+      return reconfigureWithRetry(
+        { ready: (call) => this.ready(call), openSuperSession: openSuperSession },
+        copyOfChange(change),
+        copyOfOptions(withDeadline(options, this.#options.clock)),
+      );
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async #openSessionAs(ids: readonly Id[], options: CallOptions | undefined): Promise<Session> {
+    const session = await this.#sessions.open({ signal: options?.signal, transparentFailover: false });
+    session.actAs(ids);
+    return session;
+  }
+
+  async leave(options?: CallOptions): Promise<void> {
+    warnOfOthers('node.leave', options);
+    const configChanged = (): void => {
+      this.#port.isLeaving = !this.#members.servers.some(({ id }) => id === this.id);
+    };
+    this.on('config', configChanged);
+    try {
+      await leaveEnsemble(this, withDeadline(options, this.#options.clock));
+    } catch (error) {
+      this.off('config', configChanged);
+      this.#port.isLeaving = false;
+      throw error;
+    }
+  }
+
+  watch(path: string, listener: (event: WatchEvent) => void, options?: WatchOptions): () => void;
+  watch(path: string, options?: WatchOptions): AsyncIterableIterator<WatchEvent>;
+  watch(
+    path: string,
+    listener?: ((event: WatchEvent) => void) | WatchOptions,
+    options?: WatchOptions,
+  ): (() => void) | AsyncIterableIterator<WatchEvent> {
+    if (this.#life.hasEnded) throw stoppedError('not-done', this.#life.cause, path);
+    return watchOf(this.#nodeWatches, path, listener, options);
+  }
+
+  changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeSet> {
+    if (this.#life.hasEnded) throw stoppedError('not-done', this.#life.cause, path);
+    return this.#changes.open(path, options);
+  }
+
+  metrics(): Readonly<Record<string, number>> {
+    return {
+      ...this.#engine.metrics(),
+      znodes: this.#engine.tree.nodeCount,
+      ...this.#budget.metrics(),
+      localSessions: this.#sessions.size,
+      ...(this.#servesClients && this.#port.metrics()),
+      callsUnderWay: this.#sessions.inFlight,
+      watches: this.#watches.size,
+      watchEvents: this.#watches.delivered,
+    };
+  }
+
+  // ---- replica hooks ----
+
+  #hooks(): ReplicaHooks {
+    return {
+      roleChanged: (role, leaderId, epoch) => {
+        if (!this.#life.hasEnded) this.#changeRole(role, leaderId, epoch);
+      },
+      servingChanged: (serving) => {
+        if (!this.#life.hasEnded) this.#setServing(serving);
+      },
+      batch: (apply) => (this.#servesClients ? this.#port.turn.batch(apply) : apply()),
+      applying: (header) => {
+        this.#guests?.applying(header);
+        this.#changes.applying(header);
+        // The port goes first, because one of its clients might be resuming an in-process session.
+        const isLocalSession =
+          (this.#servesClients && this.#port.sessions.applying(header)) || this.#sessions.applying(header);
+        return isLocalSession || this.#options.audit?.awaits(header) === true;
+      },
+      applied: (txn, result) => this.#applied(txn, result),
+      treeReplaced: (oldTree, newTree) => this.#treeReplaced(oldTree, newTree),
+      comparesTrees: () => this.#life.isRunning && this.#watches.hasRecursive,
+      isListening: () => this.#watches.size > 0 || this.#changes.size > 0 || this.#tree.isAwaited,
+      synced: (request) => {
+        this.#watches.flush();
+        if (this.#guests?.synced(request)) return;
+        if (request.sessionId.isZero()) this.#synced(request.cxid);
+        else this.#holders.some((holder) => holder.synced(request));
+      },
+      revalidated: (sessionId, valid) => {
+        for (const holder of this.#holders) holder.revalidated(sessionId, valid);
+      },
+      taken: (sessionId) => {
+        for (const holder of this.#holders) holder.taken(sessionId);
+      },
+      liveSessions: () => {
+        const touches: SessionTouch[] = [];
+        for (const holder of this.#holders) holder.live(touches);
+        return touches;
+      },
+      configChanged: (version, servers) => {
+        this.#members = { version, servers };
+        this.#port.follow(servers.find(({ id }) => id === this.id)?.client);
+        this.#notifyServices();
+        this.emit('config', frozenLong(version), copyOfServers(servers));
+      },
+      located: (proceed) => {
+        if (!this.#life.hasEnded)
+          this.#opening.finish(this.#port, this.#listening, (error) => this.#fail(error), proceed);
+      },
+      paused: (ms) => this.#sessions.replicaPaused(ms),
+      identified: (ensembleId) => {
+        this.#ensembleId = ensembleId;
+      },
+      dataError: (error) => {
+        // A digest mismatch, which is reported while serving, does not concern the log.
+        if (error.code === 'DIVERGED' && !this.serving) this.#changes.diverged();
+        this.reportDataError(error);
+      },
+      fatal: (error) => this.#fail(error),
+    };
+  }
+
+  #changeRole(role: Role, leaderId: number | undefined, epoch: number): void {
+    const roleIsNew = role !== this.#role;
+    const leaderIsNew = leaderId !== this.#leaderId || epoch !== this.#epoch;
+    this.#role = role;
+    this.#leaderId = leaderId;
+    this.#epoch = epoch;
+    this.#notifyServices();
+    if (roleIsNew) this.emit('role', role);
+    if (leaderIsNew) this.emit('leader', leaderId, epoch);
+  }
+
+  #setServing(serving: boolean): void {
+    if (serving === this.serving) return;
+    const isFirst = this.#life.state === 'starting';
+    this.#life.enter(serving ? 'serving' : 'suspended');
+    this.alarms?.setOutage(!serving);
+    if (serving) this.#resumed(isFirst);
+    else this.#suspended();
+  }
+
+  #resumed(isFirst: boolean): void {
+    this.#events.attach(this.#engine.tree);
+    if (isFirst) this.#options.audit?.server('serverStart', 'success');
+    // Any write that was in flight and survived has been applied by now.
+    this.#options.audit?.clear();
+    this.#changes.resume();
+    this.#budget.check();
+    this.#nodeWatches.release();
+    this.#tree.advanced();
+    for (const holder of this.#holders) holder.resume();
+    if (isFirst) this.#abandoned?.close();
+    this.#resolveStart();
+    this.#ready.succeed();
+    this.#notifyServices();
+    this.emit('serving', true);
+  }
+
+  #suspended(): void {
+    this.#watches.flush();
+    this.#nodeWatches.hold();
+    for (const holder of this.#holders) holder.suspend();
+    this.#failSyncs(lostError);
+    this.#notifyServices();
+    this.emit('serving', false);
+  }
+
+  #notifyServices(): void {
+    for (const service of this.#services) service.changed?.();
+  }
+
+  /**
+   * Delivers the watch events, then resolves the zxid waiters, then settles the call, so that no caller can observe a
+   * change before its event.
+   */
+  #applied(txn: Txn, result: TxnResult | null): void {
+    this.#options.audit?.applied(txn, result);
+    this.#changes.applied(txn);
+    this.#watches.flush();
+    // While the replica catches up, events are buffered, and the zxid waiters wait too.
+    if (this.serving) this.#tree.advanced();
+    if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);
+    if (this.serving) this.#budget.check();
+  }
+
+  #treeReplaced(oldTree: ZnodeTree, newTree: ZnodeTree): void {
+    if (!this.#life.isRunning) return;
+    this.#watches.treeReplaced(oldTree, newTree);
+    this.#events.attach(newTree);
+    this.#watches.flush();
+  }
+}

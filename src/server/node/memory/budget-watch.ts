@@ -1,0 +1,118 @@
+import { Perms } from '../../../base/model/codes.ts';
+import type { Id } from '../../../base/model/records.ts';
+import { LogThrottle } from '../../../base/util/log-throttle.ts';
+import type { Access } from '../../../client/session/access.ts';
+import type { MemoryMeter } from '../../../seams/memory-meter.ts';
+import { footprintOf, largestSubtrees, type Subtree } from '../../../tree/footprint.ts';
+import { outer, parentOf } from '../../../tree/paths.ts';
+import type { ReplicaControl } from '../../replica/hooks.ts';
+import type { ResolvedOptions } from '../../replica/options.ts';
+import { CapacityProbe } from './capacity-probe.ts';
+
+/** The parts of the budget at which there is a warning, and the part below which they are given again. */
+const WARNINGS = [0.7, 0.95];
+const RELIEF = 0.6;
+const NAMED_SUBTREES = 3;
+/** How long the largest subtrees are cached, in ms. A producer can be refused thousands of times a second. */
+const CACHE_TIME = 1000;
+
+export interface BudgetHost {
+  readonly control: ReplicaControl;
+  readonly access: Access;
+  /** Without it, only the option `memoryBudget` sets a budget. */
+  readonly meter: MemoryMeter | undefined;
+  warn(text: string): void;
+}
+
+/** A node's part in the memory budget: it tells the replica what it can hold, warns, and explains refusals. */
+export class BudgetWatch {
+  readonly #options: ResolvedOptions;
+  readonly #host: BudgetHost;
+  readonly #throttle = new LogThrottle();
+  #probe: CapacityProbe | undefined;
+  /** How many of the warnings have been given. */
+  #warned = 0;
+  #largest: { readonly at: number; readonly subtrees: readonly Subtree[] } | undefined;
+
+  constructor(options: ResolvedOptions, host: BudgetHost) {
+    this.#options = options;
+    this.#host = host;
+  }
+
+  start(): void {
+    const { control, meter } = this.#host;
+    const { memoryBudget, clock } = this.#options;
+    if (meter === undefined || memoryBudget !== undefined) return;
+    this.#probe = new CapacityProbe(meter, clock, {
+      size: () => (control.serving ? footprintOf(control.tree) : undefined),
+      measured: (capacity) => {
+        control.canHold?.(capacity, 'node');
+        this.#warnIfDue(footprintOf(control.tree));
+      },
+    });
+  }
+
+  stop(): void {
+    this.#probe?.stop();
+  }
+
+  /** Must be called when the tree has changed. */
+  check(): void {
+    if (this.#budget === Number.POSITIVE_INFINITY) return;
+    const size = footprintOf(this.#host.control.tree);
+    this.#probe?.resized(size);
+    this.#warnIfDue(size);
+  }
+
+  metrics(): Record<string, number> {
+    const memoryBudget = this.#budget;
+    if (memoryBudget === Number.POSITIVE_INFINITY) return {};
+    return { memoryBudget, memoryBudgetUsed: footprintOf(this.#host.control.tree) };
+  }
+
+  /** Why a write at `path` got QUOTA_EXCEEDED, for a caller with the identities `ids`; '' if it was a hard quota. */
+  readonly explain = (path: string | undefined, ids: readonly Id[]): string => {
+    const { control, access } = this.#host;
+    const size = footprintOf(control.tree);
+    const hasQuota = this.#options.enforceQuota && control.tree.quotas.covering(path ?? '') !== null;
+    if (this.#budget === Number.POSITIVE_INFINITY || (hasQuota && size < WARNINGS[0] * this.#budget)) return '';
+    const isListable = ({ path: named }: Subtree): boolean => {
+      for (let at = parentOf(named); access.permits(outer(at), Perms.READ, ids); at = parentOf(at))
+        if (outer(at) === '/') return true;
+      return false;
+    };
+    const limit = hasQuota ? 'a hard quota or the memory budget' : 'the memory budget';
+    return `nothing was written, because that would exceed ${limit}. ${this.#describe(size, isListable)}`;
+  };
+
+  get #budget(): number {
+    return this.#host.control.memoryBudget ?? Number.POSITIVE_INFINITY;
+  }
+
+  #warnIfDue(size: number): void {
+    const used = size / this.#budget;
+    if (used < RELIEF) this.#warned = 0;
+    if (this.#warned === WARNINGS.length || used < WARNINGS[this.#warned]) return;
+    const level = WARNINGS.filter((part) => used >= part).length;
+    this.#warned = level;
+    if (!this.#throttle.admits(String(level), this.#options.clock.now())) return;
+    const state = `${Math.floor(100 * used)}% of the memory budget is used, and at 100% writes that add data are refused`;
+    this.#host.warn(`${state}. ${this.#describe(size, () => true)}`);
+  }
+
+  #describe(size: number, isShown: (subtree: Subtree) => boolean): string {
+    const now = this.#options.clock.now();
+    if (this.#largest === undefined || now - this.#largest.at >= CACHE_TIME)
+      this.#largest = { at: now, subtrees: largestSubtrees(this.#host.control.tree, NAMED_SUBTREES) };
+    const names = this.#largest.subtrees
+      .filter(({ bytes }) => bytes >= size / 100)
+      .filter(isShown)
+      .map(({ path, bytes, znodes }) => `${path} (${sizeText(bytes)} in ${znodes} znode${znodes === 1 ? '' : 's'})`);
+    const where = names.length === 0 ? '' : `; the largest subtrees are ${names.join(', ')}`;
+    const remedy = this.#probe === undefined ? 'raise the option memoryBudget' : 'give every instance more memory';
+    return `The tree takes ${sizeText(size)} of ${sizeText(this.#budget)}${where}. Delete data, or ${remedy}`;
+  }
+}
+
+const sizeText = (bytes: number): string =>
+  bytes < 1 << 20 ? `${Math.ceil(bytes / 1024)} KiB` : `${(bytes / (1 << 20)).toFixed(1)} MiB`;

@@ -1,0 +1,61 @@
+import type Long from 'long';
+import type { EnsembleNode } from '../../api/node.ts';
+import type { CallOptions } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import type { Id } from '../../base/model/records.ts';
+import type { Access } from '../../client/session/access.ts';
+import type { Audit } from '../../client/session/audit.ts';
+import type { Authentication } from '../../client/session/authentication.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
+import type { PortView } from '../client-port/port-view.ts';
+import type { SavedState } from '../replica/restore.ts';
+import type { Surveyed } from '../replica/survey.ts';
+
+export type PortName = keyof EnsembleNode['ports'];
+
+/** The parts of a node that a {@link Service} can use. */
+export interface ServiceHost {
+  readonly node: EnsembleNode;
+  readonly report: PortView;
+  readonly access: Access;
+  readonly authentication: Authentication;
+  /** The four-letter words that are enabled on the client port. */
+  readonly fourLetterWords: ReadonlySet<string>;
+  /** Null if the audit log is disabled. */
+  readonly audit: Audit | null;
+  readonly logger: Logger;
+  readonly clock: Clock;
+  /** Undefined unless the node is an instance of a fleet, and has its replica in this thread. */
+  fleet(): Surveyed | undefined;
+  /** Whether this server's leader, or as the leader its quorum, has fallen silent. */
+  isCutOff(): boolean;
+  /** Whether a stop or a shutdown has begun. */
+  isStopping(): boolean;
+  /** The children of a znode, newest first, each with its number of children. The tree can change between two steps. */
+  eachChild(path: string): Iterable<readonly [name: string, children: number]>;
+  /** Reports the port that the service has opened. */
+  listening(name: PortName, port: number): void;
+  /** Opens a session of this process whose requests have the rights of `ids`. */
+  openSession(ids: readonly Id[], options?: CallOptions): Promise<Session>;
+  /**
+   * Replaces the state of the whole ensemble, if this server is its leader. Resolves with the zxid of the change once a
+   * quorum has it. Rejects with a ZabError that has the outcome.
+   */
+  restore(state: SavedState): Promise<Long>;
+}
+
+/** Runs alongside a replica from start to stop, such as the admin port. */
+export interface Service {
+  /** Resolves to PORT_UNAVAILABLE if another process has the service's port, and otherwise to null. */
+  checkPort?(): Promise<Error | null>;
+  /**
+   * Must not throw or reject: a server serves its clients even if a service fails. If it returns a promise, the node's
+   * start waits for it.
+   */
+  open(host: ServiceHost): Promise<void> | void;
+  /** The node's role, serving state or membership has changed. Called in the replica's turn. */
+  changed?(): void;
+  /** Never rejects. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,131 @@
+import type { ZabError } from '../../base/model/errors.ts';
+import { badArgument } from '../../client/session/arguments.ts';
+import { ShutdownError } from '../../client/session/drain.ts';
+import { silent } from '../../client/session/listeners.ts';
+import type { Warn } from '../../client/session/option-rules.ts';
+import { abortable, until } from '../../io/async/waits.ts';
+import { awaitCleanup } from '../../recipes/cleanup.ts';
+import { checkedWait, onState, WAIT_OPTIONS } from '../../recipes/waits.ts';
+import type { ResolvedOptions } from '../replica/options.ts';
+import type { LocalSession } from './sessions/session.ts';
+import type { Sessions } from './sessions/sessions.ts';
+
+const DEFAULT_TIMEOUT = 5000;
+/** The most time that is reserved for the steps after the recipes, in ms. */
+const MAX_RESERVE = 1000;
+
+/** The steps that abandon the application's work if they time out. */
+const [JOBS, WRITES] = ['waiting for jobs and locks', 'waiting for writes'];
+
+/** The parts of a node that its shutdown uses. */
+export interface ShutdownHost {
+  readonly sessions: Pick<Sessions, 'all' | 'drain' | 'control'>;
+  /** Closes `node.session`, if it exists. */
+  endKeptSession(reason: ZabError): void;
+  /** Hands over leadership and stops. Resolves when everything is released. */
+  stop(): Promise<void>;
+  /** Stops without waiting for the handover. */
+  halt(): void;
+  /** Reports lost work even without a logger. */
+  readonly alarm: Warn | undefined;
+}
+
+/** `signal` aborts when the step's time is up. The shutdown then continues, as it does if the step fails. */
+export type ShutdownStep = (signal: AbortSignal) => Promise<unknown>;
+
+/** The sequence of {@link EnsembleNode.shutdown}. */
+export class Shutdown {
+  /** Called first, to start what must not wait for the application's jobs. */
+  begun: () => void = () => {};
+  /** Runs after the sessions are closed, unless the node has already ended. It can open a session of its own. */
+  beforeStop: ShutdownStep = async () => {};
+  readonly #options: ResolvedOptions;
+  readonly #host: ShutdownHost;
+  readonly #ended = new AbortController();
+  #done: Promise<void> | null = null;
+
+  constructor(options: ResolvedOptions, host: ShutdownHost) {
+    this.#options = options;
+    this.#host = host;
+  }
+
+  /** Rejects only for invalid options. */
+  async run(options: { readonly timeout?: number } | undefined): Promise<void> {
+    const { timeout = DEFAULT_TIMEOUT, signal } = checkedWait<{ timeout?: number; signal?: AbortSignal }>(
+      options,
+      undefined,
+      { call: 'shutdown', takes: WAIT_OPTIONS },
+    );
+    if (signal !== undefined) throw badArgument('a shutdown cannot be cancelled: bound it with timeout');
+    // An abort listener can call this again before the sequence has returned its promise.
+    if (this.#done === null && this.#host.sessions.drain.signal.aborted) await null;
+    this.#done ??= this.#sequence(timeout);
+    return this.#done;
+  }
+
+  /** Only the first step: aborts the jobs and locks of recipes, and resolves when they have ended. */
+  drain(): Promise<void> {
+    return this.#host.sessions.drain.start(new ShutdownError());
+  }
+
+  /** The node has stopped or failed, which makes the steps before the stop pointless. */
+  nodeEnded(): void {
+    this.#ended.abort();
+  }
+
+  async #sequence(timeout: number): Promise<void> {
+    const host = this.#host;
+    const end = this.#options.clock.now() + timeout;
+    const reserve = Math.min(timeout / 4, MAX_RESERVE);
+    const reason = new ShutdownError();
+    const ended = this.#ended.signal;
+    if (!ended.aborted) this.begun();
+    const drained = host.sessions.drain.start(reason);
+    await this.#step(JOBS, end - reserve, () => drained, ended);
+    await this.#step(WRITES, end - 0.8 * reserve, () => host.sessions.drain.seal(), ended);
+    host.endKeptSession(reason);
+    const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => this.#close(one, signal)));
+    await this.#step('closing the sessions', end - 0.6 * reserve, closeAll, ended);
+    await this.#step('preparing to stop', end - 0.4 * reserve, this.beforeStop, ended);
+    const released = host.stop();
+    await this.#step('handing over leadership', end - 0.3 * reserve, () => released, ended);
+    host.halt();
+    await this.#step('releasing the ports and the data directory', end, () => released);
+  }
+
+  /**
+   * The node repeats a lost close when it has a quorum again. That is worth the whole wait only if the session has
+   * writes to resend, or ephemeral znodes, which would block other processes until it expires.
+   */
+  #close(session: LocalSession, signal: AbortSignal): Promise<void> {
+    const closed = abortable<void>(signal, (resolve) =>
+      onState(session, () => {
+        if (session.state === 'closed' || session.state === 'expired') resolve();
+      }),
+    );
+    session.close().catch(() => {});
+    const hasEphemerals = this.#host.sessions.control.tree.getEphemerals(session.id, '/').length > 0;
+    return hasEphemerals || session.hasPendingWrites ? closed : awaitCleanup(session, closed);
+  }
+
+  /** Waits for `step` until the time `deadline`, or until `skip` aborts. */
+  async #step(name: string, deadline: number, step: ShutdownStep, skip?: AbortSignal): Promise<void> {
+    if (skip?.aborted) return;
+    const { clock, logger, id } = this.#options;
+    const over = new AbortController();
+    const timer = Number.isFinite(deadline)
+      ? clock.setTimer(Math.max(0, deadline - clock.now()), () => over.abort())
+      : null;
+    try {
+      await until(skip, until(over.signal, step(over.signal)));
+    } catch (error) {
+      const isLoss = logger === silent && (name === JOBS || name === WRITES);
+      if (over.signal.aborted && isLoss) this.#host.alarm?.(`the shutdown timed out while ${name}, and abandons them`);
+      else if (over.signal.aborted) logger('warn', `the shutdown timed out while ${name}`, { server: id });
+      else if (!skip?.aborted) logger('warn', `the shutdown failed while ${name}`, { server: id, error });
+    } finally {
+      if (timer !== null) clock.clearTimer(timer);
+      over.abort();
+    }
+  }
+}

@@ -1,0 +1,311 @@
+import type { ServerSpec } from '../../api/members.ts';
+import type { PortableNodeOptions } from '../../api/node-options.ts';
+import type { SessionOptions } from '../../api/session.ts';
+import type { Id } from '../../base/model/records.ts';
+import { FILE_MODE_RULE, isFileMode } from '../../base/util/file-mode.ts';
+import type { ConnectOptions, Credential } from '../../client/remote/options.ts';
+import { isLogger, LOGGER_FORMS } from '../../client/session/logging.ts';
+import {
+  boolean,
+  callback,
+  checkedOnUse,
+  fields,
+  listOf,
+  number,
+  type OptionRule,
+  type OptionRules,
+  orNull,
+  record,
+  renewable,
+  string,
+  typed,
+  type Warn,
+  withMethods,
+} from '../../client/session/option-rules.ts';
+import { badOption } from '../../client/session/options.ts';
+import type { SaslLogin } from '../../io/auth/sasl-client.ts';
+import { type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
+import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
+import type { QuorumSaslOptions, QuorumSecurity, QuorumTlsOptions } from '../../seams/quorum-security.ts';
+import type { TlsClientOptions, TlsOptions, TlsServerOptions } from '../../seams/tls.ts';
+import { NODE_SETTINGS } from './settings.ts';
+
+const BACKUP_STORE = typed('a directory, or an object with list, write, read, remove', (value) =>
+  ['list', 'write', 'read', 'remove'].every((method) => typeof Object(value)[method] === 'function'),
+);
+
+/*
+ * Every option of the public functions, with the rule for its type. A table without `satisfies` belongs
+ * to a type of a higher layer, and the compiler compares the two where `checkedOptions` is called.
+ */
+
+// ---- TLS and SASL ----
+
+const isPem = (value: unknown): boolean => typeof value === 'string' || ArrayBuffer.isView(value);
+const isPems = (value: unknown): boolean => (Array.isArray(value) ? value.every(isPem) : isPem(value));
+/** Node.js also accepts lists of keys, each with its passphrase. */
+const keyMaterial: OptionRule = orNull(typed('a string or bytes', (value) => isPem(value) || Array.isArray(value)));
+
+const TLS = {
+  cert: keyMaterial,
+  key: keyMaterial,
+  pfx: keyMaterial,
+  passphrase: orNull(typed('a string or bytes', isPem)),
+  // For null or an empty string, Node.js would trust the public CAs.
+  ca: typed('certificates as a string, bytes or a list of these', (value) => value !== '' && isPems(value)),
+  crl: orNull(typed('a string, bytes or a list of these', isPems)),
+  ciphers: orNull(string),
+  minVersion: orNull(string),
+  maxVersion: orNull(string),
+} satisfies OptionRules<TlsOptions>;
+
+/** Options that are passed through to the `tls` module. */
+const PASSTHROUGH_TLS = {
+  allowPartialTrustChain: boolean,
+  dhparam: checkedOnUse,
+  ecdhCurve: checkedOnUse,
+  honorCipherOrder: boolean,
+  sessionIdContext: checkedOnUse,
+  sessionTimeout: checkedOnUse,
+  sigalgs: checkedOnUse,
+  ticketKeys: checkedOnUse,
+};
+
+const TLS_CLIENT = {
+  ...TLS,
+  servername: string,
+  checkServerIdentity: callback,
+  rejectUnauthorized: orNull(boolean),
+} satisfies OptionRules<TlsClientOptions>;
+
+const TLS_SERVER = {
+  ...TLS,
+  clientAuth: checkedOnUse,
+  checkClientIdentity: orNull(callback),
+} satisfies OptionRules<TlsServerOptions>;
+
+const tlsFields = <Options>(rules: OptionRules<Options>): OptionRule =>
+  renewable(fields({ ...PASSTHROUGH_TLS, ...rules }, { keepsUnknown: true }));
+const clientSideTls: OptionRule = tlsFields<TlsClientOptions>(TLS_CLIENT);
+const serverSideTls: OptionRule = tlsFields<TlsServerOptions>(TLS_SERVER);
+
+const secretText: OptionRule = typed('a string or a list of strings', (value) => typeof value === 'string');
+/** An entry is undefined when its variable is unset. */
+const secretList: OptionRule = listOf((value, name, warn) => (value === undefined ? value : string(value, name, warn)));
+const secrets: OptionRule = (value, name, warn) => (Array.isArray(value) ? secretList : secretText)(value, name, warn);
+
+const QUORUM_SECURITY = {
+  quorumTls: tlsFields<QuorumTlsOptions>({ ...TLS_CLIENT, ...TLS_SERVER }),
+  sslQuorum: boolean,
+  portUnification: boolean,
+  quorumSasl: fields<QuorumSaslOptions>({
+    username: checkedOnUse,
+    password: checkedOnUse,
+    users: record,
+    learnerRequireSasl: boolean,
+    serverRequireSasl: boolean,
+  }),
+} satisfies OptionRules<QuorumSecurity>;
+
+// ---- nodes ----
+
+const SERVER = {
+  host: checkedOnUse,
+  quorumPort: checkedOnUse,
+  electionPort: checkedOnUse,
+  role: checkedOnUse,
+  weight: checkedOnUse,
+  group: checkedOnUse,
+  client: fields<NonNullable<ServerSpec['client']>>({ host: checkedOnUse, port: checkedOnUse }),
+} satisfies OptionRules<Omit<ServerSpec, 'id'>>;
+
+/** An empty password is most often an empty file or an unset variable. */
+const passwords: OptionRule = (value, name, warn) => {
+  for (const [user, password] of Object.entries(record(value, name, warn) as object)) {
+    if (password === '')
+      warn(`option ${name}: the password of ${JSON.stringify(user)} is empty, so anyone can authenticate as this user`);
+  }
+  return value;
+};
+
+const clientSecret: OptionRule = (value, name, warn) => {
+  const checked = secrets(value, name, warn) as SecretOption;
+  warnIfWeak(name, secretsOf(name, checked), warn);
+  return checked;
+};
+
+const sockets: OptionRule = withMethods('connect', 'listen', 'lookup');
+
+const SIMPLE_RULES = Object.fromEntries(Object.keys(NODE_SETTINGS).map((name) => [name, checkedOnUse])) as OptionRules<
+  typeof NODE_SETTINGS
+>;
+
+/** The options of `createNode`. */
+export const NODE_RULES = {
+  ...SIMPLE_RULES,
+  id: checkedOnUse,
+  servers: listOf(fields<ServerSpec>({ id: checkedOnUse, ...SERVER })),
+  configVersion: checkedOnUse,
+  reconfigEnabled: orNull(boolean),
+  transport: checkedOnUse,
+  storage: checkedOnUse,
+  clock: checkedOnUse,
+  random: checkedOnUse,
+  logger: checkedOnUse,
+  ensembleId: checkedOnUse,
+  superDigest: checkedOnUse,
+  digestAlg: checkedOnUse,
+  saslUsers: orNull(passwords),
+  allowSaslFailedClients: checkedOnUse,
+  superUsers: orNull(listOf(fields<Id>({ scheme: checkedOnUse, id: checkedOnUse }))),
+  enforceAuthSchemes: orNull(listOf(checkedOnUse)),
+  clientSecret,
+  authProviders: orNull(record),
+  audit: checkedOnUse,
+  procedures: orNull(record),
+  clientPort: checkedOnUse,
+  clientHost: checkedOnUse,
+  sockets: orNull(sockets),
+  secureClientPort: checkedOnUse,
+  secureClientHost: checkedOnUse,
+  secureSockets: orNull(sockets),
+  fourLetterWords: checkedOnUse,
+  environment: checkedOnUse,
+  processMeter: checkedOnUse,
+  memoryBudget: checkedOnUse,
+} satisfies OptionRules<PortableNodeOptions>;
+
+/** A client proves its secret on `clientPort`. The secure port has only certificates. */
+export function warnIfSecretHasNoPort(
+  { clientSecret, clientPort }: Pick<PortableNodeOptions, 'clientSecret' | 'clientPort'>,
+  warn: Warn,
+): void {
+  if (clientSecret !== undefined && clientPort === undefined)
+    warn('option clientSecret cannot be used by any client without clientPort');
+}
+
+const HTTP = {
+  port: checkedOnUse,
+  host: checkedOnUse,
+  idleTimeout: checkedOnUse,
+  tls: serverSideTls,
+  portUnification: boolean,
+} satisfies OptionRules<HttpAddress>;
+
+const isHostName = (value: unknown): boolean =>
+  typeof value === 'string' && /^[\w.:-]+$/.test(value) && value.split(':').length !== 2;
+
+const threadFields: OptionRule = fields({ module: checkedOnUse, hangTimeout: checkedOnUse });
+const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;
+
+const fileMode: OptionRule = (value, name) => {
+  if (isFileMode(value)) return value;
+  throw badOption(name, FILE_MODE_RULE, value);
+};
+
+/** The options of `createEnsembleNode`, in all its forms. */
+export const ENSEMBLE_NODE_RULES = {
+  ...HOSTED_NODE,
+  ...QUORUM_SECURITY,
+  dataDir: string,
+  dataLogDir: string,
+  fileMode,
+  listenHost: string,
+  clientTls: serverSideTls,
+  clientPortUnification: orNull(boolean),
+  thread: (value, name, warn) => (typeof value === 'object' ? threadFields : checkedOnUse)(value, name, warn),
+  admin: fields<AdminOptions>({
+    ...HTTP,
+    commandUrl: string,
+    allowedHosts: listOf(typed('a host name without a scheme, port or wildcard', isHostName)),
+    snapshot: boolean,
+    pageChanges: orNull(boolean),
+    restore: orNull(boolean),
+    restoreInterval: checkedOnUse,
+  }),
+  prometheus: fields<PrometheusOptions>({ ...HTTP, processMetrics: boolean }),
+  join: string,
+  self: fields(SERVER),
+  discover: typed(
+    'a string, a list or a function',
+    (value) => Array.isArray(value) || /string|function/.test(typeof value),
+  ),
+  name: string,
+  voters: number,
+  secret: secrets,
+  allowPlaintext: boolean,
+  host: string,
+  port: number,
+  replaceAfter: number,
+  zone: string,
+  backups: fields(
+    {
+      to: (value, name, warn) => (typeof value === 'string' && value !== '' ? value : BACKUP_STORE(value, name, warn)),
+      every: number,
+      keep: number,
+      restore: boolean,
+    },
+    { required: ['to'] },
+  ),
+  signal: orNull(withMethods('addEventListener')),
+} satisfies Record<string, OptionRule>;
+
+// ---- sessions ----
+
+/** The options of `openSession`. Their errors have the code BAD_ARGUMENTS, like those of session calls. */
+export const SESSION_RULES = {
+  timeout: checkedOnUse,
+  resume: checkedOnUse,
+  defaultAcl: checkedOnUse,
+  transparentFailover: orNull(boolean),
+  signal: checkedOnUse,
+} satisfies OptionRules<SessionOptions>;
+
+/** The options of `connectSession`. */
+export const CONNECT_SESSION_RULES = {
+  ...SESSION_RULES,
+  sockets: withMethods('connect'),
+  clock: withMethods('now', 'setTimer', 'clearTimer'),
+  random: withMethods('below'),
+  logger: orNull(typed(LOGGER_FORMS, isLogger)),
+  auth: orNull(listOf(fields<Credential>({ scheme: checkedOnUse, credential: checkedOnUse }))),
+  sasl: fields<SaslLogin>({ username: checkedOnUse, password: checkedOnUse }),
+  secret: string,
+  readOnly: orNull(boolean),
+  followMembers: orNull(boolean),
+  openTimeout: checkedOnUse,
+  connectTimeout: checkedOnUse,
+  backoff: orNull(fields<NonNullable<ConnectOptions['backoff']>>({ min: checkedOnUse, max: checkedOnUse })),
+  maxRequestBytes: checkedOnUse,
+  maxReplyBytes: checkedOnUse,
+  maxOutstanding: checkedOnUse,
+} satisfies OptionRules<ConnectOptions>;
+
+/** The options of `connect`. */
+export const CONNECT_RULES = {
+  ...CONNECT_SESSION_RULES,
+  clock: orNull(CONNECT_SESSION_RULES.clock),
+  random: orNull(CONNECT_SESSION_RULES.random),
+  tls: clientSideTls,
+};
+
+// ---- implementations of seams ----
+
+export const TCP_TRANSPORT_RULES = { ...QUORUM_SECURITY, listenHost: string, lookup: callback, sockets };
+
+export const NODE_SOCKETS_RULES = {
+  lookup: callback,
+  connectTls: clientSideTls,
+  listenTls: serverSideTls,
+  portUnification: orNull(boolean),
+};
+
+export const FILE_STORAGE_RULES = {
+  dataDir: string,
+  dataLogDir: string,
+  fileMode,
+  preAllocSize: number,
+  logSizeLimit: number,
+  fsync: boolean,
+  fs: withMethods('open', 'readdir'),
+};

@@ -1,0 +1,85 @@
+import type { ServerSpec } from '../../api/members.ts';
+import type { FleetLogin, Plaintext } from '../../io/transport/fleet-sockets.ts';
+import type { ServerAddress } from '../../seams/transport.ts';
+
+/** The failure domains of an instance, besides its address. */
+export interface Place {
+  /** The option `zone`. */
+  readonly zone?: string;
+  /** Equal for all processes and containers of one kernel. */
+  readonly machine: string;
+}
+
+/** What an instance of a fleet says about itself. */
+export interface InstanceReport {
+  /** Its current addresses; undefined until it knows them. */
+  readonly spec?: ServerSpec;
+  /** Whether it is shutting down. */
+  readonly isLeaving: boolean;
+  /** Undefined for a release before 0.5.0. */
+  readonly place?: Place;
+}
+
+/** The options of the autopilot. Times are in ms. */
+export interface AutopilotOptions {
+  /** The target number of voters. */
+  readonly voters: number;
+  /** How long a member is down before it counts as dead. */
+  readonly replaceAfter: number;
+  /** How long an instance is up before it can get a vote. */
+  readonly stableAfter: number;
+}
+
+/** What the fleet layer provides to a replica. It contains no functions, so that it can be sent to a thread. */
+export interface Guidance extends FleetLogin {
+  readonly plaintext: Plaintext;
+  /** Whether this server id has never served, so that an empty history cannot mean lost writes. */
+  readonly isNew: boolean;
+  /** Whether the start waits even if this server is a member, because its secrets do not suit the fleet. */
+  readonly isHeldBack: boolean;
+  /** The current addresses of this server and of others. They override those in the configuration. */
+  readonly addresses: readonly ServerAddress[];
+  /** The latest committed configuration that another server of the ensemble has reported. */
+  readonly config: string | undefined;
+  readonly autopilot: AutopilotOptions;
+  /** This instance, and what the others have said on the discovery port. */
+  readonly instances: readonly (InstanceReport & { readonly id: number })[];
+  /** What the leader has said on the discovery port. It counts only if the leader sends no {@link Verdict}. */
+  readonly failuresTolerated: number;
+}
+
+/** The conclusions of the leader's autopilot. */
+export interface Verdict {
+  readonly failuresTolerated: number;
+  /** The instances that are shutting down and need not wait any longer. A learner is told only about itself. */
+  readonly released: readonly number[];
+  /** Whether one machine or zone has a majority of the votes. Undefined without a leader that reports it. */
+  readonly isConcentrated?: boolean;
+  /** Only at the leader: the warning about that, if one is due. */
+  readonly warning?: string;
+}
+
+export const NO_VERDICT: Verdict = { failuresTolerated: 0, released: [] };
+
+/** The calls from the fleet layer into a replica, which can be in another thread. */
+export interface Guided {
+  /** Must first be called before the replica starts. */
+  guide(guidance: Guidance): void;
+  /** Null while it follows a leader of release 0.3.0, which reports only on the discovery port. */
+  readonly verdict: Verdict | null;
+  /** Can be called in the replica's turn. */
+  verdictChanged: () => void;
+}
+
+/** The metrics that only an instance of a fleet has. */
+export interface FleetMetrics {
+  readonly failuresTolerated?: number;
+  readonly majorityInOneDomain?: number;
+}
+
+export function fleetMetrics(guidance: Guidance | undefined, verdict: Verdict | null): FleetMetrics {
+  if (guidance === undefined) return {};
+  const { failuresTolerated } = verdict ?? guidance;
+  const isConcentrated = verdict?.isConcentrated;
+  return { failuresTolerated, ...(isConcentrated !== undefined && { majorityInOneDomain: Number(isConcentrated) }) };
+}

@@ -1,0 +1,165 @@
+import type { MultiOperation } from '../../api/operations.ts';
+import type { ProcedureCaller } from '../../api/procedures.ts';
+import { Err, Op } from '../../base/model/codes.ts';
+import { copyOfLong } from '../../base/model/zxid.ts';
+import { octetsToText } from '../../base/util/bytes.ts';
+import { emitHostWarning } from '../../base/util/host-warning.ts';
+import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
+import { Access } from '../../client/session/access.ts';
+import { show } from '../../client/session/arguments.ts';
+import { silent } from '../../client/session/listeners.ts';
+import { checkSize, multiOps } from '../../client/session/operations.ts';
+import type { PendingTree } from '../../tree/pending-tree.ts';
+import { type ProcedureCall, type ProcedureResponse, responsePart } from '../../tree/procedure-call.ts';
+import type { ProcedureOutcome, ProcedureRunner, Write } from '../../tree/procedure-runner.ts';
+import type { ResolvedOptions } from './options.ts';
+import { ProcedureTransaction } from './procedure-transaction.ts';
+
+/** The time limit for a procedure, in ms. The leader does nothing else in the meantime. */
+const MAX_TIME = 200;
+/** How many characters of a procedure's error are reported to its caller. */
+const MAX_REASON = 1000;
+/** Keeps the parsing of any client's arguments well below `MAX_TIME`. */
+const ARGUMENT_LIMITS: JsonLimits = { depth: 1000, containers: 50_000, keys: 50_000 };
+
+/** Runs the application's procedures while this server leads. Whatever a procedure does, only its own call fails. */
+export class Procedures implements ProcedureRunner {
+  readonly #options: ResolvedOptions;
+  /** The procedures whose late use has been reported. */
+  readonly #reported = new Set<string>();
+  #isRunning = false;
+  #hasSentRequest = false;
+
+  constructor(options: ResolvedOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Whether a request comes from within a procedure. It must be rejected: it would be proposed in the middle of another
+   * proposal.
+   */
+  refuses(): boolean {
+    if (this.#isRunning) this.#hasSentRequest = true;
+    return this.#isRunning;
+  }
+
+  run(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree, write: Write): ProcedureOutcome {
+    this.#isRunning = true;
+    this.#hasSentRequest = false;
+    try {
+      return this.#attempt(call, caller, pending, write);
+    } catch (error) {
+      const problem = `failed: ${reasonOf(error)}`;
+      this.#options.logger('debug', `procedure ${call.name} ${problem}`, { server: this.#options.id, error });
+      return failure(Err.systemError, { problem });
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
+  #attempt(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree, write: Write): ProcedureOutcome {
+    const { id, procedures, clock, maxRequestBytes, skipAcl, auth, procedureReads } = this.#options;
+    const procedure = procedures.get(call.name);
+    if (procedure === undefined) {
+      const advice =
+        "Procedures run in the leader's version of the application: deploy one to every instance before the first call, and remove it only after the last";
+      return failure(Err.unimplemented, { problem: `is not registered on the leader, server ${id}. ${advice}` });
+    }
+    const args: unknown = call.args === null ? undefined : parseLimitedJson(octetsToText(call.args), ARGUMENT_LIMITS);
+    const startedAt = clock.now();
+    const access = new Access(() => pending.applied, skipAcl || procedureReads === 'all', auth);
+    const usedLate = (): void => this.#usedLate(call.name);
+    const bounds = { access, identities: caller.identities, clock, until: startedAt + MAX_TIME, usedLate };
+    const tx = new ProcedureTransaction(pending, bounds, { write, defaultAcl: call.defaultAcl, maxRequestBytes });
+    let value: unknown;
+    try {
+      const identities = caller.identities.map((one) => ({ ...one }));
+      value = procedure(tx, args, { session: copyOfLong(caller.session), identities, time: caller.time });
+    } catch (error) {
+      if (!tx.isRejected && tx.refusal === null) {
+        const path = tx.refusedBy(error);
+        if (path === undefined) throw error;
+        return failure(Err.noAuth, { refused: { path, isCreate: false, isRead: true } });
+      }
+    } finally {
+      tx.end();
+      this.#warn(call.name, clock.now() - startedAt);
+    }
+    if (value instanceof Promise) {
+      // Nothing else would handle its rejection.
+      value.catch(() => {});
+      throw new Error('it returned a promise, but must be synchronous');
+    }
+    if (clock.now() - startedAt > MAX_TIME) throw new Error(`it took longer than ${MAX_TIME} ms`);
+    if (tx.problem !== null) throw new Error(tx.problem);
+    const outcome = outcomeOf(tx, value, call);
+    // The writes before a rejected one stay in the transaction, as in a multi.
+    const parts = 'ops' in outcome ? [...tx.ops, ...outcome.ops] : [];
+    checkSize({ op: Op.multi, ops: [responsePart(outcome.answer), ...parts] }, '', maxRequestBytes);
+    if (this.#hasSentRequest) throw new Error('it used its node or a session, but may only use its first argument');
+    return outcome;
+  }
+
+  /** Fails the procedure that is running, if there is one. Otherwise no call is left to fail, so it is reported. */
+  #usedLate(name: string): void {
+    const rule = `procedure ${name} can use its transaction only until it returns`;
+    if (this.#isRunning) throw new Error(rule);
+    if (this.#reported.has(name)) return;
+    this.#reported.add(name);
+    const { logger, id } = this.#options;
+    const message = `${rule}: a later use was ignored, and has read and written nothing`;
+    if (logger === silent) emitHostWarning(message);
+    else logger('error', message, { server: id });
+  }
+
+  #warn(name: string, taken: number): void {
+    if (taken <= MAX_TIME) return;
+    this.#options.logger('warn', `procedure ${name} blocked the leader for ${Math.round(taken)} ms`, {
+      server: this.#options.id,
+    });
+  }
+}
+
+const failure = (err: number, response: ProcedureResponse): ProcedureOutcome => ({
+  err,
+  answer: JSON.stringify(response),
+});
+
+/** What becomes of a call whose procedure has ended with `value`, with a refusal or with a rejected write. */
+function outcomeOf(tx: ProcedureTransaction, value: unknown, call: ProcedureCall): ProcedureOutcome {
+  const { refusal } = tx;
+  if (refusal !== null) return failure(Err.systemError, { problem: `refused the call: ${refusal.reason}`, refusal });
+  if (tx.isRejected) return { ops: [], answer: '{}' };
+  const { operations, result } = checkReturned(value);
+  return { ops: multiOps(operations, undefined, call.defaultAcl), answer: responseOf(result) };
+}
+
+/** Validates a procedure's return value. */
+function checkReturned(value: unknown): { readonly operations: readonly MultiOperation[]; readonly result?: unknown } {
+  if (value === undefined) return { operations: [] };
+  if (Array.isArray(value)) return { operations: value };
+  if (typeof value === 'object' && value !== null) {
+    const result = 'result' in value ? value.result : undefined;
+    if ('operations' in value && Array.isArray(value.operations)) return { operations: value.operations, result };
+    // Any other key might be a misspelt list of operations.
+    if ('result' in value && Object.keys(value).length === 1) return { operations: [], result };
+  }
+  throw new Error(`it returned ${show(value)} instead of { result }, a list of operations or { operations, result }`);
+}
+
+/** The JSON that is returned to the caller. */
+function responseOf(result: unknown): string {
+  if (result === undefined) return '{}';
+  const json = JSON.stringify(result) as string | undefined;
+  if (json === undefined) throw new Error(`its result cannot be serialised as JSON: it is ${show(result)}`);
+  return `{"result":${json}}`;
+}
+
+/** A description of any thrown value. */
+function reasonOf(thrown: unknown): string {
+  try {
+    return String(thrown instanceof Error ? thrown.message : thrown).slice(0, MAX_REASON);
+  } catch {
+    return 'it threw a value that cannot be converted to a string';
+  }
+}

@@ -1,0 +1,868 @@
+import type Long from 'long';
+import type { Role } from '../../api/node.ts';
+import { DataError } from '../../base/model/errors.ts';
+import type { Request, SnapshotSource, TxnHeader } from '../../base/model/records.ts';
+import { clearArray } from '../../base/util/clear-array.ts';
+import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { THRESHOLDS } from '../../base/util/thresholds.ts';
+import { UnbatchedWrites } from '../../base/util/unbatched-writes.ts';
+import type { Contact } from '../../client/session/contact.ts';
+import { deferOnce } from '../../io/async/defer-once.ts';
+import type { LogLevel } from '../../seams/logger.ts';
+import type { Done } from '../../seams/storage.ts';
+import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../../seams/transport.ts';
+import { backupAge } from '../../tree/backup-age.ts';
+import { footprintOf } from '../../tree/footprint.ts';
+import type { ZnodeTree } from '../../tree/tree.ts';
+import { EnsembleConfig } from '../../zab/ensemble-config.ts';
+import type { LogEntry } from '../../zab/entry.ts';
+import { History } from '../../zab/history.ts';
+import { type ElectionMessage, type LearnerInfoMessage, Packet, type QuorumMessage } from '../../zab/messages.ts';
+import { type Action, Outbox } from '../../zab/outbox.ts';
+import { Peer } from '../../zab/peer.ts';
+import { Backpressure } from './backpressure.ts';
+import { DiskMonitor } from './disk-monitor.ts';
+import { DurableSends } from './durable-sends.ts';
+import type { SessionMessage } from './fair-queue.ts';
+import { FleetLinks } from './fleet-links.ts';
+import { type FleetMetrics, fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from './guidance.ts';
+import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
+import { Integrity } from './integrity.ts';
+import { LearnerMetrics } from './learner-metrics.ts';
+import { ReplicaLifecycle } from './lifecycle.ts';
+import { LinkHandler, type LinkOwner } from './link-handler.ts';
+import { defaultSlicing, LinkPacer, type Slicing } from './link-pacer.ts';
+import { type LogBatchDone, type LogQuery, readBatch } from './log-batches.ts';
+import type { ResolvedOptions } from './options.ts';
+import { PackedEntries } from './packed-entries.ts';
+import { Persistence } from './persistence.ts';
+import { Pings } from './pings.ts';
+import { ProtocolTime } from './protocol-time.ts';
+import { ReleaseWait } from './release-wait.ts';
+import { Repair } from './repair.ts';
+import { ReplicaMetrics } from './replica-metrics.ts';
+import { ReplicaState } from './replica-state.ts';
+import { type RestoreDone, Restorer, type SavedState } from './restore.ts';
+import { SnapshotSchedule } from './snapshot-schedule.ts';
+import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
+import { recoverStore } from './store-recovery.ts';
+import type { Surveyed } from './survey.ts';
+import { TransportManager } from './transport-manager.ts';
+import { identityOf, zabConfigOf } from './zab-config.ts';
+
+/** Limit on queued request bytes from a learner that has no request window: Apache ZooKeeper or an earlier release. */
+const MAX_FORWARDED = 1 << 30;
+
+/** What the hooks have been told. It follows the protocol's state at the end of each drain. */
+interface Published {
+  role: Role;
+  leaderId: number | undefined;
+  epoch: number;
+  serving: boolean;
+}
+
+const isLearnerInfo = (message: QuorumMessage): message is LearnerInfoMessage =>
+  message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO;
+
+/**
+ * The protocol driver. It passes inputs (messages, durable writes, time, requests) to the protocol one at a time, and
+ * executes the outbox after each. The ordering between disk and network is enforced only here.
+ */
+export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOwner, StreamHost {
+  verdictChanged = (): void => {};
+  readonly #options: ResolvedOptions;
+  readonly #hooks: ReplicaHooks;
+  readonly #out = new Outbox();
+  readonly #history: History;
+  readonly #state: ReplicaState;
+  readonly #peer: Peer;
+  readonly #backpressure: Backpressure;
+  readonly #pacer: LinkPacer;
+  readonly #streams: SnapshotStreams;
+  readonly #schedule: SnapshotSchedule;
+  readonly #persistence: Persistence;
+  readonly #warnings = new LogThrottle();
+  /** The writes that the protocol waits for. */
+  readonly #writes: DiskMonitor;
+  /** Snapshots, which are written concurrently with them. */
+  readonly #snapshots: DiskMonitor;
+  readonly #time: ProtocolTime;
+  readonly #durableSends = new DurableSends();
+  readonly #replicaMetrics: ReplicaMetrics;
+  readonly #learnerMetrics: LearnerMetrics;
+  readonly #links = new Set<QuorumLink>();
+  readonly #ensemble: EnsembleConfig;
+  readonly #transport: TransportManager;
+  readonly #releaseWait: ReleaseWait;
+  readonly #integrity: Integrity;
+  readonly #pings: Pings;
+  /** Only an instance of a fleet has it. */
+  #fleet: FleetLinks | undefined;
+  readonly #life = new ReplicaLifecycle();
+  readonly #published: Published = { role: 'stopped', leaderId: undefined, epoch: 0, serving: false };
+  readonly #repair: Repair;
+  readonly #restorer: Restorer;
+  readonly #unbatchedWrites = new UnbatchedWrites();
+  readonly #drainLater: () => void;
+  /** Guards `#drain` against re-entry from a hook. */
+  #draining = false;
+  /** The callbacks of `stop`; null once the transport and the storage are released. */
+  #awaitingRelease: (() => void)[] | null = [];
+  #nextMaintenance = 0;
+  /** What the threads of this process can hold, as far as they measure it. */
+  readonly #capacities = { node: Number.POSITIVE_INFINITY, application: Number.POSITIVE_INFINITY };
+  readonly #counts = { committed: 0, elections: 0, snapshotsSent: 0, linksClosed: 0 };
+
+  constructor(options: ResolvedOptions, hooks: ReplicaHooks, slicing: Slicing = defaultSlicing(options.clock)) {
+    this.#options = options;
+    this.#hooks = hooks;
+    this.#history = new History(options.commitLogCount);
+    this.#replicaMetrics = new ReplicaMetrics(options);
+    const ensemble = new EnsembleConfig(options.id, options.servers, options.configVersion, options.reconfigEnabled);
+    this.#ensemble = ensemble;
+    this.#integrity = new Integrity(options, ensemble, (error) => hooks.dataError(error));
+    this.#transport = new TransportManager(options, ensemble, this);
+    this.#releaseWait = new ReleaseWait(options);
+    this.#time = new ProtocolTime(options.clock, options.tickTime / 2, () => this.#tick());
+    this.#state = new ReplicaState(options, ensemble, {
+      now: () => this.#time.now(),
+      time: () => this.#pings.time.now(),
+      liveSessions: () => hooks.liveSessions(),
+      learners: () => this.#peer.learners,
+      comparesTrees: () => hooks.comparesTrees(),
+      budget: () => this.memoryBudget,
+    });
+    this.#peer = new Peer(
+      zabConfigOf(options, ensemble, slicing.bytes),
+      this.#history,
+      identityOf(options, this.#out),
+      this.#out,
+      this.#state,
+      options.election,
+      options.random.below(0x7fffffff),
+    );
+    this.#pings = new Pings(this.#peer, options.clock, {
+      now: () => Math.max(this.#peer.now, this.#time.now()),
+      resumedAt: () => this.#fleet?.resumedAt ?? Number.NEGATIVE_INFINITY,
+      pingSoon: deferOnce(options.clock, () => this.#step((peer) => peer.pingLearners())),
+      warn: (text) => this.#log('warn', text),
+    });
+    this.#learnerMetrics = new LearnerMetrics(options, {
+      learners: () => this.#peer.learners,
+      memberIds: () => ensemble.servers.map(({ id }) => id),
+    });
+    this.#backpressure = new Backpressure(this.#peer, options.clock, {
+      uncommittedBytes: () => this.#state.uncommittedBytes,
+      touch: (touch) => this.#state.touch([touch]),
+      promise: (sessionId, from) => this.#state.promise(sessionId, from, this.#peer.now),
+      wake: () => this.#step(() => this.#backpressure.advance()),
+    });
+    this.#pacer = new LinkPacer(slicing);
+    this.#streams = new SnapshotStreams(options.snapshotConcurrency, this.#pacer, this);
+    this.#writes = new DiskMonitor(options, () => this.#peer.now);
+    this.#snapshots = new DiskMonitor(options, () => this.#peer.now);
+    this.#schedule = new SnapshotSchedule(options, () => this.#openSavedSnapshot(), this.#state);
+    this.#persistence = new Persistence(
+      options,
+      this.#history,
+      this.#state,
+      this.#replicaMetrics,
+      this.#schedule,
+      this.#writes,
+      this.#durable,
+    );
+    this.#repair = new Repair(this.#integrity, this.#life, {
+      load: (done) => this.#load(done),
+      endRole: () => this.#step((peer) => peer.stop()),
+      resume: () => {
+        this.#durableSends.durable(this.#out.seq, false);
+        this.#reopenTransport();
+      },
+      fail: (error) => this.#fail(error),
+    });
+    this.#restorer = new Restorer(this.#peer, options.clock, {
+      serving: () => this.serving,
+      tree: () => this.tree,
+      stage: (tree, zxid) => this.#state.stageRestored(tree, zxid),
+      drain: () => this.#drain(),
+      step: (input) => this.#step(input),
+    });
+    this.#drainLater = deferOnce(options.clock, () => {
+      if (!this.#life.hasEnded) this.#drain();
+    });
+  }
+
+  // ---- ReplicaControl ----
+
+  get role(): Role {
+    return this.#published.role;
+  }
+  get leaderId(): number | undefined {
+    return this.#published.leaderId;
+  }
+  get epoch(): number {
+    return this.#published.epoch;
+  }
+  get serving(): boolean {
+    return this.#published.serving;
+  }
+  get contact(): Contact {
+    return this.#pings.contact;
+  }
+  get hasLeases(): boolean {
+    return this.#peer.hasLeases;
+  }
+  get isWithdrawing(): boolean {
+    return this.#life.hasFailed || (this.serving && !this.#peer.serving);
+  }
+  get tree(): ZnodeTree {
+    return this.#state.tree;
+  }
+  get awaitsTree(): boolean {
+    return this.#published.epoch === 0 && (this.#peer.screen.knowsOfHistory || this.#history.empty === 'wait');
+  }
+  get servers() {
+    return this.#ensemble.servers;
+  }
+  get self() {
+    return this.#transport.self;
+  }
+
+  get memoryBudget(): number {
+    return Math.min(this.#capacity, this.#fleet?.budget ?? Number.POSITIVE_INFINITY);
+  }
+  get #capacity(): number {
+    return this.#options.memoryBudget ?? Math.min(this.#capacities.node, this.#capacities.application);
+  }
+
+  canHold(bytes: number, where: 'node' | 'application'): void {
+    this.#capacities[where] = bytes;
+    // An estimate rises as the tree grows. Under a bulk load the voters' last ones would be too old.
+    const fleet = this.#fleet;
+    if (this.role === 'leading' && fleet !== undefined && 2 * footprintOf(this.tree) > fleet.budget)
+      this.#options.clock.defer(() => fleet.ping());
+  }
+
+  submit(request: Request): boolean {
+    return this.#submit({ type: Packet.REQUEST, request });
+  }
+
+  revalidate(sessionId: Long, timeout: number): boolean {
+    return this.#submit({ type: Packet.REVALIDATE, sessionId, timeout });
+  }
+
+  #submit(message: SessionMessage): boolean {
+    if (!this.serving || this.#state.procedures.refuses() || !this.#enter()) return false;
+    let taken = false;
+    try {
+      taken = this.#backpressure.submit(message);
+      // A learner only forwards the request. That calls no hook, so it need not wait for the end of the turn.
+      const forwards = this.#peer.kind === 'following' || this.#peer.kind === 'observing';
+      if (!this.#draining && forwards && this.#unbatchedWrites.areExpected(this.#inFlight)) {
+        this.#send();
+        if (this.#out.empty) return taken;
+      }
+    } catch (error) {
+      this.#fail(error);
+    }
+    this.#scheduleDrain();
+    return taken;
+  }
+
+  abandon(sessionId: Long): void {
+    this.#backpressure.abandon(sessionId);
+  }
+
+  restore(state: SavedState, done: RestoreDone): void {
+    this.#restorer.begin(state, done);
+  }
+
+  readBatch(query: LogQuery, done: LogBatchDone): void {
+    const serves = (): boolean => this.serving && !this.isWithdrawing;
+    if (!serves()) return done(null);
+    const finish: LogBatchDone = (error, batch) => (serves() ? done(error, batch) : done(null));
+    readBatch(this.#history, this.#options.storage, query, finish, (error) => serves() && this.#fail(error));
+  }
+
+  report(): ReplicaReport {
+    const { pendingSyncs } = this.#peer;
+    const learners = this.#learnerMetrics.reports();
+    const lastSnapshot = this.#schedule.last;
+    return { ...this.#state.report(), learners, pendingSyncs, lastSnapshot, ...this.#fleetMetrics, ...this.#backupAge };
+  }
+
+  metrics(): Record<string, number> {
+    const { nodeCount, sessions, digestMismatches } = this.tree;
+    const overdueWrite = Math.max(this.#writes.overdue, this.#snapshots.overdue);
+    const counts = { ...this.#counts, ...this.#integrity.counts, queued: this.#backpressure.queued, overdueWrite };
+    return {
+      ...counts,
+      outstanding: this.#history.tail.length,
+      znodes: nodeCount,
+      sessions: sessions.size,
+      digestMismatches,
+      ...this.#fleetMetrics,
+      ...this.#backupAge,
+    };
+  }
+
+  get #backupAge(): { readonly backupAge?: number } {
+    return this.#fleet === undefined ? {} : backupAge(this.tree, this.#options.clock.wall());
+  }
+
+  // ---- Guided ----
+
+  guide(guidance: Guidance): void {
+    this.#fleet ??= new FleetLinks(this.#peer, guidance, {
+      now: () => Math.max(this.#peer.now, this.#time.now()),
+      writingSince: () => this.#writes.pendingSince,
+      capacity: () => this.#capacity,
+      verdictChanged: () => this.verdictChanged(),
+      step: (input) => this.#step(input),
+    });
+    this.#fleet.guidance = guidance;
+    this.#peer.isGuided = true;
+    this.#peer.isLeaving = this.#fleet.isLeaving;
+    this.#transport.guide(guidance);
+    this.#learnConfig();
+  }
+
+  get verdict(): Verdict | null {
+    return this.#fleet === undefined ? NO_VERDICT : this.#fleet.verdict;
+  }
+
+  /** Available after the first {@link guide}. */
+  get surveyed(): Surveyed {
+    return this.#fleet as FleetLinks;
+  }
+
+  get #fleetMetrics(): FleetMetrics {
+    return fleetMetrics(this.#fleet?.guidance, this.serving ? this.verdict : NO_VERDICT);
+  }
+
+  #learnConfig(): void {
+    const text = this.#fleet?.guidance.config;
+    if (text !== undefined && this.#peer.kind === 'looking') this.#step((peer) => peer.learnConfig(text));
+  }
+
+  // ---- lifecycle ----
+
+  /**
+   * Opens the store, recovers the history, opens the transport and starts the first election. `done` is called once,
+   * before any role starts.
+   */
+  start(done: (error: Error | null) => void): void {
+    const { storage, clock, logger, id, electionPortBindRetry, snapRetainCount } = this.#options;
+    const mayPurge = Number.isFinite(snapRetainCount);
+    const failed = (error: Error) => this.stop(() => done(error));
+    const flushed = (ms: number): void => this.#replicaMetrics.flushed(ms);
+    this.#releaseWait.begin();
+    this.#releaseWait.openStorage(storage, { serverId: id, clock, logger, flushed, mayPurge }, (error, config) => {
+      if (error !== null) return failed(error);
+      if (this.#life.hasEnded) return;
+      if (config !== undefined && this.#ensemble.restore(config)) {
+        this.#hooks.configChanged(this.#ensemble.version, this.#ensemble.servers);
+      }
+      this.#recover((failure) => {
+        if (failure !== null) return failed(failure);
+        if (this.#life.hasEnded) return;
+        const { committed } = this.#peer.identity;
+        if (committed !== undefined) this.#identified(committed);
+        this.#transport.open((refusal) => {
+          if (refusal !== null) return failed(refusal);
+          done(null);
+          this.#step((peer) => peer.start());
+        }, this.#releaseWait.bindAttempts(electionPortBindRetry));
+      });
+    });
+  }
+
+  /** Ends the role and releases the transport and the storage. Nothing happens after `done`. */
+  stop(done: () => void): void {
+    const waiting = this.#awaitingRelease;
+    if (waiting === null) return done();
+    if (waiting.push(done) > 1) return;
+    if (this.serving && this.#peer.serving) this.#schedule.saveIfShrunk();
+    if (!this.#life.hasFailed) this.#life.enter('stopping');
+    this.#step((peer) => peer.stop());
+    this.#life.enter(this.#life.hasFailed ? 'failed' : 'stopped');
+    this.#releaseWait.end();
+    this.#restorer.stop();
+    for (const link of this.#links) this.#forget(link);
+    this.#state.stopLeading();
+    this.#time.stop();
+    const released = () => {
+      this.#awaitingRelease = null;
+      for (const notify of waiting) notify();
+    };
+    this.#transport.close(() => this.#schedule.finish(() => this.#options.storage.close(released)));
+  }
+
+  #recover(done: Done): void {
+    this.#hooks.located(() => this.#repair.recover(done));
+  }
+
+  #load(done: Done): void {
+    const { history, identity } = this.#peer;
+    const parts = {
+      ensemble: this.#ensemble,
+      history,
+      identity,
+      state: this.#state,
+      schedule: this.#schedule,
+      measures: this.#replicaMetrics,
+      isNew: this.#fleet?.guidance.isNew === true,
+    };
+    recoverStore(this.#options, parts, done);
+  }
+
+  /**
+   * Stops the replica because of an error: the role ends, nothing more is written, and `fatal`
+   * reports the error.
+   */
+  #fail(cause: unknown): void {
+    if (!this.#life.canEnter('failing')) return;
+    this.#life.enter('failing');
+    const error = cause instanceof Error ? cause : new Error(String(cause));
+    this.#log('error', `stopping the replica: ${error.message}`);
+    this.#out.clear();
+    // No `servingChanged` event: pending calls must fail with this error, which `fatal` reports.
+    this.#published.serving = false;
+    this.stop(() => this.#hooks.fatal(error));
+  }
+
+  // ---- inputs ----
+
+  /** Returns whether a step may run, and sets its time. */
+  #enter(): boolean {
+    if (this.#life.hasEnded) return false;
+    this.#peer.now = Math.max(this.#peer.now, this.#time.now());
+    return true;
+  }
+
+  /**
+   * Runs an infrequent input. Returns false if it had no effect. An exception stops this replica,
+   * never the process.
+   */
+  #input(input: (peer: Peer) => void): boolean {
+    if (!this.#enter()) return false;
+    try {
+      input(this.#peer);
+      return true;
+    } catch (error) {
+      this.#fail(error);
+      return false;
+    }
+  }
+
+  #step(input: (peer: Peer) => void): void {
+    if (this.#input(input)) this.#drain();
+  }
+
+  incoming(link: QuorumLink): QuorumLinkHandler {
+    const port = new LinkHandler(this);
+    port.link = link;
+    this.#links.add(link);
+    if (this.#input((peer) => peer.incoming(link))) this.#scheduleDrain();
+    return port;
+  }
+
+  linkMessages(link: QuorumLink, batch: readonly QuorumMessage[]): void {
+    if (!this.#enter()) return;
+    let wasPinged = false;
+    try {
+      for (let i = 0; i < batch.length; i++) {
+        const message = batch[i];
+        const { version } = this.#ensemble;
+        if (message.type === Packet.PING && this.#links.has(link)) {
+          wasPinged = true;
+          this.#pings.received(link, message);
+          this.#fleet?.received(link, message);
+        } else if (isLearnerInfo(message)) this.#pings.introduced(message);
+        this.#backpressure.received(link, message);
+        // If this message starts or stops serving, that must take effect before the next message. So must a
+        // revalidation result, because the next message might close that session.
+        if (this.#peer.serving !== this.serving || message.type === Packet.REVALIDATE) this.#drain();
+        // A new membership is stored before any later entry, so that a restart does not wait for removed members.
+        if (this.#ensemble.version !== version) this.#drain();
+      }
+      this.#learnerMetrics.received(link, batch);
+    } catch (error) {
+      return this.#fail(error);
+    }
+    this.#drain();
+    if (wasPinged) this.#pings.publish();
+  }
+
+  linkDrained(link: QuorumLink): void {
+    this.#learnerMetrics.drained(link);
+    this.#pacer.wake(link);
+  }
+
+  linkClosed(link: QuorumLink, reason: string): void {
+    if (reason.startsWith('bad input') && this.#warnings.admits('bad input', this.#peer.now))
+      this.#log('warn', `closed the quorum link with ${link.remote}: ${reason}`);
+    this.#fleet?.closedByPeer(link);
+    this.#forget(link);
+    this.#counts.linksClosed++;
+    this.#step((peer) => peer.linkClosed(link, reason));
+  }
+
+  election(from: number, message: ElectionMessage): void {
+    this.#fleet?.contacts.received(from, message);
+    if (this.#life.state !== 'repairing') this.#step((peer) => peer.electionMessage(from, message));
+  }
+
+  electionLink(peer: number, up: boolean): void {
+    this.#step((core) => core.electionLink(peer, up));
+  }
+
+  streamProgress(link: QuorumLink): void {
+    this.#step((peer) => peer.streamProgress(link));
+  }
+
+  streamDone(link: QuorumLink): void {
+    this.#counts.snapshotsSent++;
+    this.#options.metrics.snapshots.add();
+    this.#step((peer) => peer.snapshotStreamed(link));
+  }
+
+  streamFailed(_link: QuorumLink, error: unknown): void {
+    this.#fail(error);
+  }
+
+  /**
+   * All writes up to sequence number `seq` are durable. The messages that waited for them are sent, and the leader can
+   * count them.
+   */
+  readonly #durable = (error: Error | null, seq: number): void => {
+    // The write belongs to the history that is being quarantined.
+    if (this.#life.state === 'repairing') return;
+    if (error instanceof DataError && !this.#life.hasEnded) return this.#repair.abandonHistory(error);
+    if (error !== null) return this.#fail(error);
+    if (!this.#enter()) return;
+    try {
+      this.#durableSends.durable(seq, this.#unbatchedWrites.areExpected(this.#inFlight));
+      this.#peer.persisted(seq);
+    } catch (failure) {
+      return this.#fail(failure);
+    }
+    this.#drain();
+  };
+
+  /** Time has passed. This runs after the I/O of the turn. */
+  #tick(): void {
+    this.#fleet?.ticked(this.#options.clock.now());
+    this.#learnConfig();
+    this.#step((peer) => {
+      peer.tick();
+      if (peer.now < this.#nextMaintenance) return;
+      this.#nextMaintenance = peer.now + Math.min(this.#options.tickTime / 2, this.#options.containerCheckInterval);
+      this.#dropSlow();
+      this.#checkDisk();
+      this.#fleet?.check();
+      this.#markCommitted();
+      if (this.serving && peer.serving) this.#schedule.tick();
+      if (this.serving)
+        for (const request of this.#state.maintenanceRequests()) this.#backpressure.submitMaintenance(request);
+    });
+    this.#pings.publish();
+  }
+
+  #checkDisk(): void {
+    const writes = this.#writes;
+    writes.check();
+    this.#snapshots.check();
+    this.#peer.checkProgress(writes.takeProgress());
+    this.#peer.diskChecked(writes.overdue > 0, writes.bytes > this.#options.maxLearnerBacklog, writes.isOverrun);
+  }
+
+  #openSavedSnapshot(): SnapshotSource {
+    this.#snapshots.begin('a snapshot write');
+    return this.#snapshots.watching(this.#state.openSnapshot(), () => this.#snapshots.end());
+  }
+
+  /** Lets the next start distinguish committed transactions from a tail that a leader might truncate. */
+  #markCommitted(): void {
+    const zxid = this.#history.knownCommitted;
+    if (this.serving && zxid !== undefined) this.#options.storage.markCommitted?.(zxid);
+  }
+
+  /** Closes the links of servers that read too slowly or send too much, before their messages exhaust memory. */
+  #dropSlow(): void {
+    for (const link of [...this.#links]) {
+      const reason = this.#excess(link);
+      if (reason === undefined) continue;
+      this.#closeLink(link, reason);
+      this.#peer.linkClosed(link, reason);
+    }
+  }
+
+  #excess(link: QuorumLink): string | undefined {
+    const limit = this.#options.maxLearnerBacklog;
+    const waiting = link.buffered + this.#peer.waitingBytes(link);
+    if (waiting > limit) return `${waiting} bytes are queued for it, more than maxLearnerBacklog (${limit})`;
+    const requests = this.#backpressure.bytesOf(link);
+    return requests > MAX_FORWARDED ? `${requests} bytes of its requests are waiting to be proposed` : undefined;
+  }
+
+  // ---- effects ----
+
+  /** Requests from one turn share one drain, and so one disk write (group commit) and one write to each server. */
+  #scheduleDrain(): void {
+    if (!this.#draining) this.#drainLater();
+  }
+
+  /** Executes the outbox until it is empty, including the effects of inputs that hooks cause in the meantime. */
+  #drain(): void {
+    if (this.#draining) return;
+    this.#draining = true;
+    try {
+      do {
+        this.#persist();
+        this.#send();
+        this.#apply();
+        this.#act();
+        this.#publish();
+        if (this.serving && !this.#life.hasEnded) this.#backpressure.advance();
+      } while (!this.#out.empty && !this.#life.hasEnded);
+    } catch (error) {
+      this.#draining = false;
+      return this.#fail(error);
+    }
+    this.#draining = false;
+    if (!this.#life.hasEnded)
+      this.#time.arm(Math.min(this.#peer.deadline, Math.max(this.#nextMaintenance, this.#peer.now)));
+  }
+
+  /** Transactions that this server has logged and not applied. */
+  get #inFlight(): number {
+    return this.#history.tail.length + this.#out.committed.length;
+  }
+
+  #persist(): void {
+    const ops = this.#out.persist;
+    for (let i = 0; i < ops.length; i++) this.#persistence.execute(ops[i]);
+    clearArray(ops);
+  }
+
+  #send(): void {
+    const { sendLinks, sendMessages, durableSends } = this.#out;
+    const isUnbatched = this.#unbatchedWrites.areExpected(this.#inFlight);
+    this.#learnerMetrics.sending(sendLinks, sendMessages);
+    // The last of several messages to a link flushes the others too.
+    for (let i = 0; i < sendLinks.length; i++) {
+      const link = sendLinks[i] as QuorumLink;
+      link.send(this.#extended(link, sendMessages[i]), isUnbatched && sendLinks[i + 1] !== link);
+    }
+    this.#learnerMetrics.sent();
+    clearArray(sendLinks);
+    clearArray(sendMessages);
+    this.#durableSends.add(durableSends, isUnbatched);
+    clearArray(durableSends);
+  }
+
+  #extended(link: QuorumLink, message: QuorumMessage): QuorumMessage {
+    if (isLearnerInfo(message) && this.#links.has(link)) return this.#pings.introducing(link, message);
+    if (message.type !== Packet.PING || !this.#links.has(link)) return message;
+    const ping = this.#pings.sending(link, message);
+    return this.#fleet?.sending(link, ping) ?? ping;
+  }
+
+  #apply(): void {
+    const { committed } = this.#out;
+    if (committed.length === 0) return;
+    this.#unbatchedWrites.committed(this.#inFlight);
+    this.#replicaMetrics.committed(committed.length);
+    this.#hooks.batch(() => {
+      for (let i = 0; i < committed.length; i++) this.#applyOne(committed[i]);
+    });
+    this.#replicaMetrics.batchApplied();
+    this.#counts.committed += committed.length;
+    this.#schedule.logged(committed.length);
+    clearArray(committed);
+    if (this.serving) this.#schedule.consider();
+  }
+
+  #applyOne(entry: LogEntry): void {
+    const hidden = this.#state.incoming !== null;
+    const { txn, result } = this.#state.apply(entry, this.#applying);
+    this.#replicaMetrics.applied(txn);
+    this.#backpressure.applied(txn.header);
+    if (!hidden) this.#hooks.applied(txn, result);
+  }
+
+  readonly #applying = (header: TxnHeader): boolean => this.#hooks.applying(header);
+
+  #act(): void {
+    const { actions } = this.#out;
+    for (let i = 0; i < actions.length; i++) {
+      // A request from a hook can end the role. Its last writes and messages precede the actions of its end.
+      if (this.serving && !this.#peer.serving && !this.#life.hasEnded) {
+        this.#persist();
+        this.#send();
+      }
+      this.#actOne(actions[i]);
+    }
+    clearArray(actions);
+  }
+
+  #actOne(action: Action): void {
+    switch (action.kind) {
+      case 'election':
+        return this.#transport.current?.sendElection(action.peer, action.message);
+      case 'reconnectElection':
+        return this.#transport.current?.reconnectElection(action.only);
+      case 'dropElection':
+        return this.#transport.current?.dropElection?.(action.peer);
+      case 'backOffElection':
+        return this.#transport.current?.backOffElection?.(action.peer);
+      case 'identified':
+        return this.#identified(action.ensembleId);
+      case 'refused':
+        return this.#integrity.report(new DataError(action.code, action.text));
+      case 'diverged':
+        return this.#repair.abandonHistory(new DataError('DIVERGED', action.text), action.isDispensable);
+      case 'dial':
+        return this.#dial(action.peer);
+      case 'closeLink':
+        return this.#closeLink(action.link as QuorumLink, action.reason, action.level);
+      case 'streamSnapshot':
+        return this.#streams.start(action.link as QuorumLink, () => this.#state.openSnapshot());
+      case 'nextSlice':
+        return this.#pacer.pace(action.link as QuorumLink, () => this.#step((peer) => peer.nextSlice(action.link)));
+      case 'sentDiff':
+        return this.#options.metrics.diffs.add();
+      case 'readLog':
+        return this.#readLog(action.link as QuorumLink, action.after, action.upTo);
+      case 'synced':
+        return this.#hooks.synced(action.request);
+      case 'revalidated':
+        return this.#hooks.revalidated(action.sessionId, action.valid);
+      case 'serversChanged':
+        if (!this.#transport.change()) this.#reopenTransport();
+        return;
+      case 'configChanged':
+        // Otherwise it becomes visible when serving resumes, together with the watch events for the znode.
+        if (this.serving) this.#state.publishConfig();
+        this.#keepConfig();
+        this.#learnerMetrics.prune();
+        return this.#hooks.configChanged(this.#ensemble.version, this.#ensemble.servers);
+      case 'log':
+        return this.#log(action.level, action.text);
+    }
+  }
+
+  #identified(ensembleId: string): void {
+    this.#log('info', `this server belongs to ensemble ${ensembleId}`);
+    this.#hooks.identified(ensembleId);
+  }
+
+  /**
+   * The next start uses the membership that the ensemble has agreed on. A membership that comes only from files is not
+   * stored, so that it can still be changed there.
+   */
+  #keepConfig(): void {
+    const { text, isAgreed } = this.#ensemble;
+    if (isAgreed) this.#options.storage.keepConfig?.(text, (error) => error !== null && this.#fail(error));
+  }
+
+  /**
+   * Closes every link and starts the next role on a reopened transport: after a repair, or because this transport
+   * cannot change its members while it is open.
+   */
+  #reopenTransport(): void {
+    this.#peer.stop();
+    for (const link of this.#links) this.#forget(link);
+    this.#transport.reopen((error) => (error === null ? this.#step((peer) => peer.start()) : this.#fail(error)));
+  }
+
+  #dial(peer: number): void {
+    const transport = this.#transport.current;
+    if (transport === null) return;
+    const port = new LinkHandler(this);
+    port.link = transport.dial(peer, port);
+    this.#links.add(port.link);
+    this.#peer.dialled(port.link);
+  }
+
+  #closeLink(link: QuorumLink, reason: string, level: 'debug' | 'info' = 'info'): void {
+    this.#forget(link);
+    this.#counts.linksClosed++;
+    this.#log(level, `closing the connection to ${link.remote}: ${reason}`);
+    link.close(reason);
+  }
+
+  #forget(link: QuorumLink): void {
+    this.#links.delete(link);
+    this.#pings.forget(link);
+    this.#fleet?.forget(link);
+    this.#backpressure.forget(link);
+    this.#streams.cancel(link);
+    this.#pacer.wake(link);
+    this.#learnerMetrics.closed(link);
+  }
+
+  #readLog(link: QuorumLink, after: Long, upTo: Long): void {
+    const entries = new PackedEntries(after);
+    const take = (entry: LogEntry): boolean => {
+      this.#peer.streamProgress(link);
+      return entries.add(entry);
+    };
+    this.#options.storage.readLog(after, upTo, THRESHOLDS.logSyncBytes, take, (error) => {
+      if (error !== null)
+        this.#log('info', `cannot read the log for ${link.remote}, sending a snapshot instead: ${error.message}`);
+      this.#step((peer) => peer.logRead(link, error === null ? entries : null));
+    });
+  }
+
+  // ---- externally visible state ----
+
+  #publish(): void {
+    const peer = this.#peer;
+    const serving = peer.serving;
+    this.#replicaMetrics.role(peer);
+    if (serving && !this.serving) this.#beginServing();
+    const role: Role = serving ? (peer.kind as Role) : this.#life.canEnter('stopping') ? 'looking' : 'stopped';
+    const leader = serving ? peer.leaderId : undefined;
+    if (
+      role !== this.#published.role ||
+      leader !== this.#published.leaderId ||
+      (serving && peer.epoch !== this.#published.epoch)
+    ) {
+      if (role === 'looking' && this.#published.role !== 'looking') this.#counts.elections++;
+      this.#published.role = role;
+      this.#published.leaderId = leader;
+      if (serving) this.#published.epoch = peer.epoch;
+      if (role !== 'leading') this.#state.stopLeading();
+      if (!serving) this.#setServing(false);
+      this.#hooks.roleChanged(role, leader, this.#published.epoch);
+    }
+    if (serving) this.#setServing(true);
+  }
+
+  #beginServing(): void {
+    const old = this.#state.publishIncoming();
+    this.#pings.beginServing();
+    if (this.#peer.kind === 'leading')
+      for (const request of this.#state.startLeading(this.#peer.identity)) this.#peer.request(request);
+    // The founders of a fleet have adopted no configuration, and `members --force` needs a stored one.
+    if (this.#fleet?.guidance.isNew) this.#keepConfig();
+    if (old !== null) this.#hooks.treeReplaced(old, this.#state.tree);
+    if (old !== null) this.#integrity.watchDigests(this.#state.tree, () => this.#step((peer) => peer.digestMismatch()));
+    this.#restorer.servingResumed();
+  }
+
+  #setServing(serving: boolean): void {
+    if (serving === this.serving) return;
+    this.#markCommitted();
+    this.#published.serving = serving;
+    this.#backpressure.clear();
+    this.#fleet?.servingChanged(serving);
+    this.#hooks.servingChanged(serving);
+  }
+
+  #log(level: LogLevel, text: string): void {
+    this.#options.logger(level, text, { server: this.#options.id });
+  }
+}

@@ -1,0 +1,107 @@
+import type Long from 'long';
+import type { AuditEntry } from '../../api/audit.ts';
+import type { EnsembleNode, Role } from '../../api/node.ts';
+import type { Octets } from '../../base/util/bytes.ts';
+import type { LogLevel } from '../../seams/logger.ts';
+import type { ConfigServer } from '../../zab/ensemble-config.ts';
+import type { Guidance, Verdict } from '../replica/guidance.ts';
+import type { LogBatch, LogQuery } from '../replica/log-batches.ts';
+import type { ErrorRecord } from './error-record.ts';
+
+/**
+ * One end of the channel between an application and its replica thread. Messages arrive intact, in order and
+ * asynchronously. A {@link Long} can arrive as a plain object with its fields.
+ */
+export interface ThreadLink<Out, In> {
+  /** Transfers ownership of the message and its bytes to the other side. */
+  post(message: Out): void;
+  /** Called once, before any message is posted. */
+  listen(received: (message: In) => void): void;
+}
+
+/**
+ * Quorum protocol packets, as between a leader and an observer, in chunks that end on a packet boundary. `generation`
+ * is that of {@link ServingMessage}.
+ */
+export interface PacketsMessage {
+  readonly kind: 'packets';
+  readonly bytes: Uint8Array;
+  readonly generation: number;
+}
+
+/**
+ * The replica starts serving the application in a new generation. 0 means it stops, and all requests in flight are
+ * lost.
+ */
+export interface ServingMessage {
+  readonly kind: 'serving';
+  readonly generation: number;
+  readonly hasLeases?: boolean;
+  readonly staleness?: number;
+}
+
+/** Messages from the replica to the application. */
+export type ToApplication =
+  | PacketsMessage
+  | ServingMessage
+  | { readonly kind: 'role'; readonly role: Role; readonly leaderId: number | undefined; readonly epoch: number }
+  /** A snapshot follows. Any partial earlier snapshot must be discarded. */
+  | { readonly kind: 'treeBegins' }
+  /** The tree of the snapshot is complete. */
+  | { readonly kind: 'treeIsComplete' }
+  /** The replica has written the configuration znode without a transaction. */
+  | { readonly kind: 'configZnode'; readonly data: Octets; readonly version: Long; readonly time: number }
+  | { readonly kind: 'config'; readonly version: Long; readonly servers: readonly ConfigServer[] }
+  | { readonly kind: 'identified'; readonly ensembleId: string }
+  | { readonly kind: 'ports'; readonly ports: EnsembleNode['ports'] }
+  | { readonly kind: 'dataError'; readonly error: ErrorRecord }
+  /** A client of the replica's port has taken over the session. */
+  | { readonly kind: 'taken'; readonly sessionId: Long }
+  /** The response to `readBatch`. */
+  | { readonly kind: 'batch'; readonly id: number; readonly error: ErrorRecord | null; readonly batch?: LogBatch }
+  | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>>; readonly staleness?: number }
+  | { readonly kind: 'cutOff'; readonly isCutOff: boolean }
+  | { readonly kind: 'paused'; readonly ms: number }
+  | { readonly kind: 'verdict'; readonly verdict: Verdict | null }
+  | {
+      readonly kind: 'log';
+      readonly level: LogLevel;
+      readonly text: string;
+      readonly fields: Readonly<Record<string, unknown>>;
+    }
+  | { readonly kind: 'audit'; readonly line: string; readonly entry: AuditEntry }
+  /** The replica's node has stopped and released all resources. */
+  | { readonly kind: 'ended'; readonly error: ErrorRecord | null };
+
+/** Messages from the application to the replica. */
+export type ToReplica =
+  | PacketsMessage
+  | { readonly kind: 'guide'; readonly guidance: Guidance }
+  | { readonly kind: 'readBatch'; readonly id: number; readonly query: LogQuery }
+  | { readonly kind: 'start' }
+  /** The size of the tree that the application's thread can hold. */
+  | { readonly kind: 'canHold'; readonly bytes: number }
+  /** The application has begun its shutdown. */
+  | { readonly kind: 'shutdownBegun' }
+  | { readonly kind: 'stop' }
+  /** Acknowledges this many bytes of packets. */
+  | { readonly kind: 'read'; readonly bytes: number }
+  /** Whether the application reacts to transactions of other sessions, so that none should be held back. */
+  | { readonly kind: 'listens'; readonly isListening: boolean }
+  /** Acknowledges a log or audit line. */
+  | { readonly kind: 'lineRead' }
+  /** Acknowledges the metrics, which shows that the application's event loop is running. */
+  | { readonly kind: 'metricsRead' }
+  /** The application holds the session and wants it kept alive. With null, it no longer does. */
+  | { readonly kind: 'holds'; readonly sessionId: Long; readonly timeout: number | null };
+
+/** The application's end. */
+export interface ReplicaLink extends ThreadLink<ToReplica, ToApplication> {
+  /** `died` is called if the thread exits unexpectedly. */
+  listen(received: (message: ToApplication) => void, died?: (error: Error) => void): void;
+  /** Ends the thread. Nothing arrives after this call. */
+  close(done: () => void): void;
+}
+
+/** The replica's end. */
+export type ApplicationLink = ThreadLink<ToApplication, ToReplica>;

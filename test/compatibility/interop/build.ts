@@ -1,0 +1,49 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
+import { eventually } from '../../system/ensemble/client.ts';
+import { apacheServer, CLASS_ARCHIVE, modeOf, QUICK_START } from './apache.ts';
+
+/*
+ * Our servers and clients run on the built package here. They are started hundreds of times, and a start from the
+ * sources costs a second more.
+ */
+
+const ROOT = new URL('../../../', import.meta.url);
+
+/** The built command `zab-ensemble`. */
+export const COMMAND: string = fileURLToPath(new URL('dist/cli.js', ROOT));
+
+/**
+ * Vitest's global setup. Child processes that import `zab-ensemble` resolve it by package.json instead of the paths of
+ * tsconfig.json.
+ */
+export async function setup(): Promise<void> {
+  execFileSync('npx', ['tsup', '--silent', '--no-dts'], { cwd: ROOT, stdio: 'inherit' });
+  process.env.TSX_TSCONFIG_PATH = fileURLToPath(new URL('test/bench/tsconfig.json', ROOT));
+  await archiveClasses();
+}
+
+/** Runs one Apache server as an ensemble, so that Java archives the classes that it has loaded. */
+async function archiveClasses(): Promise<void> {
+  mkdirSync(dirname(CLASS_ARCHIVE), { recursive: true });
+  const dir = mkdtempSync(join(tmpdir(), 'zab-archive-'));
+  const [clientPort] = await freePorts(1);
+  const server = apacheServer({
+    dir,
+    clientPort,
+    servers: await loopbackServers(1),
+    config: { standaloneEnabled: 'false' },
+    jvm: [...QUICK_START, `-XX:ArchiveClassesAtExit=${CLASS_ARCHIVE}`],
+  });
+  try {
+    await server.start();
+    await eventually('the Apache server leads', async () => (await modeOf(server)) === 'leader');
+  } finally {
+    await server.stop('SIGTERM');
+    rmSync(dir, { recursive: true, force: true });
+  }
+}

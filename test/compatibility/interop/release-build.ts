@@ -1,0 +1,33 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'tsup';
+
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
+
+/** Builds the source of a commit below `folder`, and loads these entry points of it as one module. */
+export async function buildRelease<Exports = typeof import('zab-ensemble')>(
+  folder: string,
+  commit: string,
+  entries: readonly string[] = ['src/index.ts'],
+): Promise<Exports> {
+  const dir = join(folder, commit);
+  mkdirSync(dir);
+  symlinkSync(join(ROOT, 'node_modules'), join(dir, 'node_modules'));
+  execFileSync('git', ['archive', '--output', join(dir, 'release.tar'), commit, 'src'], { cwd: ROOT });
+  execFileSync('tar', ['xf', 'release.tar'], { cwd: dir });
+  writeFileSync(join(dir, 'index.ts'), entries.map((entry) => `export * from './${entry}';`).join('\n'));
+  await build({
+    config: false,
+    entry: [join(dir, 'index.ts')],
+    outDir: join(dir, 'dist'),
+    format: 'cjs',
+    target: 'node20',
+    shims: true,
+    noExternal: [/^p-/],
+    silent: true,
+  });
+  return createRequire(import.meta.url)(join(dir, 'dist/index.cjs'));
+}

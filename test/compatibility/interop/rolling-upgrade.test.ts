@@ -1,0 +1,179 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
+import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../../src/index.ts';
+import { IDENTITY_FILE } from '../../../src/io/storage/layout.ts';
+import { RollingFleet } from '../../unit/operations/fleet/rolling-fleet.ts';
+import { treeOf } from '../releases/release.ts';
+import { buildRelease } from './release-build.ts';
+
+/* One server after the other moves between a release and this version, while clients write. */
+
+const COMMITS = {
+  '0.1.0': '12646c3',
+  '0.2.0': 'b6114b9',
+  '0.3.0': 'bc18f75c',
+  '0.4.0': 'c07c989f',
+  '0.5.0': '37cbb266',
+};
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
+const WAIT = { timeout: 90_000 };
+
+type Version = typeof createEnsembleNode;
+
+const folder = mkdtempSync(join(tmpdir(), 'zab-upgrade-'));
+const current: Version = createEnsembleNode;
+const releases = new Map<string, Version>();
+
+beforeAll(async () => {
+  for (const [release, commit] of Object.entries(COMMITS))
+    releases.set(release, (await buildRelease(folder, commit)).createEnsembleNode);
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+/**
+ * Clients that create znodes without a pause. Any error but a lost connection fails the test, so their sessions must
+ * last.
+ */
+class Writers {
+  readonly acknowledged: string[] = [];
+  readonly #running: Promise<unknown>;
+  #isStopped = false;
+
+  constructor(sessions: readonly Session[]) {
+    this.#running = Promise.all(sessions.map((session, i) => this.#write(session, `/client${i}-`)));
+  }
+
+  async #write(session: Session, prefix: string): Promise<void> {
+    for (let n = 0; !this.#isStopped; n++) {
+      try {
+        await session.ready();
+        this.acknowledged.push((await session.create(`${prefix}${n}`, 'data')).path);
+      } catch (error) {
+        if (!(error instanceof ZabError && error.code === 'CONNECTION_LOSS')) throw error;
+      }
+    }
+    await session.close();
+  }
+
+  async progress(): Promise<void> {
+    const goal = this.acknowledged.length + 100;
+    await Promise.race([this.#running, vi.waitUntil(() => this.acknowledged.length >= goal, WAIT)]);
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#running;
+  }
+}
+
+// A member that returns is beyond the leader's log, and gets a snapshot.
+const SHORT_LOG = { snapCount: 20, commitLogCount: 1 };
+
+test.for([
+  { release: '0.1.0', order: 'last', settings: {} },
+  { release: '0.1.0', order: 'first', settings: SHORT_LOG },
+  { release: '0.2.0', order: 'last', settings: {} },
+  { release: '0.2.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+  { release: '0.3.0', order: 'last', settings: { leaderTimeout: 2000 } },
+  { release: '0.3.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+  { release: '0.4.0', order: 'last', settings: { leaderTimeout: 2000 } },
+  { release: '0.4.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+  { release: '0.5.0', order: 'last', settings: { leaderTimeout: 2000 } },
+  { release: '0.5.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+])('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
+  const { release, order, settings } = scenario;
+  const released = releases.get(release)!;
+  const [servers, ports] = [await loopbackServers(3), await freePorts(3)];
+  const dataDirOf = (id: number): string => join(folder, release, order, String(id));
+  const nodes: EnsembleNode[] = [];
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+  const start = (version: Version, id: number): Promise<void> => {
+    nodes[id - 1] = version({
+      ...settings,
+      id,
+      servers,
+      digest: true,
+      dataDir: dataDirOf(id),
+      clientHost: '127.0.0.1',
+      clientPort: ports[id - 1],
+    });
+    return nodes[id - 1].start();
+  };
+  await Promise.all(servers.map(({ id }) => start(released, id)));
+  const address = ports.map((port) => `127.0.0.1:${port}`).join();
+  const writers = new Writers(await Promise.all([1, 2, 3, 4].map(() => connect(address, { timeout: 40_000 }))));
+  await writers.progress();
+
+  const identities = new Set<string | undefined>();
+  for (const version of [current, released, current]) {
+    const { leaderId } = nodes[0];
+    const followers = servers.map(({ id }) => id).filter((id) => id !== leaderId);
+    for (const id of order === 'first' ? [leaderId!, ...followers] : [...followers, leaderId!]) {
+      await nodes[id - 1].stop();
+      await writers.progress();
+      await start(version, id);
+      await writers.progress();
+    }
+    if (version === released) continue;
+    await vi.waitUntil(() => nodes.every(({ ensembleId }) => ensembleId !== undefined), WAIT);
+    for (const { ensembleId } of nodes) identities.add(ensembleId);
+  }
+  await writers.stop();
+
+  await Promise.all(nodes.map((node) => node.sync()));
+  const trees = nodes.map(treeOf);
+  expect(writers.acknowledged.filter((path) => !(path in trees[0]))).toEqual([]);
+  expect(trees).toEqual([trees[0], trees[0], trees[0]]);
+  await Promise.all(nodes.map((node) => node.stop()));
+  for (const { id } of servers)
+    identities.add(readFileSync(join(dataDirOf(id), 'version-2', IDENTITY_FILE), 'utf8').split('\n')[0]);
+  expect([...identities]).toEqual([expect.stringMatching(/^[\da-f]{16}$/)]);
+  console.log(`${release}, leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
+});
+
+// Most of their time passes while the instances wait before they refuse plaintext.
+describe.concurrent('a fleet of processes under load', () => {
+  const buildOf = (release: keyof typeof COMMITS): string =>
+    pathToFileURL(join(folder, COMMITS[release], 'dist/index.cjs')).href;
+  const PLAINTEXT = buildOf('0.3.0');
+  const CURRENT = pathToFileURL(join(ROOT, 'dist/index.js')).href;
+  const SEALED = 'plaintext is refused from now on';
+  const [OLD, NEW] = ['a', 'b'].map((digit) => digit.repeat(64));
+
+  test.for(['kept', 'empty'] as const)('upgrades from 0.3.0 on %s disks, and rolls back', (disks) =>
+    RollingFleet.run(PLAINTEXT, { secret: OLD }, async (fleet) => {
+      await fleet.roll(CURRENT, { secret: OLD }, disks);
+      await fleet.logged(SEALED);
+      await fleet.refuses(PLAINTEXT, { secret: OLD }, 'does not encrypt: it is not an instance');
+      await fleet.roll(CURRENT, { secret: OLD, allowPlaintext: true }, disks);
+      await fleet.roll(PLAINTEXT, { secret: OLD }, disks);
+    }),
+  );
+
+  test.for(['0.4.0', '0.5.0'] as const)('upgrades from %s on kept disks, and rolls back on empty ones', (release) =>
+    RollingFleet.run(buildOf(release), { secret: OLD }, async (fleet) => {
+      await fleet.roll(CURRENT, { secret: OLD }, 'kept');
+      await fleet.refuses(PLAINTEXT, { secret: OLD }, 'does not encrypt: it is not an instance');
+      await fleet.roll(buildOf(release), { secret: OLD }, 'empty');
+    }),
+  );
+
+  test('goes from no secret to one, and then to another', () =>
+    RollingFleet.run(CURRENT, {}, async (fleet) => {
+      for (const [old, next] of [
+        [RollingFleet.NAME, OLD],
+        [OLD, NEW],
+      ]) {
+        await fleet.roll(CURRENT, { secret: [old, next] });
+        await fleet.logged('every instance accepts all secrets of this instance');
+        await fleet.roll(CURRENT, { secret: [next, old] });
+        await fleet.logged('every instance uses the first secret');
+        await fleet.roll(CURRENT, { secret: [next] });
+        await fleet.refuses(CURRENT, { secret: old }, 'different name or secret');
+      }
+    }));
+});

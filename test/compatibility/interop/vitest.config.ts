@@ -1,0 +1,31 @@
+import { fileURLToPath } from 'node:url';
+import { defineConfig } from 'vitest/config';
+import { SlowFirst } from '../../support/slow-first.ts';
+
+const fromRoot = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+
+/**
+ * What needs Debian's packages of Apache ZooKeeper and its clients. Three files at a time keep two cores busy: each
+ * starts several servers, but often waits.
+ */
+export default defineConfig({
+  root: fromRoot('.'),
+  resolve: {
+    alias: [
+      { find: /^zab-ensemble$/, replacement: fromRoot('src/index.ts') },
+      { find: /^zab-ensemble\/wire$/, replacement: fromRoot('src/io/wire/index.ts') },
+      { find: /^zab-ensemble\/(\w+)$/, replacement: fromRoot('src/$1/index.ts') },
+    ],
+  },
+  test: {
+    include: ['test/compatibility/interop/**/*.test.ts'],
+    globalSetup: 'test/compatibility/interop/build.ts',
+    testTimeout: 400_000,
+    hookTimeout: 400_000,
+    pool: 'forks',
+    maxWorkers: 3,
+    // Loading the library again for each file would take seconds.
+    isolate: false,
+    sequence: { sequencer: SlowFirst },
+  },
+});

@@ -1,0 +1,59 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** The repository. */
+export const root = fileURLToPath(new URL('../../..', import.meta.url));
+
+/** The Node.js that runs the programs under test. `npm run test:node -- VERSION --package` sets another one. */
+export const NODE: string = process.env.TESTED_NODE ?? process.execPath;
+
+/** A folder that is removed by whoever asked for it. */
+export const temporaryFolder = (): string => mkdtempSync(join(tmpdir(), 'zab-package-'));
+
+/** Runs a command to its end and returns what it printed; an error when it fails. */
+export function run(cwd: string, command: string, ...args: string[]): string {
+  // Settings of the `npm run` above are not those of a user.
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !name.toLowerCase().startsWith('npm_')),
+  );
+  return execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+}
+
+/**
+ * An empty project in `folder` that has installed the package from `source`. Returns where the package is, and what npm
+ * printed, scripts included.
+ */
+export function install(folder: string, source: string): { installed: string; printed: string } {
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
+  const printed = run(
+    folder,
+    'npm',
+    'install',
+    '--no-audit',
+    '--no-fund',
+    '--prefer-offline',
+    '--foreground-scripts',
+    source,
+  );
+  return { installed: join(folder, 'node_modules', 'zab-ensemble'), printed };
+}
+
+/** Runs the first example of the manual that came with the package. Returns what it prints. */
+export async function runFirstExample(folder: string, installed: string): Promise<string> {
+  const [, example] =
+    readFileSync(join(installed, 'docs/getting-started/first-server.md'), 'utf8').match(/^```ts\n(.*?)^```$/ms) ?? [];
+  writeFileSync(join(folder, 'example.js'), example);
+  return run(folder, NODE, 'example.js');
+}
+
+/** The packages that npm installs with this one. */
+export function runtimePackages(): string[] {
+  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
+  return Object.entries<{ dev?: boolean; devOptional?: boolean }>(packages).flatMap(([path, { dev, devOptional }]) =>
+    path === '' || dev || devOptional ? [] : path.replace('node_modules/', ''),
+  );
+}

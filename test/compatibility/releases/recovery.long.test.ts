@@ -1,0 +1,80 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { freePortRanges } from '../../../examples/support/ports.ts';
+import type { EnsembleNode, FleetOptions } from '../../../src/index.ts';
+import { ownBoot } from '../../../src/nodejs/disk/process-lock.ts';
+import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
+import { signerOf } from '../../../src/recipes/locks/signature.ts';
+import { has } from '../../support/prerequisites.ts';
+import { instanceIn } from './fleet.ts';
+import { releases } from './programs.ts';
+import { type ExpectedRecovery, packRecovery, RECOVERY_FILE } from './recovery.ts';
+import { treeOf } from './release.ts';
+
+/* The automatic backups, session records, lock names and embargoes of released versions keep their meaning. */
+
+const THIS_VERSION = 'this version';
+const versions = readdirSync(releases).filter((name) => existsSync(join(releases, name, RECOVERY_FILE)));
+
+it('includes the first release that had automatic backups', () => expect(versions).toContain('37cbb266'));
+
+async function start(folder: string, count: number, options: Partial<FleetOptions> = {}): Promise<EnsembleNode> {
+  const ports = await freePortRanges(count, 3);
+  const nodes = await Promise.all(ports.map((_, i) => instanceIn(folder, i, ports, { selfRepair: false, ...options })));
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+  return nodes[0];
+}
+
+describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (version) => {
+  const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
+  const at = (name: string): string => join(folder, name);
+  let expected: ExpectedRecovery;
+  beforeAll(async () => {
+    const file = version === THIS_VERSION ? at(RECOVERY_FILE) : join(releases, version, RECOVERY_FILE);
+    if (version === THIS_VERSION) await packRecovery(file, await freePortRanges(3, 3));
+    execFileSync('tar', ['xzf', file, '-C', folder]);
+    expected = JSON.parse(readFileSync(at('expected.json'), 'utf8')) as ExpectedRecovery;
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it('is restored from the newest of its automatic backups', async () => {
+    const node = await start(at('empty'), 3, { backups: { to: at('backups'), restore: true } });
+    const persistent = Object.entries(expected.tree).filter(
+      ([path, { stat }]) => path.startsWith('/app') && stat.ephemeralOwner === '0',
+    );
+    expect(persistent.length).toBeGreaterThan(5);
+    expect(treeOf(node)).toMatchObject(
+      Object.fromEntries(persistent.map(([path, { data, acl }]) => [path, { data, acl }])),
+    );
+    await using orders = await SharedMap.open(node, '/app/orders', { codec: text });
+    const mails = new Queue(node.session, '/app/mails', { codec: text });
+    expect(await mails.run(({ value }) => orders.get(value))).toBe('placed');
+  });
+
+  it('has a lock that names its process', () => {
+    const names = Object.keys(expected.tree).flatMap((path) => /^\/lock\/(.+)/.exec(path)?.[1] ?? []);
+    expect(expected.holder).toMatch(/:\d+$/);
+    expect(names.map(signerOf)).toEqual([expected.holder]);
+  });
+
+  it('has a session record, by which a restart frees that lock', async () => {
+    // A record counts only for the boot and the inode that it names, so the test puts in those of the unpacked copy.
+    const record = at('killed/0/zab-ensemble.session');
+    const { dev, ino } = statSync(at('killed/0'), { bigint: true });
+    writeFileSync(record, readFileSync(record, 'latin1').replace(/^.* \d+ \d+\n/, `${ownBoot()} ${dev} ${ino}\n`));
+    const messages: string[] = [];
+    const node = await start(at('killed'), 3, { logger: (_level, message) => void messages.push(message) });
+    await expect.poll(() => messages).toContain('closed the session of the previous process');
+    expect(await new Lock(node.session, '/lock').tryAcquire()).toBeDefined();
+  });
+
+  it('has an embargo, for whose end a new hold waits', async () => {
+    const { session, tree } = await start(at('forced'), 1);
+    const isEmbargoed = (): boolean => Boolean(tree.exists('/zookeeper/embargo'));
+    expect(isEmbargoed()).toBe(true);
+    expect(await new Lock(session, '/another-lock').run(isEmbargoed)).toBe(false);
+  });
+});

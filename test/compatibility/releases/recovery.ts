@@ -1,0 +1,82 @@
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { internalsOf } from '../../../src/client/session/internals.ts';
+import { compareZxid, type EnsembleNode } from '../../../src/index.ts';
+import { backupsAmong } from '../../../src/operations/archive/backup-names.ts';
+import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
+import { sessionOf } from '../../../src/recipes/kept-session.ts';
+import { run } from '../../unit/cli/server-process.ts';
+import { instanceIn } from './fleet.ts';
+import { type Expected, treeOf } from './release.ts';
+
+/** {@link packRecovery} makes this file in the directory of a release. */
+export const RECOVERY_FILE = 'recovery.tar.gz';
+
+/** The file holds these facts as `expected.json`. */
+export interface ExpectedRecovery {
+  /** The process with this `host:pid` holds `/lock`, in the `node.session` of instance 0. */
+  readonly holder: string | undefined;
+  /** The newest backup has everything that this tree has under `/app`. */
+  readonly tree: Expected['tree'];
+}
+
+/**
+ * Packs what a fleet on three `ports` recovers from. `backups` is its store of automatic backups. `killed` has its
+ * directories as a kill would leave them, with a session record and a held lock. `forced/0` is the directory of a
+ * survivor during the embargo after a forced membership.
+ */
+export async function packRecovery(file: string, ports: readonly number[]): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
+  const [live, kept] = [join(folder, 'live'), join(folder, 'kept')];
+  const keep = (from: string, name: string): void =>
+    cpSync(from, join(kept, name), { recursive: true, filter: (path) => !path.includes('.lock') });
+  const to = join(kept, 'backups');
+  mkdirSync(to, { recursive: true });
+  const nodes = await Promise.all(ports.map((_, i) => instanceIn(live, i, ports, { backups: { to, every: 1000 } })));
+  const stopAll = (): Promise<unknown> => Promise.all(nodes.map((node) => node.stop()));
+  try {
+    const [holder] = nodes;
+    const backedUp = async (): Promise<void> => {
+      const { lastZxid } = holder.tree;
+      while (!backupsAmong(readdirSync(to)).some(({ zxid }) => compareZxid(zxid, lastZxid) >= 0)) await sleep(50);
+    };
+    // The first backup lacks the order, so a restore has to choose the newest.
+    await backedUp();
+    await placeOrder(holder);
+    await backedUp();
+    await Promise.all(nodes.map((node) => node.sync()));
+    const { processName } = internalsOf(await sessionOf(holder.session, undefined));
+    const expected: ExpectedRecovery = { holder: processName, tree: treeOf(holder) };
+    writeFileSync(join(kept, 'expected.json'), JSON.stringify(expected));
+    keep(live, 'killed');
+    await stopAll();
+
+    const forced = await run('members', join(live, '0'), '--force');
+    if (forced.code !== 0) throw new Error(forced.stderr);
+    // The embargo lasts for half of this timeout.
+    nodes[0] = await instanceIn(live, 0, ports, { maxSessionTimeout: 16_000 });
+    await nodes[0].session.create('/after-the-force');
+    keep(join(live, '0'), 'forced/0');
+    execFileSync('tar', ['czSf', resolve(file), '-C', kept, '.']);
+  } finally {
+    await stopAll();
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** Writes to a map and a queue in one transaction, whose fence is a lock that stays held. */
+async function placeOrder(node: EnsembleNode): Promise<void> {
+  const fence = await new Lock(node.session, '/lock').acquire();
+  const mails = new Queue(node.session, '/app/mails', { codec: text });
+  await using orders = await SharedMap.open(node, '/app/orders', { codec: text });
+  await orders.transaction(
+    (tx) => {
+      tx.set('order/ü', 'placed');
+      tx.put(mails, 'order/ü');
+    },
+    { fence },
+  );
+}

@@ -1,0 +1,45 @@
+import { execFile } from 'node:child_process';
+import { copyFile, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { describe, expect, test } from 'vitest';
+import { has } from '../../support/prerequisites.ts';
+
+/** The variants of each model, as preprocessor symbols. */
+const MODELS = {
+  membership: {
+    correct: ['DEFAULT', 'ANY_VOTERS'],
+    broken: ['SKIP_PREDECESSOR', 'IGNORE_PENDING', 'COMMIT_WITH_OLD_QUORUM'],
+  },
+  founding: {
+    correct: ['DEFAULT', 'DATA'],
+    broken: ['IGNORE_EARLIER_PLANS', 'SKIP_PROMISES', 'FORGET_BALLOTS', 'ACCEPT_EMPTY_PLAN'],
+  },
+};
+
+/** Spin's report. */
+async function verify(model: string, variant: string): Promise<string> {
+  const cwd = await mkdtemp(join(tmpdir(), 'zab-model-'));
+  const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd });
+  try {
+    await copyFile(`test/simulation/models/${model}.pml`, join(cwd, 'model.pml'));
+    await run('spin', `-D${variant}`, '-a', 'model.pml');
+    await run('gcc', '-O1', '-w', '-DSAFETY', '-DNOREDUCE', '-DNOCOMP', '-DNOBOUNDCHECK', '-o', 'pan', 'pan.c');
+    return (await run('./pan', '-m100000', '-w21')).stdout;
+  } finally {
+    await rm(cwd, { recursive: true });
+  }
+}
+
+describe.each(Object.entries(MODELS))('the %s model', { timeout: 120_000 }, (model, { correct, broken }) => {
+  test.runIf(has('spin', 'gcc')).each(correct)('holds in every state with %s', async (variant) => {
+    const report = await verify(model, variant);
+    expect(report).toContain('errors: 0');
+    expect(report).not.toMatch(/depth too small|not completed|out of memory/);
+  });
+
+  test.runIf(has('spin', 'gcc')).each(broken)('is rejected with %s', async (variant) => {
+    expect(await verify(model, variant)).toMatch(/assertion violated +\(/);
+  });
+});

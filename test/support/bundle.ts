@@ -1,0 +1,51 @@
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { build, type Plugin, transform } from 'esbuild';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
+/** Inside the repository, so that the bundles can import its packages. */
+const BUNDLES = join(ROOT, 'tmp/bundles');
+
+/** Keeps `import.meta.url` and the CommonJS files where they are in the source tree. */
+const sourceLocations: Plugin = {
+  name: 'source locations',
+  setup({ onLoad, onResolve }) {
+    onResolve({ filter: /\.cjs$/ }, ({ path, resolveDir }) => ({
+      path: pathToFileURL(join(resolveDir, path)).href,
+      external: true,
+    }));
+    onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+      const source = readFileSync(path, 'utf8');
+      if (!source.includes('import.meta.url')) return undefined;
+      const define = { 'import.meta.url': JSON.stringify(pathToFileURL(path)) };
+      return { contents: (await transform(source, { loader: 'ts', define })).code };
+    });
+  },
+};
+
+/**
+ * Bundles a program that tests start many times, and returns the bundle's URL. A start through tsx takes up to two
+ * seconds of processor time more. Imports resolve as they would with tsx.
+ */
+export async function bundle(program: URL): Promise<URL> {
+  const entry = fileURLToPath(program);
+  const { outputFiles } = await build({
+    entryPoints: [entry],
+    tsconfig: process.env.TSX_TSCONFIG_PATH ?? join(ROOT, 'tsconfig.json'),
+    plugins: [sourceLocations],
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    target: 'node20',
+    format: 'esm',
+    write: false,
+  });
+  const file = join(BUNDLES, relative(ROOT, entry).replace(/\.ts$/, '.js'));
+  mkdirSync(dirname(file), { recursive: true });
+  // Another test process may be starting the same bundle.
+  writeFileSync(`${file}.${process.pid}`, outputFiles[0].text);
+  renameSync(`${file}.${process.pid}`, file);
+  return pathToFileURL(file);
+}

@@ -1,0 +1,62 @@
+import cluster, { type Worker } from 'node:cluster';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { expect, onTestFinished, test } from 'vitest';
+import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
+import { createEnsembleNode } from '../../../src/index.ts';
+
+const WORKER = fileURLToPath(new URL('children/reloaded.ts', import.meta.url));
+
+const until = (condition: () => boolean): Promise<void> =>
+  expect.poll(condition, { timeout: 60_000, interval: 20 }).toBe(true);
+
+test('a cluster worker takes over from its predecessor, which exits by itself, and no write is lost', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'zab-reload-'));
+  onTestFinished(() => rmSync(root, { recursive: true, maxRetries: 5 }));
+  const servers = await loopbackServers(3);
+  const [clientPort, admin] = await freePorts(2);
+  const optionsOf = (id: number) => ({ id, servers, dataDir: join(root, String(id)) });
+  cluster.setupPrimary({
+    exec: WORKER,
+    execArgv: ['--import', 'tsx'],
+    args: [],
+    stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
+  });
+  const fork = (): { worker: Worker; lines: string[]; ended: Promise<unknown[]> } => {
+    const options = { ...optionsOf(3), clientHost: '127.0.0.1', clientPort, admin: { port: admin } };
+    const worker = cluster.fork({ REPLICA: JSON.stringify(options) });
+    const lines: string[] = [];
+    createInterface(worker.process.stdout!).on('line', (line) => lines.push(line));
+    const ended = once(worker.process, 'close');
+    onTestFinished(async () => void (await (worker.process.kill('SIGKILL') && ended)));
+    return { worker, lines, ended };
+  };
+  const [first, second] = [1, 2].map((id) => createEnsembleNode(optionsOf(id)));
+  onTestFinished(async () => void (await Promise.all([first.stop(), second.stop()])));
+
+  // With only one peer running, the worker has the highest id and becomes the leader.
+  const old = fork();
+  await first.start();
+  await second.start();
+  await until(() => old.lines.includes('job started'));
+  expect(first.leaderId).toBe(3);
+  const next = fork();
+  await until(() => next.lines.includes('waiting'));
+  old.worker.disconnect();
+  expect(await old.ended).toEqual([0, null]);
+  expect(old.lines).toContain('job ended');
+
+  await until(() => next.lines.includes('job started'));
+  expect((await fetch(`http://127.0.0.1:${admin}/readyz`)).status).toBe(200);
+  next.worker.disconnect();
+  expect(await next.ended).toEqual([0, null]);
+  await first.session.sync();
+  const writes = [old, next].map(({ lines }) => lines.filter((line) => line.startsWith('/')));
+  expect(writes.map(({ length }) => length > 0)).toEqual([true, true]);
+  expect(writes.flat().filter((path) => first.tree.exists(path) === undefined)).toEqual([]);
+  expect(first.tree.getChildren('/job/leader') ?? []).toEqual([]);
+}, 120_000);

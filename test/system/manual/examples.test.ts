@@ -1,0 +1,77 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { anchorOf } from './anchors.ts';
+import { type Example, foreignAddresses, Runner } from './runner.ts';
+import { SETUPS } from './setups.ts';
+
+/*
+ * Every `ts` block of the README and the manual runs, and none is exempt. A block that does not create a node gets
+ * `node` and `session` of a running server. `setups.ts` has what else a section needs.
+ */
+
+const root = new URL('../../../', import.meta.url);
+
+/** Sections whose block waits for ever. It counts as run when it has printed this. */
+const ENDLESS: Readonly<Record<string, RegExp>> = {
+  'docs/guides/changes.md#change-streams': /^new$/m,
+  'docs/guides/sessions.md#watches': /^created \/config$/m,
+  'docs/guides/recipes/shares.md#partitioner': /(?:^working on orders-\d[\s\S]*){4}/m,
+  'docs/guides/recipes/shares.md#schedule': /^report for \d{4}-/m,
+  'docs/operations/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': /^created \/config/m,
+};
+
+function examplesOf(page: string): Example[] {
+  const text = readFileSync(new URL(page, root), 'utf8').replaceAll('\r\n', '\n');
+  let section = page;
+  return [...text.matchAll(/^#+ ([^\n]+)$|^```(\w*)\n(.*?)^```$/gms)].flatMap(([, heading, language, code]) => {
+    if (heading !== undefined) section = `${page}#${anchorOf(heading)}`;
+    return language === 'ts' ? [{ section, code }] : [];
+  });
+}
+
+const pages = readdirSync(new URL('docs', root), { recursive: true, encoding: 'utf8' })
+  .map((path) => `docs/${path.replaceAll('\\', '/')}`)
+  .filter((path) => path.endsWith('.md') && !path.startsWith('docs/api/'));
+const examples = ['README.md', ...pages].flatMap(examplesOf);
+
+const runner = new Runner();
+beforeAll(() => runner.build());
+afterAll(() => runner.remove());
+
+test.for(examples.map((example) => [example.section, example] as const))('%s', async ([section, example]) => {
+  await runner.run(example, ENDLESS[section]);
+});
+
+test('the first example runs twice on one data directory', async () => {
+  const [first] = examplesOf('docs/getting-started/first-server.md');
+  const directory = runner.directory();
+  expect(await runner.run(first, undefined, directory)).toBe('world\n');
+  expect(await runner.run(first, undefined, directory)).toBe('world\n');
+  expect(readdirSync(directory)).toContain('hello-data');
+});
+
+test('every section that has a setup or waits forever has an example', () => {
+  const sections = examples.map(({ section }) => section);
+  expect(sections.length).toBeGreaterThan(50);
+  expect(Object.keys({ ...SETUPS, ...ENDLESS }).filter((section) => !sections.includes(section))).toEqual([]);
+});
+
+describe('an example fails', () => {
+  test.for([
+    ['without the parent znode', "await session.create('/workers/w-', 'me');", /NO_NODE/],
+    ['with `await using`', 'await using other = await node.openSession();', /no `using`/],
+    ['with a misspelt option', 'await node.openSession({ timeOut: 5000 });', /ZabWarning/],
+    ['with a failing test', "import { expect, it } from 'vitest';\nit('', () => expect(1).toBe(2));", /Assertion/],
+  ] as const)('%s', async ([, code, error]) => {
+    await expect(runner.run({ section: '', code })).rejects.toThrow(error);
+  });
+
+  test('if it ends without the output that is awaited', async () => {
+    await expect(runner.run({ section: '', code: "console.log('one');" }, /two/)).rejects.toThrow('ended with 0');
+  });
+
+  test('if it names another host or port', () => {
+    const code = "connect('zk1:2181,zk2:2181'); ({ host: 'zk3', clientPort: 80, join: '127.0.0.1:3888' });";
+    expect(foreignAddresses(code)).toEqual(['zk1', 'zk3', 'zk2', '80']);
+  });
+});

@@ -1,0 +1,116 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'tsup';
+import ts from 'typescript';
+import { freePorts } from '../../../examples/support/ports.ts';
+
+/** A `ts` block of the manual. */
+export interface Example {
+  /** The page and the heading above the block, as in a link. */
+  readonly section: string;
+  readonly code: string;
+}
+
+/** The ports that an example can print. Each is replaced by a free one. */
+const PRINTED_PORTS = [2181, 2281, 2881, 2882, 2883, 2884, 2888, 3881, 3882, 3883, 3884, 3888, 8080];
+const TIMEOUT = 120_000;
+
+const fromRoot = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+
+/** Why an example must not be started: it names an address that is not the test's. */
+export function foreignAddresses(code: string): string[] {
+  const hosts = [
+    ...code.matchAll(/(?:[hH]ost: ?'|(?:connect\(|join: |discover: \[?|fetch\()'(?:http:\/\/)?)([^':]+)/g),
+  ];
+  const ports = [...code.matchAll(/(?:[pP]ort: ?|127\.0\.0\.1:|listen\()(\d+)/g)];
+  const lists = [...code.matchAll(/:\d+,([\w.-]+):\d/g)];
+  return [
+    ...[...hosts, ...lists].map(([, host]) => host).filter((host) => host !== '127.0.0.1'),
+    ...ports.map(([, port]) => port).filter((port) => port !== '0' && !PRINTED_PORTS.includes(Number(port))),
+  ];
+}
+
+/** Runs examples as a reader does: without their types, each in a plain Node.js process and a temporary directory. */
+export class Runner {
+  readonly #root = mkdtempSync(join(tmpdir(), 'zab-manual-'));
+
+  /** Bundles the sources once, which is much faster than a loader in every process. */
+  async build(): Promise<void> {
+    // The examples are inside this package, so they can import it by its name.
+    const exports = { '.': './zab-ensemble.js', './*': './zab-ensemble-*.js' };
+    writeFileSync(join(this.#root, 'package.json'), JSON.stringify({ name: 'zab-ensemble', type: 'module', exports }));
+    const entry = {
+      'zab-ensemble': 'src/index.ts',
+      'zab-ensemble/recipes': 'src/recipes/index.ts',
+      'zab-ensemble/testing': 'src/testing/index.ts',
+      'zab-ensemble/wire': 'src/io/wire/index.ts',
+      worker: 'src/worker.ts',
+      vitest: 'test/system/manual/vitest-shim.ts',
+      main: 'test/system/manual/main.ts',
+    };
+    await build({
+      config: false,
+      entry: Object.fromEntries(Object.entries(entry).map(([name, path]) => [name.replace('/', '-'), fromRoot(path)])),
+      outDir: this.#root,
+      outExtension: () => ({ js: '.js' }),
+      format: 'esm',
+      target: 'node20',
+      noExternal: [/^(?!node:)/],
+      removeNodeProtocol: false,
+      banner: {
+        js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",
+      },
+      silent: true,
+    });
+  }
+
+  directory(): string {
+    return mkdtempSync(join(this.#root, 'example-'));
+  }
+
+  /**
+   * Resolves with the output when the example has reached its last line, or when the output matches `until`. Rejects
+   * if the example throws, causes a warning or ends in another way.
+   */
+  async run({ section, code }: Example, until?: RegExp, cwd = this.directory()): Promise<string> {
+    const foreign = foreignAddresses(code);
+    if (foreign.length > 0) throw new Error(`not an address of this test: ${foreign.join(', ')}`);
+    // Node.js 20 rejects it when it parses the file. This gives later versions the same result.
+    if (/^\s*(?:await )?using /m.test(code)) throw new SyntaxError('Node.js 20 has no `using` declarations');
+
+    const free = await freePorts(PRINTED_PORTS.length);
+    const ports = Object.fromEntries(PRINTED_PORTS.map((port, i) => [port, free[i]]));
+    const program = ts
+      .transpile(code, { target: ts.ScriptTarget.ESNext, module: ts.ModuleKind.ESNext })
+      .replace(/\b\d{4}\b/g, (digits) => String(ports[digits] ?? digits))
+      // The package's tests run all seeds.
+      .replace('seeds: 20', 'seeds: 3')
+      .replace("from 'vitest'", "from '../vitest.js'");
+    writeFileSync(join(cwd, 'example.js'), program);
+
+    const job = JSON.stringify({
+      section,
+      ports,
+      isFragment: !/create(?:EnsembleNode|TestEnsemble|Simulation)[(<]/.test(code),
+    });
+    const child = spawn(process.execPath, [join(this.#root, 'main.js'), job], { cwd, timeout: TIMEOUT });
+    let output = '';
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on('data', (chunk) => {
+        output += chunk;
+        if (until?.test(output)) child.kill('SIGKILL');
+      });
+    }
+    const [status, signal] = await once(child, 'close');
+    if (until === undefined ? status === 0 : until.test(output)) return output;
+    throw new Error(`the example ended with ${status ?? signal}:\n${output}`);
+  }
+
+  remove(): void {
+    rmSync(this.#root, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,102 @@
+import { writeFileSync } from 'node:fs';
+import { createEnsembleNode, type EnsembleNode, type ServerSpec, type Session } from '../../../src/index.ts';
+import { Authority } from '../../unit/io/tls/certificates.ts';
+
+/* What an example expects of its surroundings: other servers, other clients, files. It creates its own znodes. */
+
+/** The free port for each port that the manual prints. */
+export type Ports = Readonly<Record<number, number>>;
+
+declare const node: EnsembleNode;
+
+const host = '127.0.0.1';
+
+const member = (ports: Ports, id: number): ServerSpec => ({
+  id,
+  host,
+  quorumPort: ports[2880 + id],
+  electionPort: ports[3880 + id],
+});
+
+/** The `node` of a fragment: a single server with the client port 2181 and its data in `./data/1`. */
+export async function startServer(ports: Ports): Promise<EnsembleNode> {
+  const server = createEnsembleNode({
+    id: 1,
+    servers: [member(ports, 1)],
+    reconfigEnabled: true,
+    dataDir: './data/1',
+    clientHost: host,
+    clientPort: ports[2181],
+  });
+  await server.start();
+  return server;
+}
+
+/** Starts these servers of an ensemble of three, which can also have server 4 as an observer. */
+async function startPeers(ports: Ports, ids: readonly number[], observers: readonly number[] = []): Promise<Session> {
+  const servers = [
+    ...[1, 2, 3].map((id) => member(ports, id)),
+    ...observers.map((id): ServerSpec => ({ ...member(ports, id), role: 'observer' })),
+  ];
+  const peers = ids.map((id) => createEnsembleNode({ id, servers, dataDir: `./data/${id}` }));
+  await Promise.all(peers.map((peer) => peer.start()));
+  return peers[0].openSession();
+}
+
+/** Another client keeps creating and deleting `/config`, for a watch to report. */
+function keepChanging(writer: Session): void {
+  void (async () => {
+    for (;;) {
+      await writer.create('/config');
+      await writer.delete('/config');
+    }
+  })();
+}
+
+/** Starts server 4 as an observer that is not a member yet. */
+async function startNewcomer(ports: Ports): Promise<void> {
+  const servers: ServerSpec[] = [member(ports, 1), { ...member(ports, 4), role: 'observer' }];
+  await createEnsembleNode({ id: 4, servers, reconfigEnabled: true, dataDir: './data/4' }).start();
+}
+
+/** A weak one would cause a warning, which fails an example. */
+const SECRET = '7c1f09be52a4d8e6613be90a44d17bc2';
+
+function writeCertificates(): void {
+  const ca = new Authority('Example CA');
+  writeFileSync('ca.pem', ca.cert);
+  for (const name of ['server', 'client']) {
+    const { key, cert } = ca.sign({ subject: `/CN=${name}` });
+    writeFileSync(`${name}.pem`, key + cert);
+  }
+}
+
+async function writeHistory(): Promise<void> {
+  await node.session.createPath('/app/config', 'first');
+  await node.session.setData('/app/config', 'second');
+}
+
+/** By section of the manual. */
+export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
+  'docs/operations/static-members.md#start-three-processes': (ports) => {
+    process.argv.push('1');
+    return startPeers(ports, [2, 3]);
+  },
+  'docs/guides/sessions.md#watches': () => keepChanging(node.session),
+  'docs/guides/threads.md#options-with-functions': () =>
+    writeFileSync('procedures.js', 'export const procedures = { nothing: () => [] };'),
+  'docs/guides/recipes/locks.md#in-sql': () =>
+    Object.assign(globalThis, { db: { query: async () => ({ rowCount: 1 }) } }),
+  'docs/operations/history.md#read-a-past-tree': writeHistory,
+  'docs/operations/history.md#read-the-changes-of-a-znode': writeHistory,
+  'docs/operations/membership.md#join': startServer,
+  'docs/operations/membership.md#other-changes': startNewcomer,
+  'docs/operations/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': async (ports) =>
+    keepChanging(await startPeers(ports, [1, 2, 3], [4])),
+  'docs/operations/security.md#clients-over-tls': writeCertificates,
+  'docs/operations/security.md#identities': () =>
+    Object.assign(process.env, { ALICE_PASSWORD: 'one secret', ADMIN_PASSWORD: 'another secret' }),
+  'docs/operations/server.md#serve-zookeeper-clients': () => Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
+  'docs/operations/zoo-cfg.md#load-the-file-from-code': (ports) =>
+    writeFileSync('zoo.cfg', `dataDir=./data/1\nclientPort=${ports[2181]}\nclientPortAddress=${host}\n`),
+};

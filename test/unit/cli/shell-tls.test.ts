@@ -1,0 +1,49 @@
+import { readFileSync } from 'node:fs';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { freePorts } from '../../../examples/support/ports.ts';
+import { createEnsembleNode, memoryStorage } from '../../../src/index.ts';
+import { shell } from './shell-rig.ts';
+
+const store = (name: string): string =>
+  fileURLToPath(new URL(`../../compatibility/vectors/stores/${name}`, import.meta.url));
+
+test('the shell connects over TLS, with files of each kind', async () => {
+  const [secureClientPort] = await freePorts(1);
+  const clientTls = {
+    cert: readFileSync(store('server.pem')),
+    key: readFileSync(store('server.pem')),
+    ca: readFileSync(store('ca.pem')),
+  };
+  const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
+  const secure = createEnsembleNode({
+    id: 1,
+    servers,
+    standalone: true,
+    storage: memoryStorage(),
+    secureClientPort,
+    clientTls,
+  });
+  await secure.start();
+  const folder = await mkdtemp(join(tmpdir(), 'zab-shell-'));
+  try {
+    const passphrase = join(folder, 'passphrase');
+    await writeFile(passphrase, 'secret\n');
+    const target = [`localhost:${secureClientPort}`, '--ca', store('ca.pem')];
+    const ls = ['ls', '/'];
+    const pem = ['--cert', store('server.pem'), '--key', store('server.pem')];
+    const java = ['--cert', store('server.jks'), '--ca', store('trust.p12'), '--passphrase-file', passphrase];
+    for (const files of [pem, java])
+      expect(await shell([...target, ...files, ...ls])).toMatchObject({ code: 0, stdout: '[zookeeper]\n' });
+    const { code, stderr } = await shell([...target, '--json', ...ls]);
+    expect([code, JSON.parse(stderr).error]).toEqual([1, 'TLS_CERTIFICATE_REQUIRED']);
+    const missing = await shell([...target, '--cert', '/none', ...ls]);
+    expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining('--cert /none: ENOENT') });
+  } finally {
+    await secure.stop();
+    await rm(folder, { recursive: true });
+  }
+}, 120_000);

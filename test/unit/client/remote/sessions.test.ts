@@ -1,0 +1,39 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { loopbackServers } from '../../../../examples/support/ports.ts';
+import { connect, createEnsembleNode } from '../../../../src/index.ts';
+import { PortRig } from '../../server/client-port/rig.ts';
+import { type SuiteEnsemble, sessionSuite } from './session-suite.ts';
+
+const rig = () => PortRig.start({ voters: 1, tickTime: 500 });
+
+sessionSuite('in-process sessions', async (): Promise<SuiteEnsemble> => {
+  const servers = await rig();
+  return { open: (options) => servers.node(1).openSession(options), end: () => servers.end() };
+});
+
+sessionSuite('sessions with a replica thread', async (): Promise<SuiteEnsemble> => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'zab-thread-'));
+  const servers = await loopbackServers(1);
+  const node = createEnsembleNode({ id: 1, servers, dataDir, thread: true, tickTime: 500, maxSessionTimeout: 60_000 });
+  await node.start();
+  const end = async (): Promise<void> => {
+    await node.stop();
+    await rm(dataDir, { recursive: true });
+  };
+  return { open: (options) => node.openSession(options), end };
+});
+
+sessionSuite('sessions over the wire', async () => {
+  const servers = await rig();
+  return { open: (options) => connect(`127.0.0.1:${servers.port(1)}`, options), end: () => servers.end() };
+});
+
+sessionSuite('sessions over the wire, with a chroot', async () => {
+  const servers = await rig();
+  const session = await servers.node(1).openSession();
+  await session.create('/app');
+  await session.create('/app/one');
+  return { open: (options) => connect(`127.0.0.1:${servers.port(1)}/app/one`, options), end: () => servers.end() };
+});

@@ -1,0 +1,51 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { makeZxid } from '../../../../src/base/model/zxid.ts';
+import { type FileStorageOptions, fileStorage } from '../../../../src/index.ts';
+import { memoryStorage } from '../../../../src/io/storage/memory-storage.ts';
+import { threadedFileSystem } from '../../../../src/nodejs/disk/file-system.ts';
+import { systemClock } from '../../../../src/seams/system-clock.ts';
+import { type StorageHarness, storageConformance } from '../../../../src/testing/conformance/storage-conformance.ts';
+import { SampleSource, StorageCalls } from '../../../../src/testing/conformance/storage-kit.ts';
+
+const clock = systemClock();
+
+async function memory(): Promise<StorageHarness> {
+  const storage = memoryStorage();
+  return { storage, clock, reopen: () => storage, dispose: async () => {} };
+}
+
+const files = (options: Partial<FileStorageOptions>, separate = false) => {
+  return async (): Promise<StorageHarness> => {
+    const dataDir = await mkdtemp(join(tmpdir(), 'zab-storage-'));
+    const make = () => fileStorage({ dataDir, ...(separate ? { dataLogDir: join(dataDir, 'logs') } : {}), ...options });
+    return { storage: make(), clock, reopen: make, dispose: () => rm(dataDir, { recursive: true }) };
+  };
+};
+
+const kinds: Record<string, () => Promise<StorageHarness>> = {
+  'memory storage': memory,
+  'file storage': files({}),
+  'file storage with small files in a directory of their own': files({ preAllocSize: 4096, logSizeLimit: 1000 }, true),
+  'file storage on I/O threads': files({ fs: threadedFileSystem() }),
+  'file storage without padding or fsync': files({ preAllocSize: 0, fsync: false }),
+};
+
+for (const [kind, make] of Object.entries(kinds)) {
+  describe(kind, () => {
+    for (const { name, run } of storageConformance(make)) it(name, run);
+
+    it('rejects a snapshot while another is being saved', async () => {
+      const { storage, dispose } = await make();
+      const calls = new StorageCalls(storage, clock);
+      await calls.open();
+      await calls.recover();
+      const save = () => calls.saveSnapshot(new SampleSource(makeZxid(0, 0)));
+      await Promise.all([save(), expect(save()).rejects.toThrow('another call is already in progress')]);
+      await calls.close();
+      await dispose();
+    });
+  });
+}

@@ -1,0 +1,55 @@
+import { createInterface } from 'node:readline';
+import { createEnsembleNode, type FleetOptions, type Logger, ZabError } from '../../../../src/index.ts';
+import { json, Queue, SharedMap } from '../../../../src/recipes/index.ts';
+
+/* An instance for memory.long.test.ts, with the protocol of instance-program.ts. */
+
+const logger: Logger = (level, line) => console.error(`${level}: ${line}`);
+const node = await createEnsembleNode({ ...(JSON.parse(process.argv[2]) as FleetOptions), logger });
+const queue = new Queue(node.session, '/jobs', { codec: json() });
+const map = await SharedMap.open(node, '/map', { codec: json() });
+const VALUES = {
+  text: { text: 'x'.repeat(20_000) },
+  /** Takes several times its size when it is decoded. */
+  objects: Array.from({ length: 1000 }, (_, i) => ({ a: [i] })),
+};
+
+const commands = {
+  status: async () => node.metrics(),
+  /** Writes until each of 20 writers is refused. Returns one of the errors. */
+  async produce(into: 'queue' | 'map', value: keyof typeof VALUES): Promise<string> {
+    let count = 0;
+    const writer = async (): Promise<string> => {
+      try {
+        for (;;)
+          await (into === 'queue' ? queue.put(VALUES[value]) : map.set(`${process.pid}-${count++}`, VALUES[value]));
+      } catch (error) {
+        if (error instanceof ZabError && error.code === 'QUOTA_EXCEEDED') return error.message;
+        throw error;
+      }
+    };
+    return (await Promise.all(Array.from({ length: 20 }, writer)))[0];
+  },
+  /** Completes every job, deletes every key, and writes again. */
+  async recover(): Promise<void> {
+    while (node.tree.getAllChildrenNumber('/jobs/entries'))
+      await Promise.all((await queue.takeAll(200)).map((job) => job.done()));
+    await Promise.all([...map.keys()].map((key) => map.delete(key)));
+    await queue.put(VALUES.text);
+  },
+  /** Writes that many MB and deletes them. */
+  async bulge(megabytes: number): Promise<void> {
+    for (let i = 0; i < 2 * megabytes; i++) await node.session.set(`/excess/${i}`, Buffer.alloc(500_000, i));
+    await node.session.deleteTree('/excess');
+  },
+};
+export type ProducerCommands = typeof commands;
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const [id, name, ...args] = JSON.parse(line) as [number, keyof ProducerCommands, never, never];
+  (commands[name] as (...args: never[]) => Promise<unknown>)(...args).then(
+    (result) => console.log(JSON.stringify({ id, result })),
+    (error) => console.log(JSON.stringify({ id, error: `${error.code}: ${error.message}` })),
+  );
+}
+await node.shutdown({ timeout: 60_000 });

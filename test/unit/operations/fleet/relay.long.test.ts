@@ -1,0 +1,171 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { freePortRanges } from '../../../../examples/support/ports.ts';
+import { createEnsembleNode, type EnsembleNode } from '../../../../src/index.ts';
+import { has } from '../../../support/prerequisites.ts';
+import { DIRECTIONS, FAULTS, HANDSHAKE_RECORDS, type Link, PORTS, type Port, Relay, recordsOf } from './relay.ts';
+
+/* What someone on the network path between the instances can see and do. */
+
+const IDS = [1, 2, 3];
+const NAME = 'the-fleet-name';
+const SECRET = randomBytes(32).toString('hex');
+const VALUE = 'amount=100';
+const until = (condition: () => boolean) => vi.waitUntil(condition, { timeout: 60_000 });
+
+const test = it.runIf(has('127.0.0.2'));
+
+const relay = new Relay();
+const [nodes, paths, lines]: [EnsembleNode[], string[], string[]] = [[], [], []];
+const abort = new AbortController();
+let [folder, port] = ['', 0];
+/** The number of connections before the fleet had formed. */
+let early = 0;
+
+async function start(n: number): Promise<void> {
+  nodes[n - 1] = await createEnsembleNode({
+    name: NAME,
+    secret: SECRET,
+    discover: IDS.map((id) => `127.0.1.${id}:${port}`),
+    host: `127.0.1.${n}`,
+    listenHost: `127.0.2.${n}`,
+    dataDir: join(folder, `${n}`),
+    // A pause of this process must not close connections.
+    leaderTimeout: 0,
+    logger: (level, line) => void lines.push(`${level}: ${line}`),
+    signal: abort.signal,
+  });
+}
+
+const leader = (): EnsembleNode => nodes.find(({ role }) => role === 'leading')!;
+const serving = () => until(() => nodes.every((node) => node.serving));
+const open = (name: Port): Link[] => relay.links.filter((link) => link.port === name && !link.isClosed);
+
+async function write(node: EnsembleNode): Promise<void> {
+  paths.push((await node.session.create(`/order-${paths.length}`, VALUE)).path);
+}
+
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'zab-relay-'));
+  [port] = await freePortRanges(1, PORTS.length);
+  for (const n of IDS) await relay.listen(n, port);
+  await Promise.all(IDS.map(start));
+  await until(() => lines.filter((line) => line.includes('plaintext is refused from now on')).length === IDS.length);
+  early = relay.links.length;
+  await serving();
+});
+
+// Whatever the relay has done, the instances serve and agree, and it has seen nothing.
+afterEach(async () => {
+  Object.assign(relay, { resets: [], onLink() {} });
+  for (const { planned } of relay.links) for (const direction of DIRECTIONS) planned[direction] = undefined;
+  // A leader that has been cut off still serves for a moment, and a write at it would have an unknown outcome.
+  await vi.waitFor(() => Promise.all(nodes.map((node) => node.sync())), { timeout: 60_000 });
+  for (const node of nodes) await write(node);
+  for (const node of nodes) {
+    await node.sync();
+    expect(node.tree.getChildren('/')).toHaveLength(paths.length + 1);
+    expect(paths.map((path) => node.tree.getData(path)?.text())).toEqual(paths.map(() => VALUE));
+  }
+  // A new instance asks in plaintext whether a port that has closed is an old instance. That gets no response.
+  const plaintext = relay.links.filter((link, i) => link.isPlaintext && (i >= early || link.seen.down.length > 0));
+  expect(plaintext.map((link) => link.port)).toEqual([]);
+  const seen = Buffer.concat(relay.links.flatMap(({ seen }) => [seen.up, seen.down]));
+  const texts = [
+    VALUE,
+    '/order-',
+    NAME,
+    SECRET,
+    nodes[0].ensembleId!,
+    '"ensemble"',
+    '127.0.1.',
+    'participant',
+    'nonce=',
+  ];
+  expect(texts.filter((text) => seen.includes(text))).toEqual([]);
+  expect(lines.filter((line) => line.startsWith('error'))).toEqual([]);
+});
+
+afterAll(async () => {
+  abort.abort();
+  await Promise.all(nodes.map((node) => node.stop()));
+  relay.close();
+  rmSync(folder, { recursive: true });
+});
+
+const carriesData = ({ seen }: Link): boolean =>
+  DIRECTIONS.every((direction) => recordsOf(seen[direction]).length > HANDSHAKE_RECORDS[direction]);
+
+test('the relay carries all three ports in both directions', () => {
+  expect(new Set(relay.links.filter(carriesData).map((link) => link.port))).toEqual(new Set(PORTS));
+});
+
+const cases = FAULTS.flatMap((fault) => DIRECTIONS.map((direction) => [fault, direction] as const));
+
+test.for(cases)(
+  "a record that is %s on its way %s closes only that follower's connection",
+  async ([fault, direction]) => {
+    await until(() => open('quorum').length === 2);
+    const [victim, other] = open('quorum');
+    const { epoch } = leader();
+    victim.planned[direction] = fault;
+    await write(leader());
+    await until(() => victim.isTampered && victim.isClosed);
+    await serving();
+    expect([other.isClosed, leader().epoch]).toEqual([false, epoch]);
+  },
+);
+
+test.for(FAULTS)('a record that is %s closes a new connection to any port', async (fault) => {
+  const victims = new Map<string, Link[]>(PORTS.flatMap((name) => DIRECTIONS.map((way) => [`${name} ${way}`, []])));
+  const isHit = (key: string): boolean => victims.get(key)!.some((link) => link.isTampered);
+  relay.onLink = (link) => {
+    const direction = DIRECTIONS.find((way) => !isHit(`${link.port} ${way}`));
+    if (direction === undefined) return;
+    link.planned[direction] = fault;
+    victims.get(`${link.port} ${direction}`)!.push(link);
+  };
+  relay.cut();
+  await until(() => [...victims.keys()].every(isHit));
+  await until(() => [...victims.values()].flat().every((link) => link.isClosed || !link.isTampered));
+});
+
+test.for(PORTS)('a recorded connection to the %s port fails in the handshake', async (name) => {
+  const { target, seen } = relay.links.find((link) => link.port === name && carriesData(link) && !link.isTampered)!;
+  const received: Buffer[] = [];
+  const socket = connect(target).on('data', (chunk: Buffer) => received.push(chunk));
+  socket.on('error', () => {}).write(seen.up);
+  await until(() => socket.destroyed);
+  expect(recordsOf(Buffer.concat(received)).length).toBeLessThan(HANDSHAKE_RECORDS.down);
+});
+
+/** Waits until the instances have tried each port again several times. */
+async function retried(ports: readonly Port[]): Promise<void> {
+  const before = relay.links.length;
+  const attempts = (name: Port): Link[] => relay.links.slice(before).filter((link) => link.port === name);
+  await until(() => ports.every((name) => attempts(name).filter((link) => link.isClosed).length >= 6));
+}
+
+test('no instance falls back to plaintext if TLS handshakes are reset', async () => {
+  // Without an election, nobody connects to a quorum port.
+  for (const ports of [['quorum'], ['discovery', 'election']] as const) {
+    relay.resets = ports;
+    relay.cut();
+    await retried(ports);
+  }
+});
+
+test('no instance falls back to plaintext if TLS handshakes are reset while all instances restart', async () => {
+  await Promise.all(nodes.map((node) => node.stop()));
+  relay.resets = PORTS;
+  const started = Promise.all(IDS.map(start));
+  await retried(['discovery', 'election']);
+  relay.resets = ['quorum'];
+  await retried(['quorum']);
+  relay.resets = [];
+  await started;
+});

@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest';
+import { makeZxid } from '../../../../src/base/model/zxid.ts';
+import { parseExtension } from '../../../../src/io/wire/extension.ts';
+import { fleetOverview } from '../../../../src/operations/admin/fleet-overview.ts';
+import type { ServiceHost } from '../../../../src/server/node/service.ts';
+import { FleetReports } from '../../../../src/server/replica/fleet-reports.ts';
+import type { Surveyed } from '../../../../src/server/replica/survey.ts';
+import type { Decision, FleetHealth } from '../../../../src/zab/extension.ts';
+
+const link = {};
+
+const healthOf = (size: number): FleetHealth => ({
+  targetVoters: 3,
+  failuresTolerated: 1,
+  instances: Array.from({ length: size }, (_, id) => ({
+    id,
+    address: `${'h'.repeat(255)}:2880`,
+    role: 'observer',
+    isSpare: false,
+    problems: ['flapping', 'cut off'],
+    cutOffFrom: [1, 2],
+  })),
+});
+
+const decision = (step: number): Decision => ({ epoch: 1, step, leaderId: 1, time: 0, text: 'a change' });
+
+function leaderOf(size: number): FleetReports {
+  const leader = new FleetReports();
+  leader.publish(() => healthOf(size));
+  return leader;
+}
+
+test('sends the health of the largest fleet once for each inquiry', () => {
+  const [leader, learner] = [leaderOf(200), new FleetReports()];
+  const answer = learner.inquire();
+  leader.fromLearner(link, learner.toLeader()!);
+  learner.fromLeader(parseExtension(JSON.stringify(leader.toLearner(link)))!);
+  expect(answer()).toEqual(healthOf(200));
+  expect([learner.toLeader(), leader.toLearner(link), learner.inquire()()]).toEqual([undefined, undefined, undefined]);
+});
+
+test('sends no report that the learner would reject', () => {
+  const leader = leaderOf(1000);
+  leader.fromLearner(link, { inquiry: 1 });
+  expect(leader.toLearner(link)).toBeUndefined();
+});
+
+test('sends each of the last ten decisions once, and none to release 0.3.0', () => {
+  const leader = leaderOf(3);
+  for (let step = 0; step < 12; step++) leader.record(decision(step));
+  expect(leader.toLearner(link)).toBeUndefined();
+  leader.fromLearner(link, {});
+  expect(leader.toLearner(link)).toEqual({ decisions: [11, 10, 9, 8, 7, 6, 5, 4, 3, 2].map(decision) });
+  leader.record(decision(12));
+  expect(leader.toLearner(link)).toEqual({ decisions: [decision(12)] });
+});
+
+test.each([{ decisions: [null] }, { inquiry: -1 }, { health: { ...healthOf(0), instances: [{ id: 1 }] } }])(
+  'rejects %j',
+  (report) => expect(parseExtension(JSON.stringify(report))).toBeUndefined(),
+);
+
+test('under a leader of release 0.3.0, the overview has only the failures tolerated', async () => {
+  const members = { version: makeZxid(1, 1), servers: [{ id: 1, host: 'a', quorumPort: 2881 }] };
+  const node = { serving: true, members, metrics: () => ({ failuresTolerated: 1 }) };
+  const fleet = { verdict: null, reports: new FleetReports() } as Surveyed;
+  expect(await fleetOverview({ node } as unknown as ServiceHost, fleet, true)).toMatchObject({
+    state: 'old leader',
+    failuresTolerated: 1,
+    instances: [{ address: 'a:2880', problems: null }],
+  });
+});

@@ -1,0 +1,469 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { createSimulation } from 'zab-ensemble/testing';
+import { freePorts, loopbackServers } from '../../../../examples/support/ports.ts';
+import { emitHostWarning } from '../../../../src/base/util/host-warning.ts';
+import { renewable, string } from '../../../../src/client/session/option-rules.ts';
+import {
+  configFromZooCfg,
+  connect,
+  connectSession,
+  createEnsembleNode,
+  createNode,
+  type EnsembleNode,
+  fileStorage,
+  Long,
+  MemoryNetwork,
+  memoryStorage,
+  nodeSockets,
+  systemClock,
+  systemRandom,
+  tcpTransport,
+} from '../../../../src/index.ts';
+import { FLEET_ONLY } from '../../../../src/nodejs/create-instance.ts';
+import { reconfigureWithRetry } from '../../../../src/server/node/reconfiguration.ts';
+import {
+  CONNECT_RULES,
+  CONNECT_SESSION_RULES,
+  ENSEMBLE_NODE_RULES,
+  FILE_STORAGE_RULES,
+  NODE_RULES,
+  NODE_SOCKETS_RULES,
+  SESSION_RULES,
+  TCP_TRANSPORT_RULES,
+} from '../../../../src/server/options/tables.ts';
+import { sharedOptionsOf } from '../../../../src/testing/simulation-options.ts';
+import { within } from '../../../system/ensemble/client.ts';
+import { Authority } from '../../io/tls/certificates.ts';
+
+/* Options that are misspelt, of a wrong type, undefined or without effect, at every public function. */
+
+type Options = Record<string, unknown>;
+
+const authority = new Authority('authority');
+const tls = { ...authority.sign(), ca: authority.cert };
+const login = { username: 'server', password: 'password' };
+const self = { host: '127.0.0.1', quorumPort: 1, electionPort: 2 };
+const server = { id: 1, ...self };
+const clock = systemClock();
+const random = systemRandom();
+const transport = new MemoryNetwork(clock).transport();
+/** With it a call checks its options and connects nowhere. */
+const signal = AbortSignal.abort();
+
+const unlessAborted = (call: Promise<unknown>): Promise<unknown> =>
+  call.catch((error) => (error.code === 'ABORTED' ? undefined : Promise.reject(error)));
+
+/** Each public function, with valid options below those that are given. None of the nodes is started. */
+const CALLS = {
+  createEnsembleNode: (more: Options) => createEnsembleNode({ id: 1, servers: [server], dataDir: folder, ...more }),
+  thread: (more: Options) => createEnsembleNode({ id: 1, servers: [server], dataDir: folder, thread: true, ...more }),
+  join: (more: Options) =>
+    unlessAborted(createEnsembleNode({ join: '127.0.0.1:3', self, dataDir: folder, signal, ...more })),
+  fleet: (more: Options) =>
+    unlessAborted(createEnsembleNode({ discover: '127.0.0.1', dataDir: folder, signal, ...more })),
+  createNode: (more: Options) =>
+    createNode({ id: 1, servers: [server], transport, storage: memoryStorage(), clock, random, ...more }),
+  connect: (more: Options) => unlessAborted(connect('127.0.0.1:3', { signal, ...more })),
+  connectSession: (more: Options) =>
+    unlessAborted(connectSession('127.0.0.1:3', { sockets: nodeSockets(), clock, random, signal, ...more })),
+  tcpTransport: (more: Options) => tcpTransport(more),
+  nodeSockets: (more: Options) => nodeSockets(more),
+  fileStorage: (more: Options) => fileStorage({ dataDir: folder, ...more }),
+  createSimulation: (more: Options) => createSimulation({ seed: 1, ensemble: more }),
+};
+type Call = keyof typeof CALLS;
+const call = async (name: Call, options: Options): Promise<unknown> => CALLS[name](options);
+
+let folder: string;
+let warnings: string[];
+const nodes: EnsembleNode[] = [];
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'zab-options-'));
+  warnings = [];
+  vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)));
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  vi.unstubAllGlobals();
+  await Promise.all(nodes.splice(0).map((node) => node.stop()));
+  await rm(folder, { recursive: true });
+});
+
+const unknown = (name: string, match: string): string => `option ${name} is unknown; the closest match is ${match}`;
+
+describe('a misspelt option', () => {
+  test.each<[Call, string, string, Options]>([
+    ['createEnsembleNode', 'quorumTLS', 'quorumTls', { quorumTLS: tls }],
+    ['createEnsembleNode', 'enforceAuthScheme', 'enforceAuthSchemes', { enforceAuthScheme: ['sasl'] }],
+    ['createEnsembleNode', 'sasl', 'saslUsers', { sasl: login }],
+    ['createEnsembleNode', '"audit\\n"', 'audit', { 'audit\n': true }],
+    ['createEnsembleNode', 'servers[0].rol', 'servers[0].role', { servers: [{ ...server, rol: 'observer' }] }],
+    [
+      'createEnsembleNode',
+      'servers[0].client.hosts',
+      'servers[0].client.host',
+      { servers: [{ ...server, client: { host: 'a', port: 5, hosts: 1 } }] },
+    ],
+    ['createEnsembleNode', 'admin.hostname', 'admin.host', { admin: { port: 5, hostname: '::1' } }],
+    [
+      'createEnsembleNode',
+      'prometheus.processMetric',
+      'prometheus.processMetrics',
+      { prometheus: { port: 5, processMetric: false } },
+    ],
+    ['createEnsembleNode', 'quorumTls.crls', 'quorumTls.crl', { quorumTls: { ...tls, crls: 'x' } }],
+    ['createEnsembleNode', 'quorumTls.CRL', 'quorumTls.crl', { quorumTls: () => ({ ...tls, CRL: 'x' }) }],
+    ['createEnsembleNode', 'quorumSasl.user', 'quorumSasl.users', { quorumSasl: { ...login, user: {} } }],
+    [
+      'createEnsembleNode',
+      'clientTls.clientauth',
+      'clientTls.clientAuth',
+      { secureClientPort: 5, clientTls: { ...tls, clientauth: 'want' } },
+    ],
+    [
+      'createEnsembleNode',
+      'superUsers[0].ids',
+      'superUsers[0].id',
+      { superUsers: [{ scheme: 'sasl', id: 'root', ids: [] }] },
+    ],
+    ['thread', 'thread.modul', 'thread.module', { thread: { modul: '/parts.js' } }],
+    ['thread', 'loger', 'logger', { loger: () => {} }],
+    ['join', 'self.roles', 'self.role', { self: { ...self, roles: 'observer' } }],
+    ['createNode', 'skipACL', 'skipAcl', { skipACL: false }],
+    ['connect', 'TLS', 'tls', { TLS: {} }],
+    ['connect', 'tls.serverName', 'tls.servername', { tls: { serverName: 'a' } }],
+    [
+      'connect',
+      'auth[0].credentials',
+      'auth[0].credential',
+      { auth: [{ scheme: 'digest', credential: 'a:b', credentials: 'c:d' }] },
+    ],
+    ['connectSession', 'sasl.userName', 'sasl.username', { sasl: { ...login, userName: 'a' } }],
+    ['tcpTransport', 'quorumSASL', 'quorumSasl', { quorumSASL: login }],
+    ['nodeSockets', 'listenTLS', 'listenTls', { listenTLS: tls }],
+    ['fileStorage', 'sync', 'fsync', { sync: true }],
+    ['createSimulation', 'enforceQuotas', 'enforceQuota', { enforceQuotas: true }],
+  ])('of %s causes one warning: %s', async (name, option, match, options) => {
+    await call(name, options);
+    expect(warnings).toEqual([unknown(option, match)]);
+  });
+});
+
+describe('an unknown option', () => {
+  test('may have the name of a property that every object has', async () => {
+    await call('createEnsembleNode', { toString: 1 });
+    expect(warnings).toEqual([expect.stringMatching(/^option toString is unknown/)]);
+  });
+
+  test('of openSession is reported once for each node', async () => {
+    nodes.push(createEnsembleNode({ id: 1, servers: [server], standalone: true, storage: memoryStorage() }));
+    await nodes[0].start();
+    for (let k = 0; k < 2; k++) await nodes[0].openSession({ timeOut: 5000 } as never);
+    expect(warnings).toEqual([unknown('timeOut', 'timeout')]);
+  });
+
+  test('is reported before the error that it causes', async () => {
+    await expect(call('createEnsembleNode', { dataDir: undefined, datadir: folder })).rejects.toThrow('option dataDir');
+    expect(warnings).toEqual([unknown('datadir', 'dataDir')]);
+  });
+
+  test('is reported once, to the logger too, through a join, a thread and its module', async () => {
+    const [first, { id: _, ...place }] = await loopbackServers(2);
+    nodes.push(
+      createEnsembleNode({ id: 1, servers: [first], reconfigEnabled: true, storage: memoryStorage(), quorumTls: tls }),
+    );
+    await nodes[0].start();
+    const quorumTls = { ...tls, crls: 'x' };
+    const module = join(folder, 'module.mjs');
+    const exported = { quorumTls, superdigest: 'x', audit: true, dataDir: undefined };
+    const lines = Object.entries(exported).map(([name, value]) => `export const ${name} = ${JSON.stringify(value)};`);
+    await writeFile(module, lines.join('\n'));
+    const logged: string[] = [];
+    const logger = (level: string, text: string) => level === 'warn' && text.startsWith('option') && logged.push(text);
+    const more = { quorumTls, quorumSASL: login, thread: { module }, logger };
+    nodes.push(
+      await within(
+        'it joins',
+        createEnsembleNode({ join: `127.0.0.1:${first.electionPort}`, self: place, dataDir: folder, ...more }),
+      ),
+    );
+    expect(warnings).toEqual([
+      unknown('quorumSASL', 'quorumSasl'),
+      unknown('quorumTls.crls', 'quorumTls.crl'),
+      'option audit has no effect as an export of thread.module: pass it to createEnsembleNode',
+      unknown('superdigest', 'superDigest'),
+    ]);
+    expect(logged).toEqual(warnings);
+  });
+
+  test('goes to the console of a host without process warnings', () => {
+    const shown = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    vi.stubGlobal('process', undefined);
+    emitHostWarning('text');
+    vi.unstubAllGlobals();
+    expect(shown.mock.calls).toEqual([['ZabWarning: text']]);
+  });
+
+  test("of TLS still reaches Node, and Node's own cause no warning", async () => {
+    await call('nodeSockets', { listenTls: { ...tls, ecdhCurve: 'X25519', honorCipherOrder: true } });
+    expect(warnings).toEqual([]);
+    await expect(call('nodeSockets', { connectTls: { secureProtocol: 'none' } })).rejects.toThrow(
+      'secureProtocol cannot be used',
+    );
+  });
+});
+
+const FLEET = ['discover', ...FLEET_ONLY];
+const without = (rules: object, ...names: string[]): string[] =>
+  Object.keys(rules).filter((name) => !names.includes(name));
+
+/** The options that each function uses. */
+const NAMES: [Call, readonly string[]][] = [
+  ['createEnsembleNode', without(ENSEMBLE_NODE_RULES, 'join', 'self', 'signal', ...FLEET)],
+  ['thread', without(ENSEMBLE_NODE_RULES, 'join', 'self', 'signal', ...FLEET)],
+  ['join', without(ENSEMBLE_NODE_RULES, 'configVersion', ...FLEET)],
+  ['fleet', without(ENSEMBLE_NODE_RULES)],
+  ['createNode', without(NODE_RULES)],
+  ['connect', without(CONNECT_RULES, ...Object.keys(SESSION_RULES))],
+  ['connectSession', without(CONNECT_SESSION_RULES, ...Object.keys(SESSION_RULES))],
+  ['tcpTransport', without(TCP_TRANSPORT_RULES)],
+  ['nodeSockets', without(NODE_SOCKETS_RULES)],
+  ['fileStorage', without(FILE_STORAGE_RULES)],
+];
+
+/** Valid nested options: the function, the path to the object, its fields, and the options around it. */
+const NESTED: [Call, string, readonly string[], (wrong: Options) => Options][] = [
+  [
+    'createEnsembleNode',
+    'servers[0]',
+    ['id', 'quorumPort', 'electionPort', 'role', 'weight', 'group', 'client'],
+    (wrong) => ({ servers: [{ ...server, ...wrong }] }),
+  ],
+  [
+    'join',
+    'self',
+    ['quorumPort', 'electionPort', 'role', 'weight', 'group', 'client'],
+    (wrong) => ({ self: { ...self, ...wrong } }),
+  ],
+  [
+    'thread',
+    'admin',
+    ['port', 'idleTimeout', 'pageChanges', 'restore', 'restoreInterval'],
+    (wrong) => ({ admin: { port: 5, ...wrong } }),
+  ],
+  ['join', 'prometheus', ['port', 'idleTimeout', 'processMetrics'], (wrong) => ({ prometheus: { port: 5, ...wrong } })],
+  [
+    'tcpTransport',
+    'quorumSasl',
+    ['users', 'learnerRequireSasl', 'serverRequireSasl'],
+    (wrong) => ({ quorumSasl: { ...login, ...wrong } }),
+  ],
+  [
+    'tcpTransport',
+    'quorumTls',
+    ['clientAuth', 'checkClientIdentity', 'checkServerIdentity', 'rejectUnauthorized'],
+    (wrong) => ({ quorumTls: { ...tls, ...wrong } }),
+  ],
+  [
+    'createEnsembleNode',
+    'clientTls',
+    ['clientAuth', 'minVersion', 'maxVersion'],
+    (wrong) => ({ secureClientPort: 5, clientTls: () => ({ ...tls, ...wrong }) }),
+  ],
+  ['connect', 'tls', ['rejectUnauthorized', 'checkServerIdentity'], (wrong) => ({ tls: wrong })],
+  ['connect', 'backoff', ['min', 'max'], (wrong) => ({ backoff: wrong })],
+];
+
+const refusal = (name: string): object => ({ code: 'BAD_OPTIONS', message: expect.stringContaining(name) });
+
+/** Options for which any text is of the right type. */
+const TEXTS = [
+  'dataDir',
+  'dataLogDir',
+  'listenHost',
+  'clientHost',
+  'secureClientHost',
+  'join',
+  'discover',
+  'name',
+  'zone',
+  'secret',
+  'clientSecret',
+  'host',
+];
+
+describe('a value of a wrong type', () => {
+  test.each(NAMES)('is refused in every option of %s', async (name, options) => {
+    for (const option of options) {
+      for (const value of TEXTS.includes(option) ? [5, {}] : ['false', Symbol.iterator]) {
+        await expect(call(name, { [option]: value }), option).rejects.toMatchObject(refusal(option));
+      }
+    }
+  });
+
+  test.each(NESTED)('is refused by %s in %s', async (name, _, fields, around) => {
+    for (const field of fields)
+      await expect(call(name, around({ [field]: 'false' })), field).rejects.toMatchObject(refusal(field));
+  });
+
+  test.each<[Call, string, Options]>([
+    [
+      'createEnsembleNode',
+      'option sslQuorum: must be true or false, not a string',
+      { standalone: true, sslQuorum: 'false' },
+    ],
+    [
+      'createEnsembleNode',
+      'option saslUsers: must be an object, not an instance of Map',
+      { saslUsers: new Map([['alice', 'password']]) },
+    ],
+    [
+      'createEnsembleNode',
+      'option authProviders.own: matches must be a function',
+      { authProviders: { own: { authenticate: () => null, matches: true } } },
+    ],
+    ['createEnsembleNode', 'option environment: must be a function', { audit: true, environment: [] }],
+    [
+      'createEnsembleNode',
+      'option clientTls.ca: must be certificates',
+      { secureClientPort: 5, clientTls: { ...tls, ca: '' } },
+    ],
+    ['createEnsembleNode', 'option quorumTls.ca: must be certificates', { quorumTls: { ...tls, ca: null } }],
+    ['fleet', 'option secret: must be a string or a list of strings, not a number', { secret: 5 }],
+    ['fleet', 'option secret[2]: must be a string, not null', { secret: ['new', undefined, null] }],
+    ['join', 'option self: must be an object, not undefined', { self: undefined }],
+    ['join', 'option standalone: must be false with join', { standalone: true }],
+    ['connect', 'option tls: must be an object, not an instance of Promise', { tls: async () => tls }],
+    ['connectSession', 'option sockets: must be an object with connect, not undefined', { sockets: undefined }],
+    ['fileStorage', 'option fsync: must be true or false, not null', { fsync: null }],
+    ['fileStorage', 'option dataDir: must be a string, not undefined', { dataDir: undefined }],
+  ])('%s: %s', async (name, message, options) => {
+    await expect(call(name, options)).rejects.toMatchObject(refusal(message));
+  });
+
+  test.each([undefined, null, 'zoo.cfg'])('is refused in place of all options: %s', (options) => {
+    for (const create of [createEnsembleNode, createNode])
+      expect(() => create(options as never)).toThrow('option (all): must be an object');
+  });
+
+  test.each<[Call, Options]>([
+    ...['quorumTls', 'quorumSasl', 'clientTls', 'saslUsers', 'superUsers', 'superDigest', 'authProviders', 'admin'].map(
+      (name): [Call, Options] => ['createEnsembleNode', { [name]: '424242' }],
+    ),
+    ['createEnsembleNode', { quorumTls: { ...tls, passphrase: 424242 } }],
+    ['createEnsembleNode', { quorumSasl: { ...login, users: '424242' } }],
+    ['fleet', { secret: 424242 }],
+    ['fleet', { secret: ['424242', 424242] }],
+    ['connect', { auth: 'user:424242' }],
+    ['connect', { tls: { key: 424242 } }],
+  ])('is not repeated if it may be a secret: %s %#', async (name, options) => {
+    const error = await call(name, options).catch((reason) => reason);
+    expect(error).toMatchObject({ code: 'BAD_OPTIONS' });
+    expect(inspect(error)).not.toContain('424242');
+  });
+
+  test('is refused each time that a function returns it, and an unchanged value is checked once', () => {
+    const check = vi.fn(string);
+    let value: unknown = 'first';
+    const checked = renewable(check)(
+      () => value,
+      'name',
+      () => {},
+    ) as () => unknown;
+    expect([checked(), checked(), check.mock.calls.length]).toEqual(['first', 'first', 1]);
+    value = 5;
+    for (let k = 0; k < 2; k++) expect(checked).toThrow('option name: must be a string, not a number');
+  });
+});
+
+describe('undefined', () => {
+  const REQUIRED: Partial<Record<Call, readonly string[]>> = {
+    createEnsembleNode: ['id', 'servers', 'dataDir'],
+    thread: ['id', 'servers', 'dataDir'],
+    join: ['join', 'self', 'dataDir', 'signal'],
+    fleet: ['discover', 'dataDir', 'signal'],
+    createNode: ['id', 'servers', 'transport', 'storage', 'clock', 'random'],
+    connectSession: ['sockets', 'clock', 'random'],
+    fileStorage: ['dataDir'],
+  };
+  const absent = (names: readonly string[]): Options => Object.fromEntries(names.map((name) => [name, undefined]));
+
+  test.each(NAMES)('is absent in every option of %s', async (name, options) => {
+    await call(name, absent(['misspelt', ...options.filter((option) => !REQUIRED[name]?.includes(option))]));
+    expect(warnings).toEqual([]);
+  });
+
+  test('as join gives a node, not a promise', () => {
+    expect(CALLS.createEnsembleNode(absent(['join', 'self', 'signal']))).toMatchObject({ id: 1, role: 'stopped' });
+  });
+
+  test('does not replace a default', async () => {
+    const [first, { id: _, ...place }] = await loopbackServers(2);
+    const [clientPort] = await freePorts(1);
+    nodes.push(createEnsembleNode({ id: 1, servers: [first], reconfigEnabled: true, storage: memoryStorage() }));
+    await nodes[0].start();
+    const own = {
+      self: { ...place, client: undefined },
+      clientPort,
+      clientHost: '127.0.0.1',
+      storage: memoryStorage(),
+    };
+    nodes.push(await createEnsembleNode({ join: `127.0.0.1:${first.electionPort}`, ...own }));
+    expect(nodes[1].members.servers[1].client).toEqual({ host: '127.0.0.1', port: clientPort });
+  });
+
+  test('as the version of a change of members means the present one', async () => {
+    const members = { version: Long.fromInt(7), servers: [server] };
+    const reconfigure = vi.fn(async () => members);
+    const done = async (): Promise<void> => {};
+    const session = { sync: done, close: done, getConfig: async () => members, reconfigure };
+    await reconfigureWithRetry(
+      { ready: done, openSuperSession: async () => session as never },
+      { remove: [2] },
+      { version: undefined },
+    );
+    expect(reconfigure).toHaveBeenCalledWith({ remove: [2] }, { version: members.version });
+  });
+
+  test('keeps the digest of a simulation, and turns its client port off as documented', () => {
+    expect(sharedOptionsOf({ seed: 1, ensemble: { digest: undefined, clientPort: undefined } })).toStrictEqual({
+      digest: true,
+    });
+  });
+});
+
+test.each<[Call, readonly string[], Options]>([
+  [
+    'createEnsembleNode',
+    ['quorumTls', 'portUnification', 'quorumSasl', 'listenHost'],
+    { transport, quorumTls: tls, portUnification: true, quorumSasl: login, listenHost: '::1' },
+  ],
+  [
+    'createEnsembleNode',
+    ['quorumTls', 'quorumSasl'],
+    { standalone: true, quorumTls: tls, quorumSasl: login, sslQuorum: false },
+  ],
+  ['join', ['reconfigEnabled'], { reconfigEnabled: false }],
+  ['connect', ['tls'], { tls, sockets: nodeSockets() }],
+  ['tcpTransport', ['quorumTls'], { quorumTls: tls, quorumSasl: login, sockets: nodeSockets() }],
+  ['nodeSockets', ['portUnification'], { portUnification: true }],
+])('%s warns of options without effect: %j', async (name, ineffective, options) => {
+  await call(name, options);
+  expect(warnings.map((text) => /^option (\w+) has no effect /.exec(text)?.[1])).toEqual(ineffective);
+});
+
+test('a configuration file reports options without effect by itself', async () => {
+  const file = join(folder, 'zoo.cfg');
+  await writeFile(
+    file,
+    `dataDir=${folder}\nclientPort=2181\nautopurge.purgeInterval=1\nsslQuorum=true\nadmin.enableServer=true`,
+  );
+  const read = await configFromZooCfg(file);
+  createEnsembleNode(read.options);
+  expect(read.warnings).toEqual(['sslQuorum has no effect: a standalone server has no port for other servers']);
+  expect(warnings).toEqual([]);
+});

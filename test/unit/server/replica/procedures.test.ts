@@ -1,0 +1,229 @@
+import { expect, it, onTestFinished, test, vi } from 'vitest';
+import { procedureRequest, procedureResult } from '../../../../src/client/session/procedures.ts';
+import { memoryStorage, type Procedure, READ_ACL, systemClock, type ZabError } from '../../../../src/index.ts';
+import { soloTransport } from '../../../../src/io/transport/solo.ts';
+import { resolveOptions } from '../../../../src/server/replica/options.ts';
+import { Procedures } from '../../../../src/server/replica/procedures.ts';
+import { create, Rig } from '../../tree/support.ts';
+
+/* What procedures must not do, and what becomes of their callers then. */
+
+let now = 0;
+const log: string[] = [];
+
+/** A leader with one procedure, and what a call of it ends with. */
+function leaderWith(
+  procedure: Procedure,
+  logs = true,
+): { rig: Rig; procedures: Procedures; call: (args?: unknown) => unknown } {
+  log.length = 0;
+  const procedures = new Procedures(
+    resolveOptions({
+      id: 1,
+      servers: [{ id: 1, host: 'localhost', quorumPort: 2888, electionPort: 3888 }],
+      transport: soloTransport(),
+      storage: memoryStorage(),
+      clock: { ...systemClock(), now: () => now },
+      random: { below: () => 0 },
+      logger: logs ? (level, text) => void log.push(`${level} ${text}`) : undefined,
+      procedures: { test: procedure },
+    }),
+  );
+  const rig = new Rig({ procedures });
+  rig.run(create('/a'));
+  const call = (args?: unknown) =>
+    procedureResult('test', rig.run(procedureRequest('test', args, undefined, true)).results!);
+  return { rig, procedures, call };
+}
+
+const failureOf = (procedure: Procedure): string => {
+  const { rig, call } = leaderWith(procedure);
+  const error = call() as ZabError;
+  // Nothing but its own call has failed.
+  expect(rig.err(create('/b'))).toBe(0);
+  expect(error).toMatchObject({ code: 'SYSTEM_ERROR', outcome: 'not-done', procedure: 'test' });
+  return error.message;
+};
+
+const fails = 'SYSTEM_ERROR: procedure test failed: ';
+const thrower = (thrown: unknown) => (): never => {
+  throw thrown;
+};
+const returner =
+  (value: unknown): Procedure =>
+  () =>
+    value as never;
+
+test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
+  ['throws', thrower(new Error('not enough')), 'not enough'],
+  ['throws a string', thrower('no'), 'no'],
+  [
+    'throws a value that cannot be converted to a string',
+    thrower(Object.create(null)),
+    'it threw a value that cannot be converted to a string',
+  ],
+  [
+    'is asynchronous',
+    (async () => Promise.reject(new Error('later'))) as never,
+    'it returned a promise, but must be synchronous',
+  ],
+  [
+    'returns null',
+    returner(null),
+    'it returned null instead of { result }, a list of operations or { operations, result }',
+  ],
+  [
+    'returns a string',
+    returner('done'),
+    'it returned "done" instead of { result }, a list of operations or { operations, result }',
+  ],
+  ['returns values that are not operations', returner([5]), /an operation must be an object, not 5$/],
+  [
+    'returns an unknown operation',
+    returner([{ type: 'setAcl', path: '/a' }]),
+    /unknown operation "setAcl" in a multi$/,
+  ],
+  ['returns an invalid path', returner([{ type: 'delete', path: 'a' }]), /invalid path: it does not begin with \/$/],
+  [
+    'returns a result that JSON cannot represent',
+    returner({ operations: [], result: () => 1 }),
+    /cannot be serialised as JSON: it is a function$/,
+  ],
+  ['returns a result that JSON.stringify rejects', returner({ operations: [], result: 1n }), /BigInt/],
+  [
+    'returns too much',
+    returner([{ type: 'setData', path: '/a', data: 'x'.repeat(1_048_576) }]),
+    /exceeds the limit of 1048575/,
+  ],
+  [
+    'returns too large a result',
+    returner({ operations: [], result: 'x'.repeat(1_048_576) }),
+    /exceeds the limit of 1048575/,
+  ],
+  [
+    'recurses forever',
+    function again(tree, args, caller): never {
+      return again(tree, args, caller);
+    },
+    /call stack/,
+  ],
+  [
+    'reads forever',
+    (tree) => {
+      for (;;) tree.exists('/a');
+    },
+    'it read more than 100000 znodes',
+  ],
+  [
+    'reads forever, and swallows errors',
+    (tree) => {
+      for (let i = 0; i <= 100_000; i++) {
+        try {
+          tree.exists('/a');
+        } catch {}
+      }
+      return [];
+    },
+    'it read more than 100000 znodes',
+  ],
+  [
+    'takes too long',
+    () => {
+      now += 201;
+      return [];
+    },
+    'it took longer than 200 ms',
+  ],
+  [
+    'takes too long between two reads',
+    (tree) => {
+      now += 201;
+      tree.exists('/a');
+      return [];
+    },
+    'it exceeded its time limit',
+  ],
+])('a procedure that %s fails only its own call', (_, procedure, message) => {
+  const told = failureOf(procedure);
+  expect(told.startsWith(fails)).toBe(true);
+  if (typeof message === 'string') expect(told).toBe(fails + message);
+  else expect(told).toMatch(message);
+});
+
+it('warns about a procedure that blocks the leader', () => {
+  failureOf(() => {
+    now += 250;
+    return [];
+  });
+  expect(log).toContain('warn procedure test blocked the leader for 250 ms');
+});
+
+it('exposes the tree only to the running procedure', () => {
+  let kept: Parameters<Procedure>[0] | undefined;
+  const { call } = leaderWith((tree) => {
+    kept = tree;
+    return [{ type: 'setData', path: '/a', data: tree.getData('/a')!.text() }];
+  });
+  expect(call()).toMatchObject({ results: [{ type: 'setData' }] });
+  expect([kept?.exists('/a'), kept?.getChildren('/'), [...kept!.walk('/')]]).toEqual([undefined, undefined, []]);
+  expect(log).toEqual([expect.stringMatching(/^error procedure test can use its transaction only until it returns/)]);
+});
+
+it('warns of a late use if there is no logger', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  let late!: () => unknown;
+  leaderWith((tree) => {
+    late = () => tree.exists('/a');
+    return [];
+  }, false).call();
+  late();
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('procedure test can use its transaction'), 'ZabWarning']]);
+});
+
+it('refuses requests from within a procedure, and the procedure with them', () => {
+  const asked: boolean[] = [];
+  const { procedures, call } = leaderWith(() => {
+    asked.push(procedures.refuses());
+    return [];
+  });
+  expect(procedures.refuses()).toBe(false);
+  expect((call() as ZabError).message).toBe(
+    `${fails}it used its node or a session, but may only use its first argument`,
+  );
+  expect(asked).toEqual([true]);
+  expect(procedures.refuses()).toBe(false);
+});
+
+it('protects the caller’s details from changes by a procedure', () => {
+  const { rig, call } = leaderWith((_tree, _args, { identities }) => {
+    (identities as unknown[]).push({ scheme: 'super', id: '' });
+    return [{ type: 'setData', path: '/closed', data: '' }];
+  });
+  rig.run(create('/closed', { acl: [{ perms: 31, scheme: 'digest', id: 'nobody:x' }] }));
+  expect(call()).toMatchObject({ code: 'NO_AUTH' });
+});
+
+it('is not called if the leader or the server does not support procedures', () => {
+  const { rig } = leaderWith(() => []);
+  const results = [
+    // An older leader, or one of Apache's.
+    new Rig().run(procedureRequest('test', 1, undefined, true)).results!,
+    // An older server, or one of Apache's, that forwards what its client has sent.
+    rig.run(procedureRequest('test', 1, undefined, false)).results!,
+  ];
+  for (const result of results) {
+    expect(result.map(({ err }) => err)).toEqual([-8, -2]);
+    expect(procedureResult('test', result)).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
+  }
+});
+
+it('is not run without its default ACL by a leader that does not know it', () => {
+  const results = new Rig().run(procedureRequest('test', 1, undefined, true, READ_ACL)).results!;
+  expect(procedureResult('test', results)).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
+});
+
+it.each(['', 'x', 'null', '5'])('a response of %j is invalid', (json) => {
+  const results = [{ type: 13, err: 0, path: `procedure:${json}`, stat: null }];
+  expect(procedureResult('test', results)).toMatchObject({ code: 'MARSHALLING_ERROR', outcome: 'unknown' });
+});

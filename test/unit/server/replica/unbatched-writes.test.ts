@@ -1,0 +1,77 @@
+import { expect, test } from 'vitest';
+import { UnbatchedWrites } from '../../../../src/base/util/unbatched-writes.ts';
+import type { QuorumLink, Transport } from '../../../../src/index.ts';
+import { Packet } from '../../../../src/zab/messages.ts';
+import { Rig } from '../../../system/ensemble/rig.ts';
+
+test('a write is expected to be unbatched when several before it were, and no other is in flight', () => {
+  const writes = new UnbatchedWrites();
+  const expected: boolean[] = [];
+  for (let i = 0; i < 5; i++) {
+    expected.push(writes.areExpected(0));
+    writes.committed(1);
+  }
+  expect(expected).toEqual([false, false, false, false, true]);
+  expect([writes.areExpected(1), writes.areExpected(2)]).toEqual([true, false]);
+  writes.committed(2);
+  writes.committed(1);
+  expect(writes.areExpected(0)).toBe(false);
+});
+
+/** Reports the type of each message and whether it was urgent, or followed at once by an urgent one such as a PING. */
+function recording(transport: Transport, sent: (type: number, isUrgent: boolean) => void): Transport {
+  const record = (link: QuorumLink): QuorumLink => {
+    const send = link.send.bind(link);
+    const buffered: number[] = [];
+    const flush = (isUrgent: boolean): void => {
+      for (const type of buffered.splice(0)) sent(type, isUrgent);
+    };
+    link.send = (message, isUrgent = false) => {
+      buffered.push(message.type);
+      if (isUrgent) flush(true);
+      else queueMicrotask(() => flush(false));
+      send(message);
+    };
+    return link;
+  };
+  return {
+    open(options, handler, done) {
+      const incoming = (link: QuorumLink) => handler.incoming(record(link));
+      const outer = {
+        ...handler,
+        incoming,
+        election: handler.election.bind(handler),
+        electionLink: handler.electionLink.bind(handler),
+      };
+      transport.open(options, outer, (error, open) => {
+        if (open !== undefined) {
+          const dial = open.dial.bind(open);
+          open.dial = (peer, owner) => record(dial(peer, owner));
+        }
+        done(error, open);
+      });
+    },
+  };
+}
+
+test('messages of an unbatched write are sent immediately, and those of concurrent writes at the end of the turn', async () => {
+  const rig = new Rig({ voters: 3 });
+  const steps = [Packet.REQUEST, Packet.PROPOSAL, Packet.ACK, Packet.COMMIT];
+  let seen = new Map<number, boolean[]>();
+  const sent = (type: number, isUrgent: boolean): void => void seen.set(type, [...(seen.get(type) ?? []), isUrgent]);
+  for (const { id } of rig.servers) rig.make(id, { transport: recording(rig.network.transport(), sent) });
+  await Promise.all([...rig.nodes.values()].map((node) => node.start()));
+  const { others } = await rig.roles();
+  const session = await others[0].openSession();
+  for (let i = 0; i < 10; i++) await session.create(`/before${i}`);
+  await rig.converge();
+  seen = new Map();
+  await session.create('/lone');
+  await rig.converge();
+  for (const step of steps) expect(seen.get(step), `packets of type ${step}`).not.toContain(false);
+  await Promise.all(Array.from({ length: 20 }, (_, i) => session.create(`/many${i}`)));
+  seen = new Map();
+  await Promise.all(Array.from({ length: 20 }, (_, i) => session.create(`/more${i}`)));
+  for (const step of steps) expect(seen.get(step), `packets of type ${step}`).not.toContain(true);
+  await rig.stopAll();
+});

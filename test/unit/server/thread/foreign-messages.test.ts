@@ -1,0 +1,25 @@
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { scratch } from '../../operations/archive/server.ts';
+
+test('messages that the runtime or a preloaded module posts from our threads are ignored', async () => {
+  const folder = scratch();
+  const preload = folder('preload.cjs');
+  // The first is what Node.js 24 posts under --watch.
+  writeFileSync(
+    preload,
+    `for (const message of [{ 'watch:import': ['node:fs'] }, null, 'text', [1]]) require('node:worker_threads').parentPort?.postMessage(message);`,
+  );
+  const program = folder('main.mjs');
+  writeFileSync(
+    program,
+    `import { createEnsembleNode } from ${JSON.stringify(new URL('../../../../dist/index.js', import.meta.url))};
+    const node = await createEnsembleNode({ dataDir: ${JSON.stringify(folder('data'))}, thread: true });
+    console.log((await node.session.create('/a')).path);
+    await node.shutdown();`,
+  );
+  const { stdout } = await promisify(execFile)(process.execPath, ['--require', preload, program]);
+  expect(stdout).toBe('/a\n');
+});
