@@ -4,6 +4,9 @@
  * @module zab-ensemble
  */
 
+// To read the source, start with assembly/assemble.ts, which wires a transport, a storage and a clock into the roles.
+// server/options/plan.ts checks the options before that, and docs/internals/architecture.md describes the folders.
+
 export { default as Long } from 'long';
 export type { AuditEntry, AuditLog } from './api/audit.ts';
 export type { AuthProvider, ConnectedClient } from './api/auth-provider.ts';

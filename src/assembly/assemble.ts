@@ -1,62 +1,109 @@
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { AutopilotService } from '../operations/fleet/autopilot-service.ts';
+import { FleetLinks } from '../operations/fleet/fleet-links.ts';
 import { type Engine, LocalNode, type NodeExtras } from '../server/node/ensemble-node.ts';
+import type { Guided } from '../server/node/guidance.ts';
 import type { Service } from '../server/node/service.ts';
 import { FORMS, type Form } from '../server/options/forms.ts';
-import type { Guided } from '../server/replica/guidance.ts';
 import type { ReplicaHooks } from '../server/replica/hooks.ts';
+import type { ExtensionHost } from '../server/replica/link-extension.ts';
 import type { Slicing } from '../server/replica/link-pacer.ts';
+import { defaultSlicing } from '../server/replica/link-pacer.ts';
 import { type ResolvedOptions, resolveOptions } from '../server/replica/options.ts';
+import type { PeerState } from '../server/replica/replica.ts';
 import { Replica } from '../server/replica/replica.ts';
+import { identityOf, zabConfigOf } from '../server/replica/zab-config.ts';
 import { applicationOptions } from '../server/thread/application-options.ts';
 import { RemoteReplica, type RemoteReplicaParts } from '../server/thread/remote-replica.ts';
 import { ReplicaHost, type ReplicaHostParts } from '../server/thread/replica-host.ts';
+import type { Roles } from '../zab/peer.ts';
+import { Peer } from '../zab/peer.ts';
+import { Follower } from '../zab/roles/follower.ts';
+import { Leader } from '../zab/roles/leader.ts';
+import { Observer } from '../zab/roles/observer.ts';
 
 /*
- * The only place that wires a node, for production and for the test tools. Callers supply the seams in the options.
- * A node is either whole, or has one half in the application's thread and one in the replica's.
+ * The only place that wires a node, for production and for the test tools. Its input is what `server/options/plan.ts`
+ * makes of the user's options: every value is checked, and every default and seam is filled in.
+ *
+ *     Transport      Storage      Clock       seams/: the interfaces that a user can replace
+ *         ^             ^           ^
+ *         | messages    | log       | timers
+ *         v             v           v
+ *     +--------------------------------+  requests  +-----------+
+ *     |            Replica             | <--------- | LocalNode |   the `EnsembleNode`: sessions,
+ *     |  the driver, and the tree      | ---------> |           |   watches and the client port
+ *     +--------------------------------+   hooks    +-----------+
+ *         | one input       ^ effects, in the Outbox
+ *         v at a time       |
+ *     +--------------------------------+
+ *     |              Peer              |      zab/: no I/O, no timers, no promises
+ *     |  elects, then takes one role   |
+ *     +--------------------------------+
+ *         |             |           |
+ *       Leader       Follower    Observer     zab/roles/: proposes and commits, acknowledges, only applies
+ *
+ * A role never touches a seam. If one did, it could send an acknowledgement ahead of its disk write, and the simulator
+ * could not replay a run from its seed.
+ *
+ * A node is either whole, or has one half in the application's thread and one in the replica's. The *engine* is what a
+ * `LocalNode` runs on: the `Replica`, or a `RemoteReplica` that stands for the one in the other thread.
  */
 
-/** What a node has in addition to its options. */
-export interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests'> {
-  readonly form: Form;
-  /** Lets a test tool observe what the engine reports. `engine` can be called once that exists. */
-  readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
+/** A node with its replica in this thread. */
+export function assembleNode(options: PortableNodeOptions, parts: ReplicaParts): AssembledNode<Replica, FleetLinks> {
+  const resolved = resolve(options, parts.form);
+  const { replica, fleet, services } = replicaSide(resolved, parts);
+  const node = new LocalNode(resolved, replica.create, { ...parts, services });
+  return { node, replica: replica.get(), guided: fleet?.get() };
 }
 
-export interface ReplicaParts extends NodeParts<Replica> {
-  readonly slicing?: Slicing;
+/** Wires the driver to the seams in `options` and to its peer. A fleet adds a link extension and the autopilot. */
+function replicaSide(options: ResolvedOptions, parts: ReplicaParts): ReplicaSide {
+  const { services = [], slicing = defaultSlicing(options.clock) } = parts;
+  const fleet = FORMS[parts.form].hasAutopilot ? late((host: ExtensionHost) => new FleetLinks(host)) : undefined;
+  const extensions = fleet ? [fleet.create] : [];
+  const autopilot = fleet ? [new AutopilotService(options.clock, fleet.get)] : [];
+  const peer = (state: PeerState): Peer => createPeer(options, slicing, state);
+  const replica = engineOf((hooks) => new Replica(options, { hooks, slicing, peer, extensions }), parts);
+  return { replica, fleet, services: [...autopilot, ...services] };
 }
 
-export interface AssembledNode<E = Engine & Guided> {
-  readonly node: LocalNode;
-  readonly replica: E;
+/** Wires the protocol to the state that it shares with the driver, and to its roles. */
+function createPeer(options: ResolvedOptions, slicing: Slicing, { ensemble, history, out, machine }: PeerState): Peer {
+  const config = zabConfigOf(options, ensemble, slicing.bytes);
+  const nonce = options.random.below(0x7fffffff);
+  return new Peer(config, history, identityOf(options, out), out, machine, options.election, nonce, ROLES);
 }
 
-/** A node with its replica in this thread. Throws BAD_OPTIONS. */
-export function assembleNode(options: PortableNodeOptions, parts: ReplicaParts): AssembledNode<Replica> {
-  const { resolved, engine, services } = replicaSide(options, parts);
-  return { node: new LocalNode(resolved, engine.create, { ...parts, services }), replica: engine.get() };
-}
+/** The peer calls one of these when an election or a handover has named the leader (`Peer.#startRole`). */
+export const ROLES: Roles = {
+  leader: (context) => new Leader(context),
+  follower: (context, leaderId, dialTimeout) => new Follower(context, leaderId, dialTimeout),
+  observer: (context, leaderId, dialTimeout) => new Observer(context, leaderId, dialTimeout),
+};
 
 /** The application's half of a node. Its start calls `open`, which must lead to {@link assembleReplicaThread}. */
 export function assembleApplication(
   options: PortableNodeOptions,
   parts: NodeParts<RemoteReplica> & RemoteReplicaParts,
 ): AssembledNode {
-  const resolved = applicationOptions(resolve(options, parts.form));
-  const engine = engineOf((hooks) => new RemoteReplica(resolved, hooks, parts), parts);
-  return { node: new LocalNode(resolved, engine.create, parts), replica: engine.get() };
+  const resolved = resolve(options, parts.form);
+  const own = applicationOptions(resolved);
+  const remote = engineOf((hooks) => new RemoteReplica(own, hooks, parts), parts);
+  const node = new LocalNode(own, remote.create, parts);
+  return { node, replica: remote.get(), guided: remote.get() };
 }
 
 /** The replica's half of a node. It runs when the application says so over the link. */
 export function assembleReplicaThread(
   options: PortableNodeOptions,
-  parts: ReplicaParts & Omit<ReplicaHostParts, 'engine'>,
+  parts: ReplicaParts & Omit<ReplicaHostParts, 'engine' | 'guided'>,
 ): Replica {
-  const { resolved, engine, services } = replicaSide(options, parts);
-  new ReplicaHost(resolved, { ...parts, engine: engine.create, services });
-  return engine.get();
+  const resolved = resolve(options, parts.form);
+  const { replica, fleet, services } = replicaSide(resolved, parts);
+  new ReplicaHost(resolved, { ...parts, engine: replica.create, guided: fleet?.get, services });
+  return replica.get();
 }
 
 const resolve = (options: PortableNodeOptions, form: Form): ResolvedOptions => ({
@@ -64,25 +111,42 @@ const resolve = (options: PortableNodeOptions, form: Form): ResolvedOptions => (
   transparentFailover: FORMS[form].transparentFailover,
 });
 
-function replicaSide(
-  options: PortableNodeOptions,
-  parts: ReplicaParts,
-): { resolved: ResolvedOptions; engine: LateEngine<Replica>; services: Service[] } {
-  const { form, services = [], slicing } = parts;
-  const resolved = resolve(options, form);
-  const engine = engineOf((hooks) => new Replica(resolved, hooks, slicing), parts);
-  const autopilot = FORMS[form].hasAutopilot ? [new AutopilotService(resolved.clock, () => engine.get().surveyed)] : [];
-  return { resolved, engine, services: [...autopilot, ...services] };
+/** What a node has in addition to its options. */
+interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests'> {
+  readonly form: Form;
+  /** Lets a test tool observe what the engine reports. `engine` can be called once that exists. */
+  readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
 }
 
-/** An engine that the constructor of its node creates. */
-interface LateEngine<E> {
-  readonly create: (hooks: ReplicaHooks) => E;
-  readonly get: () => E;
+interface ReplicaParts extends NodeParts<Replica> {
+  readonly slicing?: Slicing;
 }
 
-function engineOf<E extends Engine>(create: (hooks: ReplicaHooks) => E, { tap }: NodeParts<E>): LateEngine<E> {
-  let engine: E;
-  const get = (): E => engine;
-  return { create: (hooks) => (engine = create(tap?.(hooks, get) ?? hooks)), get };
+export interface AssembledNode<E = Engine, G = Guided> {
+  readonly node: LocalNode;
+  readonly replica: E;
+  /** Where an instance of a fleet sends its guidance. Every node of that form has it. */
+  readonly guided?: G;
+}
+
+interface ReplicaSide {
+  readonly replica: Late<ReplicaHooks, Replica>;
+  readonly fleet: Late<ExtensionHost, FleetLinks> | undefined;
+  readonly services: readonly Service[];
+}
+
+/** A part that calls its owner, so the owner's constructor creates it. From then on `get` returns it. */
+interface Late<Owner, Part> {
+  readonly create: (owner: Owner) => Part;
+  readonly get: () => Part;
+}
+
+function late<Owner, Part>(create: (owner: Owner) => Part): Late<Owner, Part> {
+  let part: Part;
+  return { create: (owner) => (part = create(owner)), get: () => part };
+}
+
+function engineOf<E extends Engine>(create: (hooks: ReplicaHooks) => E, { tap }: NodeParts<E>): Late<ReplicaHooks, E> {
+  const engine: Late<ReplicaHooks, E> = late((hooks) => create(tap?.(hooks, engine.get) ?? hooks));
+  return engine;
 }

@@ -27,11 +27,9 @@ import {
   type RevalidateMessage,
 } from './messages.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
-import { Follower } from './roles/follower.ts';
-import { Leader } from './roles/leader.ts';
+import type { Leader } from './roles/leader.ts';
 import type { Learner } from './roles/learner.ts';
 import type { LearnerHandle } from './roles/learner-handle.ts';
-import { Observer } from './roles/observer.ts';
 import { HistoryFetch } from './sync/history-fetch.ts';
 import { HistorySource, isTransferRequest } from './sync/history-source.ts';
 
@@ -48,6 +46,13 @@ interface EarlyLink {
   readonly messages: QuorumMessage[];
   /** When it is closed, monotonic ms. A learner does not wait longer than initLimit either. */
   readonly until: number;
+}
+
+/** Creates a role each time that this server takes it. `dialTimeout` is how long the leader can refuse connections. */
+export interface Roles {
+  leader(context: ZabContext): Leader;
+  follower(context: ZabContext, leaderId: number, dialTimeout?: number): Learner;
+  observer(context: ZabContext, leaderId: number, dialTimeout?: number): Learner;
 }
 
 type PeerRole = { kind: 'looking'; election: Election } | { kind: 'stopped' } | Leader | Learner;
@@ -102,6 +107,7 @@ export class Peer implements ZabContext {
     readonly app: StateMachine,
     readonly algorithm: 'fast' | 'basic',
     readonly nonce: number,
+    readonly roles: Roles,
   ) {}
 
   // ---- what the driver reads after a step ----
@@ -516,12 +522,14 @@ export class Peer implements ZabContext {
   /** Starts leading or following. `dialTimeout`: how long the leader can refuse connections, in ms. */
   #startRole(vote: Vote, dialTimeout?: number): void {
     const { id, ensemble, quorum } = this.config;
-    if (vote.leader !== id)
-      return this.#startLearner(new (ensemble.isObserver ? Observer : Follower)(this, vote.leader, dialTimeout), vote);
+    if (vote.leader !== id) {
+      const role = ensemble.isObserver ? 'observer' : 'follower';
+      return this.#startLearner(this.roles[role](this, vote.leader, dialTimeout), vote);
+    }
     const early = [...this.#early];
     this.#early.clear();
     this.#source.stop();
-    const leader = new Leader(this);
+    const leader = this.roles.leader(this);
     this.#vote = vote;
     this.#role = leader;
     this.#detector.watch(leader);

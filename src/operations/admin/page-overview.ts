@@ -3,6 +3,7 @@ import { mntrValues } from '../../base/metrics/mntr.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import type { LearnerReport } from '../../server/replica/hooks.ts';
+import { fleetOf } from '../fleet/autopilot-service.ts';
 import type { Caller } from './caller.ts';
 import { failuresTolerated } from './fault-tolerance.ts';
 import { type FleetOverview, fleetOverview } from './fleet-overview.ts';
@@ -53,7 +54,7 @@ export async function overview(
 ): Promise<unknown> {
   const { node, report } = host;
   const canMonitor = operators('mntr')(caller, host) === undefined;
-  const fleet = host.fleet();
+  const fleet = fleetOf(host);
   const [isRepairing, queried, view] = await Promise.all([
     node.serving ? false : (archive?.isRepairing().catch(() => null) ?? null),
     fleet && isBrief ? undefined : queriedMembership(host, canMonitor, query),

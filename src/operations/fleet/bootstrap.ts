@@ -3,7 +3,7 @@ import type { ServerSpec } from '../../api/members.ts';
 import { DataError } from '../../base/model/errors.ts';
 import { makeZxid } from '../../base/model/zxid.ts';
 import type { Random } from '../../seams/random.ts';
-import type { Place } from '../../server/replica/guidance.ts';
+import type { Place } from '../../server/node/guidance.ts';
 import { configText } from '../../zab/ensemble-config.ts';
 import { newEnsembleId } from '../../zab/identity.ts';
 import { acknowledge, chosenPlan, type EnsembleInfo, propose } from './ballots.ts';

@@ -4,7 +4,7 @@ import type { Warn } from '../../client/session/option-rules.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
-import type { Guided } from '../../server/replica/guidance.ts';
+import type { Guided } from '../../server/node/guidance.ts';
 import type { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
 import { type Address, addressOf } from './status.ts';

@@ -1,5 +1,5 @@
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import type { Place } from '../../server/replica/guidance.ts';
+import type { Place } from '../../server/node/guidance.ts';
 
 /** An instance, as far as its failure domains are known. */
 export interface Located {

@@ -1,7 +1,7 @@
 import type { ServerSpec } from '../../api/members.ts';
-import type { Guidance, InstanceReport } from '../../server/replica/guidance.ts';
-import { FAILURE_MEMORY, type Progress, type Survey } from '../../server/replica/survey.ts';
+import type { Guidance, InstanceReport } from '../../server/node/guidance.ts';
 import { type InstanceHealth, voterIds } from './policy.ts';
+import { FAILURE_MEMORY, type Progress, type Survey } from './survey.ts';
 
 /** How long an instance must stay up for each failure but the first, and at most, to be trusted again, in ms. */
 const PROBATION = { step: 10_000, longest: 30_000 };

@@ -17,9 +17,9 @@ import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
+import type { Guided, Place } from '../../server/node/guidance.ts';
 import { randomServerId } from '../../server/node/joining/join.ts';
 import type { Service } from '../../server/node/service.ts';
-import type { Guided, Place } from '../../server/replica/guidance.ts';
 import { isInUse, ReleaseWait } from '../../server/replica/release-wait.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { BackupSearch, type BackupSource } from './backup-search.ts';
@@ -82,8 +82,8 @@ export interface InstanceHost {
   readonly releaseTimeout: number;
   /** The id for an empty directory, which no other can ever have had. @default a random one */
   newId?(): number;
-  /** Creates the node, which must close `service` when it stops. */
-  create(options: InstanceOptions, service: Service): { readonly node: LocalNode; readonly replica: Guided };
+  /** Creates a node of the form `fleet`, with `service` among its services. */
+  create(options: InstanceOptions, service: Service): { readonly node: LocalNode; readonly guided?: Guided };
 }
 
 /** Starts one instance of a fleet, and resolves once it serves as a member. */
@@ -468,30 +468,23 @@ class Instance {
     const { id, hasServed = false } = this.#record;
     const { clock, client } = this.#host;
     const address = (): Address => this.#peers.ownAddress ?? { host: '127.0.0.1', port: this.#slot.port };
-    const changed = (): void => clock.defer(() => this.#update());
-    const service: Service = { open: () => {}, changed, close: () => this.#close() };
-    const { node, replica } = this.#host.create(this.#optionsOf(ensemble, address()), service);
+    const { node, guided } = this.#host.create(this.#optionsOf(ensemble, address()), this.#service());
     const parts = { fleet: this.#fleet, peers: this.#peers, logger: this.#logger, clock, client, address };
     const isNew = !hasServed && voterIds(node.members.servers).includes(id);
     const plaintext = (): Plaintext => this.#encryption.plaintext;
-    const alarms = node.alarms!;
-    const reports = { alarm: alarms.raise, dataError: node.reportDataError };
+    const reports = { alarm: node.alarms!.raise, dataError: node.reportDataError };
     const membership = new Membership({
       ...parts,
       ...reports,
       place: this.#place,
       plaintext,
       node,
-      replica,
+      replica: guided!,
       ensemble,
       isNew,
     });
     this.#node = node;
     this.#membership = membership;
-    alarms.explainOutage = () => `Cause: ${this.#waitReason(node)}`;
-    node.reconfiguring = () => this.#host.warn(MANUAL_CHANGE);
-    node.shutdownSequence.begun = () => membership.leave();
-    node.shutdownSequence.beforeStop = (signal) => membership.handOver(signal);
     this.#logger('info', `starting as an instance of ensemble ${ensemble.id}`, { server: id });
     // The founders tell the others. If every instance did, the number of messages would be quadratic.
     if (isNew) this.#peers.announce();
@@ -517,6 +510,19 @@ class Instance {
       else if (membership.isActive && hindrance === undefined) return node;
       else await this.#wait(hindrance ?? this.#waitReason(node));
     }
+  }
+
+  /** How the node calls this instance. */
+  #service(): Service {
+    return {
+      open: () => {},
+      changed: () => this.#host.clock.defer(() => this.#update()),
+      reconfiguring: () => this.#host.warn(MANUAL_CHANGE),
+      explainOutage: () => `Cause: ${this.#waitReason(this.#node!)}`,
+      shutdownBegun: () => this.#membership?.leave(),
+      beforeStop: (signal) => this.#membership?.handOver(signal),
+      close: () => this.#close(),
+    };
   }
 
   #waitReason({ id, serving, role }: EnsembleNode): string {

@@ -3,7 +3,7 @@ import { DataError } from '../../base/model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
-import { NO_VERDICT, type Place } from '../../server/replica/guidance.ts';
+import { NO_VERDICT, type Place } from '../../server/node/guidance.ts';
 import { configText, serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import { Departure, type DepartureHost } from './departure.ts';

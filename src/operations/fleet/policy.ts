@@ -1,5 +1,5 @@
 import type { ServerSpec } from '../../api/members.ts';
-import type { AutopilotOptions, Place } from '../../server/replica/guidance.ts';
+import type { AutopilotOptions, Place } from '../../server/node/guidance.ts';
 import { Domains } from './domains.ts';
 
 /* The autopilot's decisions, as pure functions of what the leader knows. */

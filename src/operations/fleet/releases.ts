@@ -1,6 +1,6 @@
-import type { Guidance } from '../../server/replica/guidance.ts';
-import type { Survey } from '../../server/replica/survey.ts';
+import type { Guidance } from '../../server/node/guidance.ts';
 import { type FleetView, isHandoverPending, survivesWithout, voterIds } from './policy.ts';
+import type { Survey } from './survey.ts';
 
 /** Decides, during one term of a leader, when an instance that is shutting down can exit. */
 export class Releases {

@@ -6,7 +6,7 @@ import { MAX_SECRETS } from '../../io/auth/secrets.ts';
 import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
 import { isPlace } from '../../io/wire/extension.ts';
 import { resolveServers } from '../../server/membership/resolve-servers.ts';
-import type { Place } from '../../server/replica/guidance.ts';
+import type { Place } from '../../server/node/guidance.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { isEnsembleId } from '../../zab/identity.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';

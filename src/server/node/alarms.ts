@@ -3,19 +3,20 @@ import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { silent } from '../../client/session/listeners.ts';
 import { Timer } from '../../io/async/timer.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
+import type { Service } from './service.ts';
 
 /** How long a node is without a quorum before it says so, in ms. No election takes as long. */
 const LASTING = 15_000;
 
 /** Makes sure that a user learns of a node's worst problems, even without a logger or a listener. */
 export class Alarms {
-  /** Why there is no quorum, and what to do. */
-  explainOutage: () => string = () => 'Start a majority of the voters, and check that they reach each other';
+  readonly #services: readonly Service[];
   readonly #options: ResolvedOptions;
   readonly #outage: Timer;
   readonly #dataErrors = new Set<string>();
 
-  constructor(options: ResolvedOptions) {
+  constructor(options: ResolvedOptions, services: readonly Service[]) {
+    this.#services = services;
     this.#options = options;
     this.#outage = new Timer(options.clock);
   }
@@ -31,8 +32,13 @@ export class Alarms {
   setOutage(isOutage: boolean): void {
     const effect = 'reads return old data, and writes wait or fail';
     const text = `server ${this.#options.id} has had no quorum for ${LASTING / 1000} s, so ${effect}`;
-    if (isOutage) this.#outage.set(LASTING, () => this.raise(`${text}. ${this.explainOutage()}`));
+    if (isOutage) this.#outage.set(LASTING, () => this.raise(`${text}. ${this.#explainOutage()}`));
     else this.#outage.clear();
+  }
+
+  #explainOutage(): string {
+    const [cause] = this.#services.flatMap((service) => service.explainOutage?.() ?? []);
+    return cause ?? 'Start a majority of the voters, and check that they reach each other';
   }
 
   /** For a `fatal` event without a listener. */

@@ -46,7 +46,6 @@ import { ClientPort } from '../client-port/client-port.ts';
 import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { SavedState } from '../replica/restore.ts';
-import type { Surveyed } from '../replica/survey.ts';
 import { Alarms } from './alarms.ts';
 import { ChangeStreams } from './changes/change-streams.ts';
 import { NodeLifecycle } from './lifecycle.ts';
@@ -85,8 +84,6 @@ export interface Engine extends ReplicaControl {
   metrics(): Record<string, number>;
   /** Tells a node in another thread, which answers the readiness probes. */
   shutdownBegun?(): void;
-  /** Set for an instance of a fleet, unless the replica is in another thread. */
-  readonly surveyed?: Surveyed;
   /** The open ports, if they belong to a node in another thread. */
   readonly ports?: EnsembleNode['ports'];
 }
@@ -109,12 +106,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly id: number;
   readonly tree: TreeReader;
   readonly closed: Promise<void>;
-  /** The sequence of `shutdown()`, to which a layer above the node can add steps. */
+  /** The sequence of `shutdown()`. */
   readonly shutdownSequence: Shutdown;
   readonly alarms: Alarms | undefined;
   readonly [INTERNALS]: Partial<SessionInternals>;
-  /** Called when the application changes the members. */
-  reconfiguring: () => void = () => {};
   /** Called when a port has opened or moved. */
   portsChanged: () => void = () => {};
   readonly #options: ResolvedOptions;
@@ -164,7 +159,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   ) {
     super(logListenerErrors(options.logger));
     this.#services = services;
-    this.alarms = hasAlarms ? new Alarms(options) : undefined;
+    this.alarms = hasAlarms ? new Alarms(options, services) : undefined;
     this.#opening = new PortOpening(options);
     this.id = options.id;
     this.#options = options;
@@ -220,7 +215,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       audit: options.audit,
       logger: options.logger,
       clock: options.clock,
-      fleet: () => this.#engine.surveyed,
+      services,
       isCutOff: () => this.#engine.contact?.isCutOff === true,
       isStopping: () => this.isStopping,
       eachChild: (path) => eachChild(this.#engine.tree, path),
@@ -244,6 +239,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #newShutdown(): Shutdown {
     return new Shutdown(this.#options, {
       sessions: this.#sessions,
+      services: this.#services,
       endKeptSession: (reason) => void this.#session?.end(reason),
       stop: () => this.stop(),
       halt: () => this.#end(null),
@@ -534,7 +530,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
     const openSuperSession = (call: CallOptions | undefined): Promise<Session> => this.#openSessionAs([SUPER], call);
-    if (!isByAutopilot(options)) this.reconfiguring();
+    if (!isByAutopilot(options)) for (const service of this.#services) service.reconfiguring?.();
     try {
       return reconfigureWithRetry(
         { ready: (call) => this.ready(call), openSuperSession: openSuperSession },

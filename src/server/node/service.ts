@@ -10,7 +10,6 @@ import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { PortView } from '../client-port/port-view.ts';
 import type { SavedState } from '../replica/restore.ts';
-import type { Surveyed } from '../replica/survey.ts';
 
 export type PortName = keyof EnsembleNode['ports'];
 
@@ -26,8 +25,8 @@ export interface ServiceHost {
   readonly audit: Audit | null;
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Undefined unless the node is an instance of a fleet, and has its replica in this thread. */
-  fleet(): Surveyed | undefined;
+  /** All services of the node in this thread. */
+  readonly services: readonly Service[];
   /** Whether this server's leader, or as the leader its quorum, has fallen silent. */
   isCutOff(): boolean;
   /** Whether a stop or a shutdown has begun. */
@@ -56,6 +55,17 @@ export interface Service {
   open(host: ServiceHost): Promise<void> | void;
   /** The node's role, serving state or membership has changed. Called in the replica's turn. */
   changed?(): void;
+  /** The application is changing the members, with `reconfigure` or `leave`. */
+  reconfiguring?(): void;
+  /** Says why the node has no quorum, for the warning about a lasting outage. */
+  explainOutage?(): string;
+  /** The first step of a shutdown, which starts what must not wait for the application's jobs. */
+  shutdownBegun?(): void;
+  /**
+   * The step of a shutdown after the sessions are closed. It can open a session of its own. The shutdown continues if
+   * it fails, or when its time is up and `signal` aborts.
+   */
+  beforeStop?(signal: AbortSignal): Promise<unknown> | undefined;
   /** Never rejects. */
   close(): Promise<void>;
 }

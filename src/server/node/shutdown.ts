@@ -7,6 +7,7 @@ import { abortable, until } from '../../io/async/waits.ts';
 import { awaitCleanup } from '../../recipes/cleanup.ts';
 import { checkedWait, onState, WAIT_OPTIONS } from '../../recipes/waits.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
+import type { Service } from './service.ts';
 import type { LocalSession } from './sessions/session.ts';
 import type { Sessions } from './sessions/sessions.ts';
 
@@ -20,6 +21,7 @@ const [JOBS, WRITES] = ['waiting for jobs and locks', 'waiting for writes'];
 /** The parts of a node that its shutdown uses. */
 export interface ShutdownHost {
   readonly sessions: Pick<Sessions, 'all' | 'drain' | 'control'>;
+  readonly services: readonly Service[];
   /** Closes `node.session`, if it exists. */
   endKeptSession(reason: ZabError): void;
   /** Hands over leadership and stops. Resolves when everything is released. */
@@ -31,14 +33,10 @@ export interface ShutdownHost {
 }
 
 /** `signal` aborts when the step's time is up. The shutdown then continues, as it does if the step fails. */
-export type ShutdownStep = (signal: AbortSignal) => Promise<unknown>;
+type ShutdownStep = (signal: AbortSignal) => Promise<unknown>;
 
 /** The sequence of {@link EnsembleNode.shutdown}. */
 export class Shutdown {
-  /** Called first, to start what must not wait for the application's jobs. */
-  begun: () => void = () => {};
-  /** Runs after the sessions are closed, unless the node has already ended. It can open a session of its own. */
-  beforeStop: ShutdownStep = async () => {};
   readonly #options: ResolvedOptions;
   readonly #host: ShutdownHost;
   readonly #ended = new AbortController();
@@ -79,14 +77,15 @@ export class Shutdown {
     const reserve = Math.min(timeout / 4, MAX_RESERVE);
     const reason = new ShutdownError();
     const ended = this.#ended.signal;
-    if (!ended.aborted) this.begun();
+    if (!ended.aborted) for (const service of host.services) service.shutdownBegun?.();
     const drained = host.sessions.drain.start(reason);
     await this.#step(JOBS, end - reserve, () => drained, ended);
     await this.#step(WRITES, end - 0.8 * reserve, () => host.sessions.drain.seal(), ended);
     host.endKeptSession(reason);
     const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => this.#close(one, signal)));
     await this.#step('closing the sessions', end - 0.6 * reserve, closeAll, ended);
-    await this.#step('preparing to stop', end - 0.4 * reserve, this.beforeStop, ended);
+    const prepare: ShutdownStep = (signal) => Promise.all(host.services.map((one) => one.beforeStop?.(signal)));
+    await this.#step('preparing to stop', end - 0.4 * reserve, prepare, ended);
     const released = host.stop();
     await this.#step('handing over leadership', end - 0.3 * reserve, () => released, ended);
     host.halt();

@@ -72,8 +72,18 @@ export interface ReplicaHooks {
   fatal(error: Error): void;
 }
 
+/** The metrics that link extensions contribute. */
+export interface ExtensionMetrics {
+  /** Set if the server was started with `discover`. */
+  readonly failuresTolerated?: number;
+  /** 1 or 0, if the leader of a fleet reports it. */
+  readonly majorityInOneDomain?: number;
+  /** In ms, if the fleet takes backups. */
+  readonly backupAge?: number;
+}
+
 /** Facts about the replica for monitoring. */
-export interface ReplicaReport {
+export interface ReplicaReport extends ExtensionMetrics {
   /**
    * While this server leads, in how many ms each set of sessions expires unless a request keeps it alive. Otherwise
    * null, because only the leader knows.
@@ -87,12 +97,6 @@ export interface ReplicaReport {
   readonly learners: readonly LearnerReport[];
   /** The last snapshot that this server has written or loaded. */
   readonly lastSnapshot: WrittenSnapshot | null;
-  /** Set if the server was started with `discover`. */
-  readonly failuresTolerated?: number;
-  /** 1 or 0, if the leader of a fleet reports it. */
-  readonly majorityInOneDomain?: number;
-  /** In ms, if the fleet takes backups. */
-  readonly backupAge?: number;
 }
 
 export interface LearnerReport {

@@ -1,15 +1,17 @@
 import { Fifo } from '../../base/util/fifo.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { Contact } from '../../client/session/contact.ts';
+import { deferOnce } from '../../io/async/defer-once.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Extension } from '../../zab/extension.ts';
 import type { LearnerInfoMessage, PingMessage } from '../../zab/messages.ts';
+import { Packet } from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Peer } from '../../zab/peer.ts';
-import { isProgressPing } from '../../zab/sync/progress.ts';
 import { FORMS } from '../options/forms.ts';
 import { EnsembleTime } from './ensemble-time.ts';
+import type { Carrier, ExtensionHost, LinkExtension } from './link-extension.ts';
+import type { LinkRecord } from './links.ts';
 
 /** How many ticks a ping or a write can stay unanswered. There are two pings per tick. */
 const PATIENCE = 1.5;
@@ -20,10 +22,8 @@ const STATIC_PATIENCE = 3000;
 export const patienceOf = ({ config }: Peer): number =>
   PATIENCE * config.tickTime + Math.max(0, config.leaderTimeout - FORMS.fleet.defaults.leaderTimeout);
 
-/** One end of a quorum link. Times are by the monotonic clock. */
-class LinkState {
-  /** When the last ping or reply arrived, by the protocol's time. */
-  heardAt: number | undefined;
+/** The part of a link's record that times its pings. Times are by the monotonic clock. */
+class PingTimes {
   /** At a leader: when the unanswered pings were sent, and when the last answered one was. */
   readonly unanswered = new Fifo<number>();
   confirmedAt = Number.NEGATIVE_INFINITY;
@@ -37,34 +37,32 @@ class LinkState {
   wasAsked = false;
 }
 
-export interface PingsHost {
-  /** The protocol's time. */
-  now(): number;
-  /** When the last pause of this process ended, by the protocol's time. */
-  resumedAt(): number;
-  /** Pings every learner, after this turn. */
-  pingSoon(): void;
-  warn(text: string): void;
-}
-
 /**
  * What every server learns from the pings of the quorum port: the ensemble's time, and how current its own tree is
  * (docs/internals/protocol/extension.md#time).
  */
-export class Pings {
+export class Pings implements LinkExtension {
   readonly time: EnsembleTime;
   readonly contact: Contact;
   readonly #peer: Peer;
   readonly #clock: Clock;
-  readonly #host: PingsHost;
-  readonly #links = new Map<LinkToken, LinkState>();
+  readonly #host: ExtensionHost;
+  /** Pings every learner, after this turn. */
+  readonly #pingSoon: () => void;
   readonly #warnings = new LogThrottle();
   /** At a learner: the link to its leader. */
-  #leader: LinkState | undefined;
-  /** Becomes the contact's when the commits that preceded the ping have been applied. */
+  #leader: LinkRecord | undefined;
+  /** When this server last began to serve, by the protocol's time. The end of a synchronisation counts as a ping. */
+  #servingSince = Number.NEGATIVE_INFINITY;
+  /**
+   * The tree has every write that was committed before this time. `publish` passes it to the contact once the commits
+   * that preceded the ping have been applied.
+   */
   #completeAt = Number.NEGATIVE_INFINITY;
 
-  constructor(peer: Peer, clock: Clock, host: PingsHost) {
+  constructor(host: ExtensionHost) {
+    const { peer, clock } = host;
+    this.#pingSoon = deferOnce(clock, () => host.step(() => peer.pingLearners()));
     this.#peer = peer;
     this.#clock = clock;
     this.#host = host;
@@ -86,61 +84,61 @@ export class Pings {
   }
 
   #askAgain(): void {
-    for (const state of this.#links.values()) state.isDue = true;
-    this.#host.pingSoon();
+    for (const record of this.#host.links.values()) record.part(PingTimes).isDue = true;
+    this.#pingSoon();
   }
 
-  #stateOf(link: LinkToken): LinkState {
-    return getOrAdd(this.#links, link, () => new LinkState());
+  sending(record: LinkRecord, message: Carrier): Extension | undefined {
+    return message.type === Packet.PING ? this.#pinging(record, message) : this.#introducing(record, message);
   }
 
-  /** Returns the FOLLOWERINFO or OBSERVERINFO to send instead. */
-  introducing(link: LinkToken, info: LearnerInfoMessage): LearnerInfoMessage {
-    if (info.extension === undefined || info.extension.transfer === true) return info;
-    this.#leader = this.#stateOf(link);
-    this.#leader.askedAt = this.#clock.now();
-    return extended(info, { clock: this.#clock.wall() });
+  received(record: LinkRecord, message: Carrier): void {
+    if (message.type !== Packet.PING) this.#introduced(message);
+    else if (message.touches === null) this.#pinged(record, message.extension);
+    else this.#answered(record, message.extension);
   }
 
-  /** So a leader knows the clocks of a quorum before its first transaction. */
-  introduced({ serverId, extension }: LearnerInfoMessage): void {
+  closed(link: LinkToken): void {
+    if (this.#leader?.link === link) this.#leader = undefined;
+  }
+
+  #introducing(record: LinkRecord, { extension }: LearnerInfoMessage): Extension | undefined {
+    if (extension === undefined || extension.transfer === true) return undefined;
+    this.#leader = record;
+    record.part(PingTimes).askedAt = this.#clock.now();
+    return { clock: this.#clock.wall() };
+  }
+
+  /** Reads a learner's clock at once, so that a leader knows the clocks of a quorum before its first transaction. */
+  #introduced({ serverId, extension }: LearnerInfoMessage): void {
     if (extension?.clock === undefined || !this.#peer.config.ensemble.ids.has(serverId)) return;
     this.#read(serverId, extension.clock, this.#clock.now() - this.#peer.config.tickTime);
   }
 
-  /** Returns the ping to send instead. */
-  sending(link: LinkToken, ping: PingMessage): PingMessage {
-    if (isProgressPing(ping)) return ping;
-    const state = this.#stateOf(link);
+  #pinging(record: LinkRecord, ping: PingMessage): Extension | undefined {
+    const state = record.part(PingTimes);
     if (ping.touches !== null) {
-      if (!state.isAsked) return ping;
+      if (!state.isAsked) return undefined;
       state.isAsked = false;
-      return extended(ping, { clock: this.#clock.wall() });
+      return { clock: this.#clock.wall() };
     }
     const now = this.#clock.now();
     state.unanswered.push(now);
     // Every sync causes a ping, and those need not pay for an extension.
-    if (state.isAsked || (!state.isDue && now - state.askedAt < this.#peer.config.tickTime / 4)) return ping;
-    if (this.#peer.learners.get(link)?.extension?.clock === undefined) return ping;
+    if (state.isAsked || (!state.isDue && now - state.askedAt < this.#peer.config.tickTime / 4)) return undefined;
+    if (this.#peer.learners.get(record.link)?.extension?.clock === undefined) return undefined;
     state.isAsked = true;
     state.isDue = false;
     state.askedAt = now;
     const { staleness } = this.contact;
-    return extended(ping, { time: this.time.now(), ...(Number.isFinite(staleness) && { age: Math.ceil(staleness) }) });
+    return { time: this.time.now(), ...(Number.isFinite(staleness) && { age: Math.ceil(staleness) }) };
   }
 
-  received(link: LinkToken, ping: PingMessage): void {
-    if (isProgressPing(ping)) return;
-    const state = this.#stateOf(link);
-    state.heardAt = this.#peer.now;
-    if (ping.touches === null) this.#pinged(state, ping.extension);
-    else this.#answered(link, state, ping.extension);
-  }
-
-  #pinged(state: LinkState, { time, age = Number.POSITIVE_INFINITY }: Extension = {}): void {
+  #pinged(record: LinkRecord, { time, age = Number.POSITIVE_INFINITY }: Extension = {}): void {
     if (this.#isLeader) return;
     const now = this.#clock.now();
-    this.#leader = state;
+    const state = record.part(PingTimes);
+    this.#leader = record;
     if (time === undefined) {
       if (!state.wasAsked) this.#completeAt = now;
       return;
@@ -152,15 +150,16 @@ export class Pings {
     state.isAsked = state.wasAsked = true;
   }
 
-  #answered(link: LinkToken, state: LinkState, extension: Extension | undefined): void {
+  #answered(record: LinkRecord, extension: Extension | undefined): void {
+    const state = record.part(PingTimes);
     state.confirmedAt = state.unanswered.shift() ?? state.confirmedAt;
     // No other leader was established before a quorum answered.
     if (
       state.confirmedAt > this.#completeAt &&
-      this.#isQuorum((other) => other !== undefined && other.confirmedAt >= state.confirmedAt)
+      this.#isQuorum((other) => other !== undefined && other.part(PingTimes).confirmedAt >= state.confirmedAt)
     )
       this.#completeAt = state.confirmedAt;
-    const id = this.#peer.learners.get(link)?.serverId;
+    const id = this.#peer.learners.get(record.link)?.serverId;
     if (extension?.clock === undefined || !state.isAsked || typeof id !== 'number') return;
     state.isAsked = false;
     this.#read(id, extension.clock, state.askedAt);
@@ -173,29 +172,24 @@ export class Pings {
 
   #read(id: number, wall: number, since: number): void {
     this.time.read(id, wall, since);
-    // Before it has a quorum, its own clock might win and replace the time of the last leader.
+    // Before a leader has a quorum, its own clock might win and replace the time of the last leader.
     if (this.#isLeader && this.#peer.serving) this.time.vote();
   }
 
   /** Whether this leader and the active learners that `counts` accepts are a quorum. */
-  #isQuorum(counts: (state: LinkState | undefined) => boolean): boolean {
+  #isQuorum(counts: (record: LinkRecord | undefined) => boolean): boolean {
     const { quorum, id } = this.#peer.config;
     let voters = quorum.bit(id);
     for (const { link, phase, serverId } of this.#peer.learners.values())
-      if (phase === 'active' && counts(this.#links.get(link))) voters |= quorum.bit(serverId as number);
+      if (phase === 'active' && counts(this.#host.links.get(link))) voters |= quorum.bit(serverId as number);
     return quorum.isQuorum(voters);
-  }
-
-  forget(link: LinkToken): void {
-    if (this.#links.get(link) === this.#leader) this.#leader = undefined;
-    this.#links.delete(link);
   }
 
   /** The replica is about to serve, with the history of an established leader. */
   beginServing(): void {
     if (this.#isLeader) this.time.vote();
-    else if (this.#leader !== undefined) this.#leader.heardAt = this.#peer.now;
-    this.#completeAt = this.#isLeader ? this.#clock.now() : (this.#leader?.askedAt ?? this.#completeAt);
+    this.#servingSince = this.#peer.now;
+    this.#completeAt = this.#isLeader ? this.#clock.now() : (this.#leader?.part(PingTimes).askedAt ?? this.#completeAt);
     this.publish();
   }
 
@@ -209,16 +203,15 @@ export class Pings {
   #isCutOff(): boolean {
     const patience = Math.max(patienceOf(this.#peer), this.#peer.isGuided ? 0 : STATIC_PATIENCE);
     const horizon = this.#host.now() - patience;
-    if (!this.#isLeader) return (this.#leader?.heardAt ?? horizon) < horizon;
+    if (!this.#isLeader)
+      return (
+        this.#leader !== undefined &&
+        Math.max(this.#leader.pingedAt ?? this.#servingSince, this.#servingSince) < horizon
+      );
     // After a pause, a leader takes a while to step down although its followers have left.
-    const resumedAt = this.#host.resumedAt();
+    const { resumedAt } = this.#host.links;
     return !this.#isQuorum(
-      (state) => state?.heardAt === undefined || (state.heardAt > resumedAt && state.heardAt >= horizon),
+      (record) => record?.pingedAt === undefined || (record.pingedAt > resumedAt && record.pingedAt >= horizon),
     );
   }
 }
-
-const extended = <M extends { readonly extension?: Extension }>(message: M, fields: Extension): M => ({
-  ...message,
-  extension: { ...message.extension, ...fields },
-});

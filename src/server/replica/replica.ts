@@ -11,27 +11,27 @@ import { deferOnce } from '../../io/async/defer-once.ts';
 import type { LogLevel } from '../../seams/logger.ts';
 import type { Done } from '../../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../../seams/transport.ts';
-import { backupAge } from '../../tree/backup-age.ts';
-import { footprintOf } from '../../tree/footprint.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
+import type { StateMachine } from '../../zab/context.ts';
 import { EnsembleConfig } from '../../zab/ensemble-config.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { History } from '../../zab/history.ts';
-import { type ElectionMessage, type LearnerInfoMessage, Packet, type QuorumMessage } from '../../zab/messages.ts';
+import { type ElectionMessage, Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { type Action, Outbox } from '../../zab/outbox.ts';
-import { Peer } from '../../zab/peer.ts';
+import type { Peer } from '../../zab/peer.ts';
 import { Backpressure } from './backpressure.ts';
 import { DiskMonitor } from './disk-monitor.ts';
 import { DurableSends } from './durable-sends.ts';
 import type { SessionMessage } from './fair-queue.ts';
-import { FleetLinks } from './fleet-links.ts';
-import { type FleetMetrics, fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from './guidance.ts';
-import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
+import type { ExtensionMetrics, ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
 import { Integrity } from './integrity.ts';
 import { LearnerMetrics } from './learner-metrics.ts';
 import { ReplicaLifecycle } from './lifecycle.ts';
+import type { Carrier, ExtensionHost, LinkEnd, LinkExtension } from './link-extension.ts';
+import { isCarrier } from './link-extension.ts';
 import { LinkHandler, type LinkOwner } from './link-handler.ts';
-import { defaultSlicing, LinkPacer, type Slicing } from './link-pacer.ts';
+import { LinkPacer, type Slicing } from './link-pacer.ts';
+import { Links } from './links.ts';
 import { type LogBatchDone, type LogQuery, readBatch } from './log-batches.ts';
 import type { ResolvedOptions } from './options.ts';
 import { PackedEntries } from './packed-entries.ts';
@@ -46,9 +46,23 @@ import { type RestoreDone, Restorer, type SavedState } from './restore.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
 import { recoverStore } from './store-recovery.ts';
-import type { Surveyed } from './survey.ts';
 import { TransportManager } from './transport-manager.ts';
-import { identityOf, zabConfigOf } from './zab-config.ts';
+
+/*
+ * The driver connects the protocol, which performs no I/O, to the transport, the storage and the clock.
+ *
+ * An *input* is a message, a closed link, a durable write, a request or the passing of time. A *step* passes one input
+ * to the `Peer`, whose role writes its effects to the outbox. A *drain* executes them in a fixed order: it starts the
+ * disk writes, sends the messages, applies what is committed, runs the other actions, and *publishes* the role to the
+ * node through the hooks.
+ *
+ * Two invariants are enforced here and nowhere else:
+ *
+ * - A message from `Outbox.sendDurable` leaves only when all earlier writes are durable (`#durable`). Otherwise a
+ *   follower could acknowledge a proposal and lose power, and a committed write would be on no quorum of disks.
+ * - Drains never nest. A hook can submit a request, whose effects join the running drain. Otherwise a watch listener
+ *   that writes could see a later transaction applied in the middle of the one that it is being told about.
+ */
 
 /** Limit on queued request bytes from a learner that has no request window: Apache ZooKeeper or an earlier release. */
 const MAX_FORWARDED = 1 << 30;
@@ -61,15 +75,24 @@ interface Published {
   serving: boolean;
 }
 
-const isLearnerInfo = (message: QuorumMessage): message is LearnerInfoMessage =>
-  message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO;
+/** The state that the driver shares with its {@link Peer}. */
+export interface PeerState {
+  readonly ensemble: EnsembleConfig;
+  readonly history: History;
+  readonly out: Outbox;
+  readonly machine: StateMachine;
+}
 
-/**
- * The protocol driver. It passes inputs (messages, durable writes, time, requests) to the protocol one at a time, and
- * executes the outbox after each. The ordering between disk and network is enforced only here.
- */
-export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOwner, StreamHost {
-  verdictChanged = (): void => {};
+/** What `assembly/assemble.ts` plugs into the driver, besides the seams in the options. */
+export interface ReplicaWiring {
+  readonly hooks: ReplicaHooks;
+  readonly slicing: Slicing;
+  peer(state: PeerState): Peer;
+  readonly extensions: readonly ((host: ExtensionHost) => LinkExtension)[];
+}
+
+/** The protocol driver. */
+export class Replica implements ReplicaControl, TransportHandler, LinkOwner, StreamHost {
   readonly #options: ResolvedOptions;
   readonly #hooks: ReplicaHooks;
   readonly #out = new Outbox();
@@ -90,14 +113,13 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   readonly #durableSends = new DurableSends();
   readonly #replicaMetrics: ReplicaMetrics;
   readonly #learnerMetrics: LearnerMetrics;
-  readonly #links = new Set<QuorumLink>();
+  readonly #links = new Links();
   readonly #ensemble: EnsembleConfig;
   readonly #transport: TransportManager;
   readonly #releaseWait: ReleaseWait;
   readonly #integrity: Integrity;
   readonly #pings: Pings;
-  /** Only an instance of a fleet has it. */
-  #fleet: FleetLinks | undefined;
+  readonly #extensions: readonly LinkExtension[];
   readonly #life = new ReplicaLifecycle();
   readonly #published: Published = { role: 'stopped', leaderId: undefined, epoch: 0, serving: false };
   readonly #repair: Repair;
@@ -111,9 +133,14 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   #nextMaintenance = 0;
   /** What the threads of this process can hold, as far as they measure it. */
   readonly #capacities = { node: Number.POSITIVE_INFINITY, application: Number.POSITIVE_INFINITY };
+  /** See {@link ExtensionHost.limitBudget}. */
+  #budgetLimit = Number.POSITIVE_INFINITY;
+  /** See {@link ExtensionHost.setNew}. */
+  #isNew = false;
   readonly #counts = { committed: 0, elections: 0, snapshotsSent: 0, linksClosed: 0 };
 
-  constructor(options: ResolvedOptions, hooks: ReplicaHooks, slicing: Slicing = defaultSlicing(options.clock)) {
+  constructor(options: ResolvedOptions, wiring: ReplicaWiring) {
+    const { hooks, slicing } = wiring;
     this.#options = options;
     this.#hooks = hooks;
     this.#history = new History(options.commitLogCount);
@@ -132,21 +159,10 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       comparesTrees: () => hooks.comparesTrees(),
       budget: () => this.memoryBudget,
     });
-    this.#peer = new Peer(
-      zabConfigOf(options, ensemble, slicing.bytes),
-      this.#history,
-      identityOf(options, this.#out),
-      this.#out,
-      this.#state,
-      options.election,
-      options.random.below(0x7fffffff),
-    );
-    this.#pings = new Pings(this.#peer, options.clock, {
-      now: () => Math.max(this.#peer.now, this.#time.now()),
-      resumedAt: () => this.#fleet?.resumedAt ?? Number.NEGATIVE_INFINITY,
-      pingSoon: deferOnce(options.clock, () => this.#step((peer) => peer.pingLearners())),
-      warn: (text) => this.#log('warn', text),
-    });
+    this.#peer = wiring.peer({ ensemble, history: this.#history, out: this.#out, machine: this.#state });
+    const host = this.#extensionHost();
+    this.#pings = new Pings(host);
+    this.#extensions = [this.#pings, ...wiring.extensions.map((create) => create(host))];
     this.#learnerMetrics = new LearnerMetrics(options, {
       learners: () => this.#peer.learners,
       memberIds: () => ensemble.servers.map(({ id }) => id),
@@ -192,6 +208,23 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     });
   }
 
+  #extensionHost(): ExtensionHost {
+    return {
+      peer: this.#peer,
+      links: this.#links,
+      clock: this.#options.clock,
+      published: this,
+      now: () => Math.max(this.#peer.now, this.#time.now()),
+      step: (input) => this.#step(input),
+      warn: (text) => this.#log('warn', text),
+      writingSince: () => this.#writes.pendingSince,
+      capacity: () => this.#capacity,
+      limitBudget: (bytes) => (this.#budgetLimit = bytes),
+      setNew: (isNew) => (this.#isNew = isNew),
+      route: (routing) => this.#transport.route(routing),
+    };
+  }
+
   // ---- ReplicaControl ----
 
   get role(): Role {
@@ -229,7 +262,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   }
 
   get memoryBudget(): number {
-    return Math.min(this.#capacity, this.#fleet?.budget ?? Number.POSITIVE_INFINITY);
+    return Math.min(this.#capacity, this.#budgetLimit);
   }
   get #capacity(): number {
     return this.#options.memoryBudget ?? Math.min(this.#capacities.node, this.#capacities.application);
@@ -237,10 +270,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   canHold(bytes: number, where: 'node' | 'application'): void {
     this.#capacities[where] = bytes;
-    // An estimate rises as the tree grows. Under a bulk load the voters' last ones would be too old.
-    const fleet = this.#fleet;
-    if (this.role === 'leading' && fleet !== undefined && 2 * footprintOf(this.tree) > fleet.budget)
-      this.#options.clock.defer(() => fleet.ping());
+    for (const extension of this.#extensions) extension.capacityMeasured?.();
   }
 
   submit(request: Request): boolean {
@@ -288,7 +318,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     const { pendingSyncs } = this.#peer;
     const learners = this.#learnerMetrics.reports();
     const lastSnapshot = this.#schedule.last;
-    return { ...this.#state.report(), learners, pendingSyncs, lastSnapshot, ...this.#fleetMetrics, ...this.#backupAge };
+    return { ...this.#state.report(), learners, pendingSyncs, lastSnapshot, ...this.#extensionMetrics };
   }
 
   metrics(): Record<string, number> {
@@ -301,48 +331,12 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       znodes: nodeCount,
       sessions: sessions.size,
       digestMismatches,
-      ...this.#fleetMetrics,
-      ...this.#backupAge,
+      ...this.#extensionMetrics,
     };
   }
 
-  get #backupAge(): { readonly backupAge?: number } {
-    return this.#fleet === undefined ? {} : backupAge(this.tree, this.#options.clock.wall());
-  }
-
-  // ---- Guided ----
-
-  guide(guidance: Guidance): void {
-    this.#fleet ??= new FleetLinks(this.#peer, guidance, {
-      now: () => Math.max(this.#peer.now, this.#time.now()),
-      writingSince: () => this.#writes.pendingSince,
-      capacity: () => this.#capacity,
-      verdictChanged: () => this.verdictChanged(),
-      step: (input) => this.#step(input),
-    });
-    this.#fleet.guidance = guidance;
-    this.#peer.isGuided = true;
-    this.#peer.isLeaving = this.#fleet.isLeaving;
-    this.#transport.guide(guidance);
-    this.#learnConfig();
-  }
-
-  get verdict(): Verdict | null {
-    return this.#fleet === undefined ? NO_VERDICT : this.#fleet.verdict;
-  }
-
-  /** Available after the first {@link guide}. */
-  get surveyed(): Surveyed {
-    return this.#fleet as FleetLinks;
-  }
-
-  get #fleetMetrics(): FleetMetrics {
-    return fleetMetrics(this.#fleet?.guidance, this.serving ? this.verdict : NO_VERDICT);
-  }
-
-  #learnConfig(): void {
-    const text = this.#fleet?.guidance.config;
-    if (text !== undefined && this.#peer.kind === 'looking') this.#step((peer) => peer.learnConfig(text));
+  get #extensionMetrics(): ExtensionMetrics {
+    return Object.assign({}, ...this.#extensions.map((extension) => extension.metrics?.()));
   }
 
   // ---- lifecycle ----
@@ -388,7 +382,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#life.enter(this.#life.hasFailed ? 'failed' : 'stopped');
     this.#releaseWait.end();
     this.#restorer.stop();
-    for (const link of this.#links) this.#forget(link);
+    for (const { link } of this.#links.values()) this.#forget(link);
     this.#state.stopLeading();
     this.#time.stop();
     const released = () => {
@@ -411,7 +405,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       state: this.#state,
       schedule: this.#schedule,
       measures: this.#replicaMetrics,
-      isNew: this.#fleet?.guidance.isNew === true,
+      isNew: this.#isNew,
     };
     recoverStore(this.#options, parts, done);
   }
@@ -474,11 +468,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       for (let i = 0; i < batch.length; i++) {
         const message = batch[i];
         const { version } = this.#ensemble;
-        if (message.type === Packet.PING && this.#links.has(link)) {
-          wasPinged = true;
-          this.#pings.received(link, message);
-          this.#fleet?.received(link, message);
-        } else if (isLearnerInfo(message)) this.#pings.introduced(message);
+        wasPinged ||= message.type === Packet.PING && this.#links.has(link);
+        if (isCarrier(message)) this.#carrierReceived(link, message);
         this.#backpressure.received(link, message);
         // If this message starts or stops serving, that must take effect before the next message. So must a
         // revalidation result, because the next message might close that session.
@@ -494,6 +485,13 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     if (wasPinged) this.#pings.publish();
   }
 
+  #carrierReceived(link: QuorumLink, message: Carrier): void {
+    const record = this.#links.get(link);
+    if (record === undefined) return;
+    if (message.type === Packet.PING) record.pingedAt = this.#peer.now;
+    for (const extension of this.#extensions) extension.received(record, message);
+  }
+
   linkDrained(link: QuorumLink): void {
     this.#learnerMetrics.drained(link);
     this.#pacer.wake(link);
@@ -502,14 +500,13 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   linkClosed(link: QuorumLink, reason: string): void {
     if (reason.startsWith('bad input') && this.#warnings.admits('bad input', this.#peer.now))
       this.#log('warn', `closed the quorum link with ${link.remote}: ${reason}`);
-    this.#fleet?.closedByPeer(link);
-    this.#forget(link);
+    this.#forget(link, 'other end');
     this.#counts.linksClosed++;
     this.#step((peer) => peer.linkClosed(link, reason));
   }
 
   election(from: number, message: ElectionMessage): void {
-    this.#fleet?.contacts.received(from, message);
+    for (const extension of this.#extensions) extension.election?.(from, message);
     if (this.#life.state !== 'repairing') this.#step((peer) => peer.electionMessage(from, message));
   }
 
@@ -552,15 +549,14 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   /** Time has passed. This runs after the I/O of the turn. */
   #tick(): void {
-    this.#fleet?.ticked(this.#options.clock.now());
-    this.#learnConfig();
+    for (const extension of this.#extensions) extension.tick?.();
     this.#step((peer) => {
       peer.tick();
       if (peer.now < this.#nextMaintenance) return;
       this.#nextMaintenance = peer.now + Math.min(this.#options.tickTime / 2, this.#options.containerCheckInterval);
       this.#dropSlow();
       this.#checkDisk();
-      this.#fleet?.check();
+      for (const extension of this.#extensions) extension.maintain?.();
       this.#markCommitted();
       if (this.serving && peer.serving) this.#schedule.tick();
       if (this.serving)
@@ -590,7 +586,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
 
   /** Closes the links of servers that read too slowly or send too much, before their messages exhaust memory. */
   #dropSlow(): void {
-    for (const link of [...this.#links]) {
+    for (const { link } of [...this.#links.values()]) {
       const reason = this.#excess(link);
       if (reason === undefined) continue;
       this.#closeLink(link, reason);
@@ -662,11 +658,17 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     clearArray(durableSends);
   }
 
+  /** Adds the fields of the extensions to a copy, because a role can send one message object on several links. */
   #extended(link: QuorumLink, message: QuorumMessage): QuorumMessage {
-    if (isLearnerInfo(message) && this.#links.has(link)) return this.#pings.introducing(link, message);
-    if (message.type !== Packet.PING || !this.#links.has(link)) return message;
-    const ping = this.#pings.sending(link, message);
-    return this.#fleet?.sending(link, ping) ?? ping;
+    if (!isCarrier(message)) return message;
+    const record = this.#links.get(link);
+    if (record === undefined) return message;
+    let fields = message.extension;
+    for (const extension of this.#extensions) {
+      const added = extension.sending(record, message);
+      if (added !== undefined) fields = { ...fields, ...added };
+    }
+    return fields === message.extension ? message : { ...message, extension: fields };
   }
 
   #apply(): void {
@@ -743,7 +745,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
         if (!this.#transport.change()) this.#reopenTransport();
         return;
       case 'configChanged':
-        // Otherwise it becomes visible when serving resumes, together with the watch events for the znode.
+        // If the replica is not serving, the configuration becomes visible when serving resumes, together with
+        // the watch events for its znode.
         if (this.serving) this.#state.publishConfig();
         this.#keepConfig();
         this.#learnerMetrics.prune();
@@ -773,7 +776,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
    */
   #reopenTransport(): void {
     this.#peer.stop();
-    for (const link of this.#links) this.#forget(link);
+    for (const { link } of this.#links.values()) this.#forget(link);
     this.#transport.reopen((error) => (error === null ? this.#step((peer) => peer.start()) : this.#fail(error)));
   }
 
@@ -793,10 +796,9 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     link.close(reason);
   }
 
-  #forget(link: QuorumLink): void {
+  #forget(link: QuorumLink, closedBy: LinkEnd = 'this end'): void {
     this.#links.delete(link);
-    this.#pings.forget(link);
-    this.#fleet?.forget(link);
+    for (const extension of this.#extensions) extension.closed(link, closedBy);
     this.#backpressure.forget(link);
     this.#streams.cancel(link);
     this.#pacer.wake(link);
@@ -846,8 +848,8 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#pings.beginServing();
     if (this.#peer.kind === 'leading')
       for (const request of this.#state.startLeading(this.#peer.identity)) this.#peer.request(request);
-    // The founders of a fleet have adopted no configuration, and `members --force` needs a stored one.
-    if (this.#fleet?.guidance.isNew) this.#keepConfig();
+    // The founders of an ensemble have adopted no configuration, and `members --force` needs a stored one.
+    if (this.#isNew) this.#keepConfig();
     if (old !== null) this.#hooks.treeReplaced(old, this.#state.tree);
     if (old !== null) this.#integrity.watchDigests(this.#state.tree, () => this.#step((peer) => peer.digestMismatch()));
     this.#restorer.servingResumed();
@@ -858,7 +860,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#markCommitted();
     this.#published.serving = serving;
     this.#backpressure.clear();
-    this.#fleet?.servingChanged(serving);
+    for (const extension of this.#extensions) extension.servingChanged?.(serving);
     this.#hooks.servingChanged(serving);
   }
 

@@ -1,13 +1,20 @@
+import type { FleetLogin, Plaintext } from '../../io/transport/fleet-sockets.ts';
 import { FleetSockets } from '../../io/transport/fleet-sockets.ts';
 import { addressedAuth } from '../../io/transport/quorum-handshake.ts';
 import type { TcpOpenOptions } from '../../io/transport/tcp.ts';
 import type { OpenTransport, ServerAddress, TransportHandler } from '../../seams/transport.ts';
 import type { EnsembleConfig } from '../../zab/ensemble-config.ts';
-import type { Guidance } from './guidance.ts';
 import type { ResolvedOptions } from './options.ts';
 
 /** Allows for one retransmission, which TCP sends after a second. */
 const MIN_OPEN_TIMEOUT = 2000;
+
+/** How to reach the other servers, if they share a secret and their addresses can change. */
+export interface Routing extends FleetLogin {
+  readonly plaintext: Plaintext;
+  /** The current addresses of this server and of others. They override those in the configuration. */
+  readonly addresses: readonly ServerAddress[];
+}
 
 /** A replica's transport, kept up to date with the ensemble's membership. */
 export class TransportManager {
@@ -23,7 +30,7 @@ export class TransportManager {
   #isBusy = false;
   #closed: (() => void) | null = null;
   #opening = new AbortController();
-  #guidance: Guidance | undefined;
+  #routing: Routing | undefined;
   #fleetSockets: FleetSockets | undefined;
 
   constructor(options: ResolvedOptions, ensemble: EnsembleConfig, handler: TransportHandler) {
@@ -46,20 +53,20 @@ export class TransportManager {
   }
 
   #located(server: ServerAddress): ServerAddress {
-    return this.#guidance?.addresses.find(({ id }) => id === server.id) ?? server;
+    return this.#routing?.addresses.find(({ id }) => id === server.id) ?? server;
   }
 
-  /** Uses the credentials and addresses of `guidance` from now on. */
-  guide(guidance: Guidance): void {
-    this.#guidance = guidance;
-    this.#fleetSockets ??= new FleetSockets(guidance);
-    this.#fleetSockets.setPlaintext(guidance.plaintext);
+  /** Uses the credentials and addresses of `routing` from now on. */
+  route(routing: Routing): void {
+    this.#routing = routing;
+    this.#fleetSockets ??= new FleetSockets(routing);
+    this.#fleetSockets.setPlaintext(routing.plaintext);
     this.#relocate();
   }
 
   #relocate(): void {
     const isCurrent = addressesOf([...this.#servers, this.self]) === this.#known;
-    if (!isCurrent && this.#guidance !== undefined) this.change();
+    if (!isCurrent && this.#routing !== undefined) this.change();
   }
 
   /** Null while it is not open. */
@@ -73,14 +80,14 @@ export class TransportManager {
     // A learner recognises a blocked quorum port only if its attempt fails before `initLimit` ends the role.
     const connectTimeout = Math.min(Math.ceil(0.8 * initTime), 5000);
     const servers = this.#servers;
-    const [guidance, fleetSockets] = [this.#guidance, this.#fleetSockets];
+    const [routing, fleetSockets] = [this.#routing, this.#fleetSockets];
     this.#listenAddress = this.self;
     this.#known = addressesOf([...servers, this.#listenAddress]);
     const options: TcpOpenOptions = {
       self: this.#listenAddress,
       servers,
       acceptsOthers: this.#ensemble.learnsFromVotes,
-      ...(guidance && { logins: addressedAuth(id, guidance, random) }),
+      ...(routing && { logins: addressedAuth(id, routing, random) }),
       ...(fleetSockets && { secure: (sockets) => fleetSockets.over(sockets) }),
       clock,
       logger,

@@ -4,7 +4,7 @@ import type { EnsembleNode, Role } from '../../api/node.ts';
 import type { Octets } from '../../base/util/bytes.ts';
 import type { LogLevel } from '../../seams/logger.ts';
 import type { ConfigServer } from '../../zab/ensemble-config.ts';
-import type { Guidance, Verdict } from '../replica/guidance.ts';
+import type { Guidance, Verdict } from '../node/guidance.ts';
 import type { LogBatch, LogQuery } from '../replica/log-batches.ts';
 import type { ErrorRecord } from './error-record.ts';
 

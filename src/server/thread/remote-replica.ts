@@ -21,7 +21,7 @@ import { TreeLoader } from '../../tree/tree-loader.ts';
 import type { ConfigServer } from '../../zab/ensemble-config.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { Engine } from '../node/ensemble-node.ts';
-import { fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from '../replica/guidance.ts';
+import { fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from '../node/guidance.ts';
 import type { ReplicaHooks, ReplicaReport } from '../replica/hooks.ts';
 import type { LogBatch, LogBatchDone, LogQuery } from '../replica/log-batches.ts';
 import type { ResolvedOptions } from '../replica/options.ts';

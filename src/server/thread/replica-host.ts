@@ -6,8 +6,8 @@ import type { TimerHandle } from '../../seams/clock.ts';
 import type { MemoryMeter } from '../../seams/memory-meter.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { type Engine, LocalNode } from '../node/ensemble-node.ts';
+import type { Guided } from '../node/guidance.ts';
 import type { Service } from '../node/service.ts';
-import type { Guided } from '../replica/guidance.ts';
 import type { HolderHost, ReplicaHooks } from '../replica/hooks.ts';
 import type { LogQuery } from '../replica/log-batches.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
@@ -26,6 +26,8 @@ const METRICS_PERIOD = 500;
 export interface ReplicaHostParts {
   readonly link: ApplicationLink;
   readonly engine: (hooks: ReplicaHooks) => Engine;
+  /** For an instance of a fleet: what takes the application's guidance. It is called once the engine exists. */
+  readonly guided?: () => Guided;
   readonly services?: readonly Service[];
   readonly memory?: MemoryMeter;
   readonly maxUnread?: number;
@@ -42,7 +44,8 @@ export class ReplicaHost {
   readonly #options: ResolvedOptions;
   readonly #node: LocalNode;
   readonly #feed: StateFeed;
-  #engine!: Engine & Partial<Guided>;
+  readonly #guided: Guided | undefined;
+  #engine!: Engine;
   #guests!: GuestSessions;
   readonly #decoder = new QuorumDecoder('leader', ANY_LENGTH);
   readonly #hangTimeout: number;
@@ -71,7 +74,6 @@ export class ReplicaHost {
     );
     const newEngine = (hooks: ReplicaHooks): Engine => {
       this.#engine = engine(this.#feed.hooks(hooks));
-      this.#engine.verdictChanged = () => this.#feed.notify({ kind: 'verdict', verdict: this.#engine.verdict ?? null });
       const { contact } = this.#engine;
       contact?.listeners.add(() => this.#feed.notify({ kind: 'cutOff', isCutOff: contact.isCutOff }));
       return this.#engine;
@@ -81,6 +83,9 @@ export class ReplicaHost {
       return this.#guests;
     };
     this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, { services, memory, guests: newGuests });
+    const guided = parts.guided?.();
+    this.#guided = guided;
+    if (guided) guided.verdictChanged = () => this.#feed.notify({ kind: 'verdict', verdict: guided.verdict });
     this.#feed.isAwaited = (sessionId) => this.#isListening || this.#guests.isLocal(sessionId);
     this.#node.portsChanged = () => this.#feed.notify({ kind: 'ports', ports: this.#node.ports });
     link.listen((message) => this.#received(message));
@@ -91,7 +96,7 @@ export class ReplicaHost {
     this.#guests.isHung = false;
     switch (message.kind) {
       case 'guide':
-        return this.#engine.guide?.(message.guidance);
+        return this.#guided?.guide(message.guidance);
       case 'canHold':
         return this.#engine.canHold?.(message.bytes, 'application');
       case 'start':

@@ -55,13 +55,13 @@ export class MemoryFleet {
   }
 
   /** Makes a node that has not started the current one of its instance. */
-  attach(instance: Presence, { node, replica }: AssembledNode): void {
+  attach(instance: Presence, { node, guided }: AssembledNode): Membership {
     const spec = this.#specOf(instance);
     const former = this.#memberships.get(instance);
     former?.stop();
     const membership = new Membership({
       node,
-      replica,
+      replica: guided!,
       fleet: this.#fleet,
       clock: this.#clock,
       ensemble: this.#ensemble,
@@ -75,9 +75,8 @@ export class MemoryFleet {
       address: () => addressOf(spec),
       plaintext: () => 'refused',
     });
-    node.shutdownSequence.begun = () => membership.leave();
-    node.shutdownSequence.beforeStop = (signal) => membership.handOver(signal);
     this.#memberships.set(instance, membership);
+    return membership;
   }
 
   /** Must be called when an instance or the network has changed. */

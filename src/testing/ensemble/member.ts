@@ -3,6 +3,7 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { assembleNode } from '../../assembly/assemble.ts';
 import { Op } from '../../base/model/codes.ts';
+import type { FleetLinks } from '../../operations/fleet/fleet-links.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
 import type { Service } from '../../server/node/service.ts';
 import type { Replica } from '../../server/replica/replica.ts';
@@ -21,6 +22,7 @@ export class Member {
   /** Every node so far, the current one last. Recipes can still be waiting on the sessions of a stopped one. */
   readonly #nodes: LocalNode[] = [];
   #replica!: Replica;
+  #links: FleetLinks | undefined;
 
   /** `changed` is called when the node's role or state has changed. Throws BAD_OPTIONS. */
   constructor(options: PortableNodeOptions, changed: () => void, fleet?: MemoryFleet) {
@@ -41,16 +43,19 @@ export class Member {
     const observer: Service = {
       open: () => {},
       changed: this.#changed,
+      shutdownBegun: () => membership?.leave(),
+      beforeStop: (signal) => membership?.handOver(signal),
       close: async () => {
         if (node === this.node) this.isRunning = false;
         this.#changed();
       },
     };
-    const { node, replica } = assembleNode(this.#options, {
+    const { node, replica, guided } = assembleNode(this.#options, {
       form: this.#fleet ? 'fleet' : 'member',
       services: [observer],
     });
-    this.#fleet?.attach(this, { node, replica });
+    const membership = this.#fleet?.attach(this, { node, replica, guided });
+    this.#links = guided;
     this.#replica = replica;
     this.#nodes.push(node);
   }
@@ -68,7 +73,7 @@ export class Member {
 
   /** For the leader of a fleet. The function returns what the autopilot sees, once that has looked again. */
   inquire(): () => FleetHealth | undefined {
-    return this.#replica.surveyed.reports.inquire();
+    return this.#links!.reports.inquire();
   }
 
   withdrawLeases(): void {

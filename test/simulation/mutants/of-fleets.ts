@@ -97,9 +97,9 @@ export const fleetMutants: readonly Mutant[] = [
   {
     name: 'autopilot: a learner that answers pings is healthy',
     why: 'a voter whose disk hangs acknowledges nothing',
-    file: 'src/server/replica/fleet-links.ts',
-    find: 'this.#isAlive(state) && behindSince >= horizon && report?.isStalled !== true',
-    replace: 'this.#isAlive(state)',
+    file: 'src/operations/fleet/fleet-links.ts',
+    find: 'this.#isAlive(record) && behindSince >= horizon && report?.isStalled !== true',
+    replace: 'this.#isAlive(record)',
     seeds: 100,
     plan,
   },

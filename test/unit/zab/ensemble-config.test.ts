@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
+import { ROLES } from '../../../src/assembly/assemble.ts';
 import { ZXID_NONE } from '../../../src/base/model/zxid.ts';
 import type { ZabConfig } from '../../../src/zab/context.ts';
 import { EnsembleConfig } from '../../../src/zab/ensemble-config.ts';
@@ -271,6 +272,7 @@ class Looking {
       this.state,
       'fast',
       7,
+      ROLES,
     );
     this.peer.start();
     for (const id of [3, 4, 5]) this.peer.electionLink(id, false);

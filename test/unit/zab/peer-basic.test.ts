@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ROLES } from '../../../src/assembly/assemble.ts';
 import { ZXID_NONE } from '../../../src/base/model/zxid.ts';
 import { Identity } from '../../../src/zab/identity.ts';
 import { Packet, PROTOCOL_VERSION, type VoteResponse } from '../../../src/zab/messages.ts';
@@ -14,7 +15,7 @@ class Rig {
 
   constructor() {
     const { config, history } = this.ctx;
-    this.peer = new Peer(config, history, new Identity(this.out, null), this.out, new FakeState(), 'basic', 7);
+    this.peer = new Peer(config, history, new Identity(this.out, null), this.out, new FakeState(), 'basic', 7, ROLES);
     this.peer.now = 1000;
     this.peer.start();
   }

@@ -1,4 +1,5 @@
 import { fleetOverview } from '../../../../src/operations/admin/fleet-overview.ts';
+import { fleetOf } from '../../../../src/operations/fleet/autopilot-service.ts';
 import type { OwnRunOptions } from '../../../../src/testing/explore/run.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { Violation } from '../../../../src/testing/probes/probe.ts';
@@ -48,7 +49,7 @@ async function live(env: Environment, size: number): Promise<Map<string, number>
   if (env.epoch !== epoch || proposals.length !== changes) throw new Violation('Calm', 'an idle fleet has changed');
   await phase('overview', async () => {
     const host = observers()[0].host!;
-    const { state, instances } = await kernel.keepRunning(fleetOverview(host, host.fleet()!, true));
+    const { state, instances } = await kernel.keepRunning(fleetOverview(host, fleetOf(host)!, true));
     const healthy = instances.filter(({ problems }) => problems?.length === 0).length;
     if (healthy !== size) throw new Violation('Visible', `an observer sees ${healthy} healthy instances (${state})`);
   });

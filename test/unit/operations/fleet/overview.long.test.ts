@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type FleetOverview, fleetOverview } from '../../../../src/operations/admin/fleet-overview.ts';
 import { readiness } from '../../../../src/operations/admin/readiness.ts';
+import { fleetOf } from '../../../../src/operations/fleet/autopilot-service.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import type { FleetRig } from './fleet-rig.ts';
 import { restart, restartFarBehind, shutDownSlowly, started, within, withRole } from './steps.ts';
@@ -8,7 +9,7 @@ import { restart, restartFarBehind, shutDownSlowly, started, within, withRole } 
 /* What the admin page learns about a fleet. All times are simulated. */
 
 const seenBy = (rig: FleetRig, { host }: SimInstance, canMonitor = true): Promise<FleetOverview> =>
-  rig.kernel.keepRunning(fleetOverview(host!, host!.fleet()!, canMonitor));
+  rig.kernel.keepRunning(fleetOverview(host!, fleetOf(host!)!, canMonitor));
 
 /** The problems of each instance that is not known to be healthy. */
 const problemsIn = ({ instances }: FleetOverview) =>

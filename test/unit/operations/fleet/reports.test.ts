@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { parseExtension } from '../../../../src/io/wire/extension.ts';
 import { fleetOverview } from '../../../../src/operations/admin/fleet-overview.ts';
+import { FleetReports } from '../../../../src/operations/fleet/fleet-reports.ts';
+import type { Surveyed } from '../../../../src/operations/fleet/survey.ts';
 import type { ServiceHost } from '../../../../src/server/node/service.ts';
-import { FleetReports } from '../../../../src/server/replica/fleet-reports.ts';
-import type { Surveyed } from '../../../../src/server/replica/survey.ts';
 import type { Decision, FleetHealth } from '../../../../src/zab/extension.ts';
 
 const link = {};

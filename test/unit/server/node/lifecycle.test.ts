@@ -1,7 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { EnsembleNode } from '../../../../src/api/node.ts';
 import type { Session } from '../../../../src/api/session.ts';
 import { sleep } from '../../../../src/io/async/waits.ts';
+import { Membership } from '../../../../src/operations/fleet/membership.ts';
 import {
   Counter,
   Election,
@@ -17,7 +18,6 @@ import {
   text,
 } from '../../../../src/recipes/index.ts';
 import { sessionOf } from '../../../../src/recipes/kept-session.ts';
-import type { LocalNode } from '../../../../src/server/node/ensemble-node.ts';
 import { createSimulation, type Simulation } from '../../../../src/testing/index.ts';
 import { makeRig } from './fake-replica.ts';
 
@@ -237,17 +237,21 @@ test.each(MODES)('shutdown waits for a lost quorum only to release ephemeral zno
   expect(sim.node(other.id).tree.getChildren('/s/leader') ?? []).toEqual([]);
 });
 
-test.each(MODES)(
-  'added steps run in order, and one that hangs or fails does not prevent the stop (%s)',
-  async (mode) => {
-    const { sim, node } = await ensemble(mode);
+test.each(inEachMode(['hangs', 'fails']))(
+  "a service's step follows the sessions' end, and does not prevent the stop if it %s (%s)",
+  async (fault, mode) => {
+    const threadLatency = mode === 'replica thread' ? [0.1, 1] : undefined;
+    const sim = createSimulation({ seed: 5, fleet: {}, threadLatency });
+    onTestFinished(() => sim.close());
+    await sim.start();
+    const node = await sim.run(new Promise((resolve) => sim.spawn(sim.leader, (program) => resolve(program.node))));
     const session = await sim.run(node.session.ready());
-    const { shutdownSequence } = node as LocalNode;
     const seen: string[] = [];
-    shutdownSequence.beforeStop = () => {
+    const step = vi.spyOn(Membership.prototype, 'handOver').mockImplementation(() => {
       seen.push(`${session.state} ${node.role}`);
-      return forever();
-    };
+      return fault === 'hangs' ? forever() : Promise.reject(new Error('planted'));
+    });
+    onTestFinished(() => step.mockRestore());
     const [duration] = await Promise.all([shutDown(sim, node, 1000), node.shutdown(), node.shutdown({ timeout: 0 })]);
     expect(duration).toBeLessThanOrEqual(1000);
     expect([...seen, node.role]).toEqual(['closed leading', 'stopped']);

@@ -1,6 +1,12 @@
 import type { ServerSpec } from '../../api/members.ts';
-import type { FleetLogin, Plaintext } from '../../io/transport/fleet-sockets.ts';
-import type { ServerAddress } from '../../seams/transport.ts';
+import type { ExtensionMetrics } from '../replica/hooks.ts';
+import type { Routing } from '../replica/transport-manager.ts';
+
+/*
+ * What the two halves of a fleet's instance tell each other. The half beside the application discovers the other
+ * instances and sends *guidance*. The half beside the replica runs the autopilot and returns its *verdict*. Both are in
+ * `operations/fleet`. Their messages are declared here, because the link to a replica thread carries them.
+ */
 
 /** The failure domains of an instance, besides its address. */
 export interface Place {
@@ -31,14 +37,11 @@ export interface AutopilotOptions {
 }
 
 /** What the fleet layer provides to a replica. It contains no functions, so that it can be sent to a thread. */
-export interface Guidance extends FleetLogin {
-  readonly plaintext: Plaintext;
+export interface Guidance extends Routing {
   /** Whether this server id has never served, so that an empty history cannot mean lost writes. */
   readonly isNew: boolean;
   /** Whether the start waits even if this server is a member, because its secrets do not suit the fleet. */
   readonly isHeldBack: boolean;
-  /** The current addresses of this server and of others. They override those in the configuration. */
-  readonly addresses: readonly ServerAddress[];
   /** The latest committed configuration that another server of the ensemble has reported. */
   readonly config: string | undefined;
   readonly autopilot: AutopilotOptions;
@@ -71,13 +74,7 @@ export interface Guided {
   verdictChanged: () => void;
 }
 
-/** The metrics that only an instance of a fleet has. */
-export interface FleetMetrics {
-  readonly failuresTolerated?: number;
-  readonly majorityInOneDomain?: number;
-}
-
-export function fleetMetrics(guidance: Guidance | undefined, verdict: Verdict | null): FleetMetrics {
+export function fleetMetrics(guidance: Guidance | undefined, verdict: Verdict | null): ExtensionMetrics {
   if (guidance === undefined) return {};
   const { failuresTolerated } = verdict ?? guidance;
   const isConcentrated = verdict?.isConcentrated;

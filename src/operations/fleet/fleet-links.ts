@@ -1,15 +1,27 @@
 import type Long from 'long';
 import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
+import type { Guided } from '../../server/node/guidance.ts';
+import {
+  fleetMetrics,
+  type Guidance,
+  type InstanceReport,
+  NO_VERDICT,
+  type Verdict,
+} from '../../server/node/guidance.ts';
+import type { ExtensionMetrics } from '../../server/replica/hooks.ts';
+import type { Carrier, ExtensionHost, LinkEnd, LinkExtension } from '../../server/replica/link-extension.ts';
+import type { LinkRecord } from '../../server/replica/links.ts';
+import { patienceOf } from '../../server/replica/pings.ts';
+import { backupAge } from '../../tree/backup-age.ts';
+import { footprintOf } from '../../tree/footprint.ts';
 import { configText, serversIn } from '../../zab/ensemble-config.ts';
 import type { Extension } from '../../zab/extension.ts';
+import type { ElectionMessage } from '../../zab/messages.ts';
 import { Packet, type PingMessage } from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Peer } from '../../zab/peer.ts';
 import type { LearnerHandle } from '../../zab/roles/learner-handle.ts';
-import { isProgressPing } from '../../zab/sync/progress.ts';
 import { FleetReports } from './fleet-reports.ts';
-import { type Guidance, type InstanceReport, NO_VERDICT, type Verdict } from './guidance.ts';
-import { patienceOf } from './pings.ts';
 import {
   FAILURE_MEMORY,
   type LinkReport,
@@ -21,24 +33,14 @@ import {
 } from './survey.ts';
 import { VoterContacts } from './voter-contacts.ts';
 
-export interface FleetLinksHost {
-  /** The protocol's time. */
-  now(): number;
-  /** When the oldest write began that this server's disk has not completed; Infinity if there is none. */
-  writingSince(): number;
-  /** The size of the tree that this instance can hold, in bytes; Infinity if it sets no limit. */
-  capacity(): number;
-  verdictChanged(): void;
-  /** Runs a step of the protocol. */
-  step(input: (peer: Peer) => void): void;
-}
-
-/** One end of a quorum link, from its first incoming ping. */
-interface LinkState {
-  readonly connection: number;
-  pingedAt: number;
+/** The fleet's part of a link's record. */
+class FleetLink {
+  /** Numbers the links in the order of their first incoming pings. 0 before that ping. */
+  connection = 0;
+  /** What the other end was last told. A ping repeats nothing, because every sync causes one. */
+  told?: readonly unknown[];
   /** At a leader: the zxid of the last ping that was answered. At an observer: the last zxid that it acknowledged. */
-  zxid: Long;
+  zxid: Long = ZXID_NONE;
   report?: LinkReport;
   joined?: Mark;
   /** At a leader: what the learner can hold. At a learner: the leader's budget. */
@@ -46,51 +48,62 @@ interface LinkState {
 }
 
 /**
- * What the instances of a fleet add to the pings of the quorum port (docs/internals/protocol/extension.md#fleets). It
- * involves only the replicas, so no application can delay it.
+ * What the instances of a fleet add to the pings of the quorum port (docs/internals/protocol/extension.md#fleets). A
+ * learner *reports* its state in its replies. The leader combines the reports into a *survey* for its autopilot, and
+ * returns the autopilot's *verdict* in its pings.
+ *
+ * All of this runs beside the replica and on the links that commit writes. If health were measured anywhere else, a
+ * busy application would cost a healthy voter its vote, and a voter with a broken quorum link would keep it.
  */
-export class FleetLinks implements Surveyed {
-  guidance: Guidance;
+export class FleetLinks implements LinkExtension, Guided, Surveyed {
+  /** Set by {@link guide}, before the replica starts. */
+  guidance!: Guidance;
+  verdictChanged = (): void => {};
   /** See {@link Guided.verdict}. */
   verdict: Verdict | null = NO_VERDICT;
   /** The memory budget that the other voters impose, in bytes. */
-  budget = Number.POSITIVE_INFINITY;
-  readonly contacts: VoterContacts;
+  #budget = Number.POSITIVE_INFINITY;
+  readonly #contacts: VoterContacts;
   readonly reports = new FleetReports();
   readonly #peer: Peer;
-  readonly #host: FleetLinksHost;
-  readonly #links = new Map<LinkToken, LinkState>();
-  /** What each link was last told. A ping repeats nothing, because every sync causes one. */
-  readonly #told = new Map<LinkToken, readonly unknown[]>();
+  readonly #host: ExtensionHost;
   readonly #departed = new Set<number>();
   readonly #marks = new Marks();
   #connections = 0;
   #pauses = 0;
   /** The sequence number of the last disk write, and since when it has been the last. */
   #lastWrite = { seq: 0, since: 0 };
-  /** When the last pause ended. What was heard before it can be arbitrarily old. */
-  #resumedAt = Number.NEGATIVE_INFINITY;
   /** The processes that this server has recently followed. A leader in a crash loop does not remember its past. */
   #leaders: { readonly id: number | undefined; readonly run: number; readonly at: number }[] = [];
   /** When the replica's timer last fired while it served, in ms of the host's clock. */
   #tickedAt = Number.POSITIVE_INFINITY;
   /** The link on which a leader has last pinged this server, and what it has said there. */
-  #leader: LinkState | undefined;
+  #leader: LinkRecord | undefined;
   #heard: Verdict | null = null;
 
-  constructor(peer: Peer, guidance: Guidance, host: FleetLinksHost) {
-    this.#peer = peer;
-    this.guidance = guidance;
+  constructor(host: ExtensionHost) {
+    this.#peer = host.peer;
     this.#host = host;
-    this.contacts = new VoterContacts(peer);
+    this.#contacts = new VoterContacts(host.peer);
+    host.peer.isGuided = true;
+    host.peer.isLeaving = (id) => this.#reportOf(id)?.isLeaving === true;
+  }
+
+  guide(guidance: Guidance): void {
+    this.guidance = guidance;
+    this.#host.setNew(guidance.isNew);
+    this.#host.route(guidance);
+    this.#learnConfig();
+  }
+
+  /** A server without a leader adopts the membership that discovery has found, because its own might be outdated. */
+  #learnConfig(): void {
+    const text = this.guidance.config;
+    if (text !== undefined && this.#peer.kind === 'looking') this.#host.step((peer) => peer.learnConfig(text));
   }
 
   get patience(): number {
     return patienceOf(this.#peer);
-  }
-
-  get resumedAt(): number {
-    return this.#resumedAt;
   }
 
   get #isStalled(): boolean {
@@ -101,46 +114,40 @@ export class FleetLinks implements Surveyed {
     return this.#peer.kind === 'leading';
   }
 
-  /** Whether an instance is known to be shutting down. */
-  readonly isLeaving = (id: number): boolean => this.#reportOf(id)?.isLeaving === true;
+  #stateOf(link: LinkToken): FleetLink | undefined {
+    return this.#host.links.get(link)?.part(FleetLink);
+  }
 
   #reportOf(id: number): InstanceReport | undefined {
     const learner = [...this.#peer.learners.values()].find(({ serverId }) => serverId === id);
-    return (learner && this.#links.get(learner.link)?.report) ?? this.guidance.instances.find((one) => one.id === id);
+    return (learner && this.#stateOf(learner.link)?.report) ?? this.guidance.instances.find((one) => one.id === id);
   }
 
-  // ---- events of the replica ----
+  // ---- LinkExtension ----
 
-  /** Returns the ping to send instead. */
-  sending(link: LinkToken, ping: PingMessage): PingMessage {
-    if (isProgressPing(ping)) return ping;
+  sending(record: LinkRecord, ping: Carrier): Extension | undefined {
+    if (ping.type !== Packet.PING) return undefined;
+    const { link } = record;
+    const state = record.part(FleetLink);
     const isReply = ping.touches !== null;
-    const budget = Math.min(this.#host.capacity(), isReply ? Number.POSITIVE_INFINITY : this.budget);
+    const budget = Math.min(this.#host.capacity(), isReply ? Number.POSITIVE_INFINITY : this.#budget);
     const news = isReply
-      ? [this.guidance, this.contacts.unreached, this.#pauses, this.#isStalled, budget]
+      ? [this.guidance, this.#contacts.unreached, this.#pauses, this.#isStalled, budget]
       : [this.verdict, budget];
     const report = isReply ? this.reports.toLeader() : this.reports.toLearner(link);
-    if (report === undefined && this.#told.get(link)?.every((told, i) => told === news[i])) return ping;
-    this.#told.set(link, news);
-    const state = isReply ? this.#ownReport() : this.#verdictFor(link);
-    return {
-      ...ping,
-      extension: { ...ping.extension, ...state, ...(Number.isFinite(budget) && { budget }), ...report },
-    };
+    if (report === undefined && state.told?.every((told, i) => told === news[i])) return undefined;
+    state.told = news;
+    const fields = isReply ? this.#ownReport() : this.#verdictFor(link);
+    return { ...fields, ...(Number.isFinite(budget) && { budget }), ...report };
   }
 
-  received(link: LinkToken, ping: PingMessage): void {
-    if (isProgressPing(ping)) return;
-    const { now } = this.#peer;
-    let state = this.#links.get(link);
-    if (state === undefined) {
-      state = { connection: ++this.#connections, pingedAt: now, zxid: ZXID_NONE };
-      this.#links.set(link, state);
-    }
-    state.pingedAt = now;
+  received(record: LinkRecord, ping: Carrier): void {
+    if (ping.type !== Packet.PING) return;
+    const state = record.part(FleetLink);
+    state.connection ||= ++this.#connections;
     if (ping.touches === null && ping.extension !== undefined) this.reports.fromLeader(ping.extension);
-    if (ping.touches === null) this.#pinged(link, state, ping.extension);
-    else this.#answered(link, state, ping);
+    if (ping.touches === null) this.#pinged(record, ping.extension);
+    else this.#answered(record.link, state, ping);
     // A ping that has one of these fields has all that apply.
     if ((ping.extension?.run ?? ping.extension?.leaving) === undefined) return;
     state.budget = ping.extension?.budget;
@@ -151,27 +158,37 @@ export class FleetLinks implements Surveyed {
   #reviewBudget(): void {
     const { learners, config } = this.#peer;
     const voters = [...learners.values()].filter(({ serverId }) => config.quorum.isVoter(serverId as number));
-    const states = this.#isLeader ? voters.map(({ link }) => this.#links.get(link)) : [this.#leader];
-    this.budget = Math.min(...states.map((state) => state?.budget ?? Number.POSITIVE_INFINITY));
+    const links = this.#isLeader ? voters : this.#leader === undefined ? [] : [this.#leader];
+    this.#budget = Math.min(...links.map(({ link }) => this.#stateOf(link)?.budget ?? Number.POSITIVE_INFINITY));
+    this.#host.limitBudget(this.#budget);
   }
 
-  /** The other end has closed a link. Must be called before the protocol is told. */
-  closedByPeer(link: LinkToken): void {
+  /** A voter's estimate of its capacity rises as the tree grows. Under a bulk load the last ones would be too old. */
+  capacityMeasured(): void {
+    const { published, clock } = this.#host;
+    if (published.role === 'leading' && 2 * footprintOf(published.tree) > this.#budget) clock.defer(() => this.ping());
+  }
+
+  closed(link: LinkToken, by: LinkEnd): void {
     const { learners, leaderId, serving } = this.#peer;
-    const id = this.#isLeader
-      ? learners.get(link)?.serverId
-      : serving && this.#leader !== undefined && this.#links.get(link) === this.#leader
-        ? leaderId
-        : null;
-    if (typeof id === 'number') this.#departed.add(id);
-  }
-
-  forget(link: LinkToken): void {
-    if (this.#links.get(link) === this.#leader) this.#leader = undefined;
-    this.#links.delete(link);
-    this.#told.delete(link);
+    const ledToLeader = this.#leader?.link === link;
+    const id = this.#isLeader ? learners.get(link)?.serverId : serving && ledToLeader ? leaderId : null;
+    if (by === 'other end' && typeof id === 'number') this.#departed.add(id);
+    if (ledToLeader) this.#leader = undefined;
     this.reports.forget(link);
     this.#reviewBudget();
+  }
+
+  election(from: number, message: ElectionMessage): void {
+    this.#contacts.received(from, message);
+  }
+
+  metrics(): ExtensionMetrics {
+    const { published, clock } = this.#host;
+    return {
+      ...fleetMetrics(this.guidance, published.serving ? this.verdict : NO_VERDICT),
+      ...backupAge(published.tree, clock.wall()),
+    };
   }
 
   servingChanged(serving: boolean): void {
@@ -183,11 +200,13 @@ export class FleetLinks implements Surveyed {
     this.#adoptVerdict();
   }
 
-  /**
-   * The replica's timer has fired, as it does for each heartbeat. A leader that depended on this server would step down
-   * during a pause of `leaderTimeout`.
-   */
-  ticked(clockTime: number): void {
+  tick(): void {
+    this.#detectPause(this.#host.clock.now());
+    this.#learnConfig();
+  }
+
+  /** A leader that depended on this server would step down during a pause of `leaderTimeout`. */
+  #detectPause(clockTime: number): void {
     const { config, serving, app } = this.#peer;
     if (config.leaderTimeout === 0 || !serving) return;
     const gap = clockTime - this.#tickedAt;
@@ -195,13 +214,12 @@ export class FleetLinks implements Surveyed {
     if (gap <= config.leaderTimeout || gap <= app.longestStall()) return;
     this.#pauses++;
     this.reports.withdraw();
-    this.#resumedAt = this.#host.now();
+    this.#host.links.resumedAt = this.#host.now();
     this.#adoptVerdict();
   }
 
-  /** Must be called twice per tick. */
-  check(): void {
-    if (!this.#isLeader && this.#peer.serving) this.contacts.probe(this.patience);
+  maintain(): void {
+    if (!this.#isLeader && this.#peer.serving) this.#contacts.probe(this.patience);
     this.#probeDisk();
     this.#reviewBudget();
     this.#adoptVerdict();
@@ -223,14 +241,14 @@ export class FleetLinks implements Surveyed {
     this.#setVerdict(this.#leader !== undefined && this.#isAlive(this.#leader) ? this.#heard : NO_VERDICT);
   }
 
-  #isAlive({ pingedAt }: LinkState): boolean {
-    return pingedAt > this.#resumedAt && this.#host.now() - pingedAt <= this.patience;
+  #isAlive({ pingedAt = Number.NEGATIVE_INFINITY }: LinkRecord): boolean {
+    return pingedAt > this.#host.links.resumedAt && this.#host.now() - pingedAt <= this.patience;
   }
 
   #setVerdict(verdict: Verdict | null): void {
     if (verdict === this.verdict || JSON.stringify(verdict) === JSON.stringify(this.verdict)) return;
     this.verdict = verdict;
-    this.#host.verdictChanged();
+    this.verdictChanged();
   }
 
   // ---- a learner ----
@@ -243,28 +261,29 @@ export class FleetLinks implements Surveyed {
       leaving: isLeaving,
       entry,
       place,
-      unreached: this.contacts.unreached,
+      unreached: this.#contacts.unreached,
       pauses: this.#pauses,
       leaderRestarts,
       stalled: this.#isStalled,
     };
   }
 
-  #pinged(link: LinkToken, state: LinkState, { failuresTolerated, released, concentrated, run }: Extension = {}): void {
+  #pinged(record: LinkRecord, { failuresTolerated, released, concentrated, run }: Extension = {}): void {
     const { kind, config, history, out, leaderId, now } = this.#peer;
     if (run !== undefined) {
       const others = this.#leaders.filter((leader) => leader.run !== run && now - leader.at < FAILURE_MEMORY);
       this.#leaders = [...others, { id: leaderId, run, at: now }];
     }
-    if (this.#leader !== state) this.#heard = null;
-    this.#leader = state;
+    if (this.#leader !== record) this.#heard = null;
+    this.#leader = record;
     if (failuresTolerated !== undefined)
       this.#heard = { failuresTolerated, released: released ? [config.id] : [], isConcentrated: concentrated };
     this.#adoptVerdict();
+    const state = record.part(FleetLink);
     // An observer whose disk hangs must not get a vote, so it shows what it has stored.
     if (kind !== 'observing' || this.#heard === null || zxidEquals(state.zxid, history.lastLogged)) return;
     state.zxid = history.lastLogged;
-    out.sendDurable(link, { type: Packet.ACK, zxid: state.zxid });
+    out.sendDurable(record.link, { type: Packet.ACK, zxid: state.zxid });
   }
 
   // ---- the leader ----
@@ -280,7 +299,7 @@ export class FleetLinks implements Surveyed {
     };
   }
 
-  #answered(link: LinkToken, state: LinkState, { zxid, extension }: PingMessage): void {
+  #answered(link: LinkToken, state: FleetLink, { zxid, extension }: PingMessage): void {
     state.zxid = zxid;
     if (extension?.leaving === undefined) return;
     this.reports.fromLearner(link, extension);
@@ -323,7 +342,7 @@ export class FleetLinks implements Surveyed {
     for (const { serverId } of learners.values()) this.#departed.delete(serverId as number);
     for (const id of this.#departed) if (!config.ensemble.ids.has(id)) this.#departed.delete(id);
     const synchronising = [...learners.values()].flatMap(({ phase, link, serverId }) =>
-      phase === 'active' && this.#links.has(link) ? [] : (serverId ?? []),
+      phase === 'active' && this.#host.links.get(link)?.pingedAt !== undefined ? [] : (serverId ?? []),
     );
     return { now, leaderId: config.id, progress: [own, ...others], departed: this.#departed, synchronising };
   }
@@ -331,9 +350,9 @@ export class FleetLinks implements Surveyed {
   #progressOf(learner: LearnerHandle, mark: Mark, horizon: number): Progress | undefined {
     const { link, phase, serverId, isParticipant: isFollower } = learner;
     if (phase !== 'active') return undefined;
-    const state = this.#links.get(link);
+    const record = this.#host.links.get(link);
     const id = serverId as number;
-    if (state === undefined)
+    if (record?.pingedAt === undefined)
       return {
         id,
         connection: -1,
@@ -343,6 +362,7 @@ export class FleetLinks implements Surveyed {
         heardAt: 0,
         behindSince: 0,
       };
+    const state = record.part(FleetLink);
     const { connection, report } = state;
     state.joined ??= mark;
     // An observer of release 0.3.0 acknowledges only pings.
@@ -352,9 +372,9 @@ export class FleetLinks implements Surveyed {
       id,
       connection,
       isFollower,
-      isTimely: this.#isAlive(state) && behindSince >= horizon && report?.isStalled !== true,
-      lateBecause: !this.#isAlive(state) ? 'down' : report?.isStalled ? 'hung disk' : 'lagging',
-      heardAt: state.pingedAt,
+      isTimely: this.#isAlive(record) && behindSince >= horizon && report?.isStalled !== true,
+      lateBecause: !this.#isAlive(record) ? 'down' : report?.isStalled ? 'hung disk' : 'lagging',
+      heardAt: record.pingedAt,
       behindSince,
       report,
     };

@@ -1,0 +1,74 @@
+import type { Clock } from '../../seams/clock.ts';
+import type { Extension } from '../../zab/extension.ts';
+import type { ElectionMessage, LearnerInfoMessage, PingMessage, QuorumMessage } from '../../zab/messages.ts';
+import { Packet } from '../../zab/messages.ts';
+import type { LinkToken } from '../../zab/outbox.ts';
+import type { Peer } from '../../zab/peer.ts';
+import { isProgressPing } from '../../zab/sync/progress.ts';
+import type { ExtensionMetrics, ReplicaControl } from './hooks.ts';
+import type { LinkRecord, Links } from './links.ts';
+import type { Routing } from './transport-manager.ts';
+
+/*
+ * A link extension exchanges facts that Zab does not need, such as clocks or the health of a fleet, in the extension
+ * fields of messages that the servers send anyway (docs/internals/protocol/extension.md). Such a message is a *carrier*.
+ *
+ * An extension only adds fields: it cannot drop, delay or reorder a message. It runs in the replica's thread, so a busy
+ * application cannot make a healthy server look silent. The driver calls its extensions in the order of their list.
+ */
+
+/** A ping, its reply, or the message with which a learner introduces itself. */
+export type Carrier = PingMessage | LearnerInfoMessage;
+
+/** A progress ping is no carrier, because it shows only that a synchronisation continues. */
+export const isCarrier = (message: QuorumMessage): message is Carrier =>
+  message.type === Packet.PING
+    ? !isProgressPing(message)
+    : message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO;
+
+export type LinkEnd = 'this end' | 'other end';
+
+/** The events of the driver that an extension receives. */
+export interface LinkExtension {
+  /** Returns the fields to add to an outgoing message. */
+  sending(record: LinkRecord, message: Carrier): Extension | undefined;
+  /** A message has arrived, and the protocol gets it next. */
+  received(record: LinkRecord, message: Carrier): void;
+  /** A link has closed, and its record is gone. If the other end closed it, the protocol has not been told yet. */
+  closed(link: LinkToken, by: LinkEnd): void;
+  /** The replica's timer has fired, as it does for each heartbeat. The protocol's step follows. */
+  tick?(): void;
+  /** Called twice per `tickTime` inside a step, so it can write to the outbox. */
+  maintain?(): void;
+  /** A message has arrived on the election port. */
+  election?(from: number, message: ElectionMessage): void;
+  servingChanged?(serving: boolean): void;
+  /** {@link ExtensionHost.capacity} has been measured again. */
+  capacityMeasured?(): void;
+  /** What to add to the replica's metrics and report. */
+  metrics?(): ExtensionMetrics;
+}
+
+/** The parts of the driver that an extension can use. */
+export interface ExtensionHost {
+  readonly peer: Peer;
+  readonly links: Links;
+  readonly clock: Clock;
+  /** The state that the node has been told of, which follows that of `peer` at the end of each drain. */
+  readonly published: Pick<ReplicaControl, 'role' | 'serving' | 'tree'>;
+  /** The protocol's time. */
+  now(): number;
+  /** Runs a step of the protocol, and executes its effects. */
+  step(input: (peer: Peer) => void): void;
+  warn(text: string): void;
+  /** When the oldest write began that this server's disk has not completed; Infinity if there is none. */
+  writingSince(): number;
+  /** The size of the tree that this process can hold, in bytes; Infinity if it sets no limit. */
+  capacity(): number;
+  /** Lowers the memory budget to what other servers can hold, in bytes. Infinity removes that limit. */
+  limitBudget(bytes: number): void;
+  /** States whether this server id has never served, so that an empty history cannot mean lost writes. */
+  setNew(isNew: boolean): void;
+  /** Connects with these credentials and addresses from now on. */
+  route(routing: Routing): void;
+}
