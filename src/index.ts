@@ -12,6 +12,9 @@ export type { AuditEntry, AuditLog } from './api/audit.ts';
 export type { AuthProvider, ConnectedClient } from './api/auth-provider.ts';
 export type { BackupStore } from './api/backups.ts';
 export type { ChangeSet, ChangesOptions, ZnodeChange } from './api/changes.ts';
+export type { EnsembleNodeOptions, NodeOptions, ThreadOptions } from './api/ensemble-node-options.ts';
+export type { FleetOptions, SingleServerOptions } from './api/fleet-options.ts';
+export type { JoinOptions } from './api/join-options.ts';
 export type { NodeSession } from './api/kept-session.ts';
 export type { Members, MembersChange, ReconfigureOptions, ServerSpec } from './api/members.ts';
 export type { EnsembleNode, NodeEvents, Role } from './api/node.ts';
@@ -79,12 +82,10 @@ export {
   restore,
 } from './nodejs/archive.ts';
 export { type ConnectOptions, connect, connectSession } from './nodejs/connect.ts';
-export { createEnsembleNode, type JoinOptions } from './nodejs/create-ensemble-node.ts';
+export { createEnsembleNode } from './nodejs/create-ensemble-node.ts';
 export { digestId } from './nodejs/digest.ts';
 export { type FileStorageOptions, fileStorage } from './nodejs/file-storage.ts';
-export type { FleetOptions, SingleServerOptions } from './nodejs/fleet-options.ts';
 export type { NodeSocketsOptions } from './nodejs/net/sockets.ts';
-export type { EnsembleNodeOptions, NodeOptions } from './nodejs/options.ts';
 export { nodeSockets, type TcpTransportOptions, tcpTransport } from './nodejs/tcp-transport.ts';
 export { keepMembers } from './nodejs/zoo-cfg/dynamic-file.ts';
 export { configFromZooCfg, type ZooCfgFile } from './nodejs/zoo-cfg/zoo-cfg-file.ts';
@@ -117,7 +118,6 @@ export type {
   TransportOptions,
 } from './seams/transport.ts';
 export { type LineLoggerOptions, lineLogger } from './server/node/line-logger.ts';
-export type { ThreadOptions } from './server/thread/sendable-options.ts';
 export { OPEN_ACL, READ_ACL } from './tree/acl.ts';
 export { ZnodeData } from './tree/znode-data.ts';
 export { LogEntry } from './zab/entry.ts';

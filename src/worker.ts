@@ -1,18 +1,20 @@
 import { parentPort, workerData } from 'node:worker_threads';
+import type { EnsembleNodeOptions } from './api/ensemble-node-options.ts';
 import { assembleReplicaThread } from './assembly/assemble.ts';
 import { ZabError } from './base/model/errors.ts';
 import { asError } from './base/util/assert.ts';
-import { checkedNodeOptions, servicesOf, withDefaults } from './nodejs/defaults.ts';
 import { markReplicaThread } from './nodejs/file-storage.ts';
+import { servicesOf } from './nodejs/http/services.ts';
 import { hostMemoryMeter } from './nodejs/memory-meter.ts';
-import type { EnsembleNodeOptions } from './nodejs/options.ts';
+import { NODE_JS } from './nodejs/platform.ts';
 import type { OptionWarning, ThreadStart } from './nodejs/thread/replica-thread.ts';
 import { MemberSearch, type SearchDependencies, type SearchTarget } from './server/node/joining/member-search.ts';
-import { FORMS, withThreadDefaults } from './server/options/forms.ts';
+import { FORMS } from './server/options/forms.ts';
+import { planReplicaThread } from './server/options/plan.ts';
+import { exportedOptions } from './server/options/thread.ts';
 import { errorRecord } from './server/thread/error-record.ts';
 import type { ApplicationLink, ToApplication } from './server/thread/link.ts';
 import { PostedLines } from './server/thread/posted-lines.ts';
-import { exportedOptions } from './server/thread/sendable-options.ts';
 import { transferred } from './server/thread/transferred.ts';
 
 /* The entry point of a replica thread. */
@@ -44,7 +46,7 @@ async function optionsOf({ options, module, exported }: ThreadStart): Promise<En
     const message = `option ${missing}: the module ${module} must export it for the replica. ${BUNDLING_ADVICE}`;
     throw new ZabError('BAD_OPTIONS', message);
   }
-  return checkedNodeOptions({ ...options, ...own } as unknown as EnsembleNodeOptions, warn);
+  return { ...options, ...own } as unknown as EnsembleNodeOptions;
 }
 
 async function search(target: SearchTarget, parts: SearchDependencies): Promise<void> {
@@ -58,12 +60,11 @@ async function run(start: ThreadStart): Promise<void> {
   const lines = new PostedLines(post);
   const logger = start.logs ? lines.logger : undefined;
   const audit = start.audit === 'application' ? lines.audit : start.audit === 'log';
-  const options = { ...(await optionsOf(start)), logger, audit };
-  if (start.search !== undefined) return search(start.search, withDefaults(options, false));
-  const { hangTimeout, form = 'member' } = start;
-  const own = withDefaults(withThreadDefaults(options), options.standalone === true);
+  const { hangTimeout, form } = start;
+  const plan = planReplicaThread({ ...(await optionsOf(start)), logger, audit }, form, NODE_JS, warn);
+  if (start.search !== undefined) return search(start.search, { ...plan.seams, logger });
   const memory = FORMS[form].hasBudget ? hostMemoryMeter(false) : undefined;
-  assembleReplicaThread(own, { form, link, memory, services: servicesOf(options), hangTimeout, lines });
+  assembleReplicaThread(plan.resolved, { link, memory, services: servicesOf(plan), hangTimeout, lines });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

@@ -1,15 +1,14 @@
-import type { PortableNodeOptions } from '../api/node-options.ts';
 import { AutopilotService } from '../operations/fleet/autopilot-service.ts';
 import { FleetLinks } from '../operations/fleet/fleet-links.ts';
 import { type Engine, LocalNode, type NodeExtras } from '../server/node/ensemble-node.ts';
 import type { Guided } from '../server/node/guidance.ts';
 import type { Service } from '../server/node/service.ts';
-import { FORMS, type Form } from '../server/options/forms.ts';
+import { FORMS } from '../server/options/forms.ts';
+import type { ResolvedOptions } from '../server/options/resolve.ts';
 import type { ReplicaHooks } from '../server/replica/hooks.ts';
 import type { ExtensionHost } from '../server/replica/link-extension.ts';
 import type { Slicing } from '../server/replica/link-pacer.ts';
 import { defaultSlicing } from '../server/replica/link-pacer.ts';
-import { type ResolvedOptions, resolveOptions } from '../server/replica/options.ts';
 import type { PeerState } from '../server/replica/replica.ts';
 import { Replica } from '../server/replica/replica.ts';
 import { identityOf, zabConfigOf } from '../server/replica/zab-config.ts';
@@ -51,17 +50,16 @@ import { Observer } from '../zab/roles/observer.ts';
  */
 
 /** A node with its replica in this thread. */
-export function assembleNode(options: PortableNodeOptions, parts: ReplicaParts): AssembledNode<Replica, FleetLinks> {
-  const resolved = resolve(options, parts.form);
-  const { replica, fleet, services } = replicaSide(resolved, parts);
-  const node = new LocalNode(resolved, replica.create, { ...parts, services });
+export function assembleNode(options: ResolvedOptions, parts: ReplicaParts): AssembledNode<Replica, FleetLinks> {
+  const { replica, fleet, services } = replicaSide(options, parts);
+  const node = new LocalNode(options, replica.create, { ...parts, services });
   return { node, replica: replica.get(), guided: fleet?.get() };
 }
 
 /** Wires the driver to the seams in `options` and to its peer. A fleet adds a link extension and the autopilot. */
 function replicaSide(options: ResolvedOptions, parts: ReplicaParts): ReplicaSide {
   const { services = [], slicing = defaultSlicing(options.clock) } = parts;
-  const fleet = FORMS[parts.form].hasAutopilot ? late((host: ExtensionHost) => new FleetLinks(host)) : undefined;
+  const fleet = FORMS[options.form].hasAutopilot ? late((host: ExtensionHost) => new FleetLinks(host)) : undefined;
   const extensions = fleet ? [fleet.create] : [];
   const autopilot = fleet ? [new AutopilotService(options.clock, fleet.get)] : [];
   const peer = (state: PeerState): Peer => createPeer(options, slicing, state);
@@ -85,11 +83,10 @@ export const ROLES: Roles = {
 
 /** The application's half of a node. Its start calls `open`, which must lead to {@link assembleReplicaThread}. */
 export function assembleApplication(
-  options: PortableNodeOptions,
+  options: ResolvedOptions,
   parts: NodeParts<RemoteReplica> & RemoteReplicaParts,
 ): AssembledNode {
-  const resolved = resolve(options, parts.form);
-  const own = applicationOptions(resolved);
+  const own = applicationOptions(options);
   const remote = engineOf((hooks) => new RemoteReplica(own, hooks, parts), parts);
   const node = new LocalNode(own, remote.create, parts);
   return { node, replica: remote.get(), guided: remote.get() };
@@ -97,23 +94,16 @@ export function assembleApplication(
 
 /** The replica's half of a node. It runs when the application says so over the link. */
 export function assembleReplicaThread(
-  options: PortableNodeOptions,
+  options: ResolvedOptions,
   parts: ReplicaParts & Omit<ReplicaHostParts, 'engine' | 'guided'>,
 ): Replica {
-  const resolved = resolve(options, parts.form);
-  const { replica, fleet, services } = replicaSide(resolved, parts);
-  new ReplicaHost(resolved, { ...parts, engine: replica.create, guided: fleet?.get, services });
+  const { replica, fleet, services } = replicaSide(options, parts);
+  new ReplicaHost(options, { ...parts, engine: replica.create, guided: fleet?.get, services });
   return replica.get();
 }
 
-const resolve = (options: PortableNodeOptions, form: Form): ResolvedOptions => ({
-  ...resolveOptions(options),
-  transparentFailover: FORMS[form].transparentFailover,
-});
-
 /** What a node has in addition to its options. */
 interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests'> {
-  readonly form: Form;
   /** Lets a test tool observe what the engine reports. `engine` can be called once that exists. */
   readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
 }

@@ -1,7 +1,7 @@
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { checkedOptions, warnerOf } from '../client/session/option-rules.ts';
-import { NODE_RULES, warnIfSecretHasNoPort } from '../server/options/tables.ts';
+import { warnerOf } from '../client/session/logging.ts';
+import { planPortableNode } from '../server/options/plan.ts';
 import { assembleNode } from './assemble.ts';
 
 /**
@@ -11,8 +11,5 @@ import { assembleNode } from './assemble.ts';
  */
 // biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 export function createNode<Procedures = any>(options: PortableNodeOptions): EnsembleNode<Procedures> {
-  const warn = warnerOf(options);
-  const checked = checkedOptions(options, NODE_RULES, warn);
-  warnIfSecretHasNoPort(checked, warn);
-  return assembleNode(checked, { form: 'member' }).node;
+  return assembleNode(planPortableNode(options, warnerOf(options)), {}).node;
 }

@@ -2,8 +2,8 @@ import { realpathSync } from 'node:fs';
 import { ZabError } from '../base/model/errors.ts';
 import { acrossCopies } from '../base/util/across-copies.ts';
 import { monotonicNow, setTimeout } from '../base/util/host-timers.ts';
+import type { Warn } from '../base/validation/rules.ts';
 import { loggerOf } from '../client/session/logging.ts';
-import type { Warn } from '../client/session/option-rules.ts';
 import type { Logger, ObjectLogger } from '../seams/logger.ts';
 import type { LocalNode } from '../server/node/ensemble-node.ts';
 

@@ -2,10 +2,11 @@
 
 import type { Session } from '../api/session.ts';
 import { detached } from '../base/util/detached.ts';
+import { checkedOptions, warnIneffective } from '../base/validation/rules.ts';
 import { connectSession as uncheckedConnect } from '../client/remote/connect.ts';
 import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/remote/options.ts';
 import { checkOptions } from '../client/session/arguments.ts';
-import { checkedOptions, warnerOf, warnIneffective } from '../client/session/option-rules.ts';
+import { warnerOf } from '../client/session/logging.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';

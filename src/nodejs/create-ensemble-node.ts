@@ -1,25 +1,40 @@
 // biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 
+import { resolve } from 'node:path';
+import type { EnsembleNodeOptions } from '../api/ensemble-node-options.ts';
+import type { FleetOptions, SingleServerOptions } from '../api/fleet-options.ts';
+import type { JoinOptions } from '../api/join-options.ts';
 import type { EnsembleNode } from '../api/node.ts';
-import type { PortableNodeOptions } from '../api/node-options.ts';
-import { ZabError } from '../base/model/errors.ts';
+import type { AssembledNode } from '../assembly/assemble.ts';
+import { assembleApplication, assembleNode } from '../assembly/assemble.ts';
+import { fleetBackups } from '../assembly/backups.ts';
 import { detached } from '../base/util/detached.ts';
-import { loggerOf } from '../client/session/logging.ts';
-import { type Warn, warnerOf, warnIneffective } from '../client/session/option-rules.ts';
-import { badOption } from '../client/session/options.ts';
-import { type DiscoveredOptions, type JoinSettings, joinEnsemble } from '../server/node/joining/join.ts';
-import { type FoundEnsemble, MemberSearch, type SearchTarget } from '../server/node/joining/member-search.ts';
-import { buildNode } from './build-node.ts';
-import { createInstance, createSingleServer, FLEET_ONLY } from './create-instance.ts';
-import { type AnyOptions, checkedNodeOptions, servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';
-import type { FleetOptions, SingleServerOptions } from './fleet-options.ts';
-import type { EnsembleNodeOptions } from './options.ts';
-import { threadStart } from './thread/replica-thread.ts';
+import type { Warn } from '../base/validation/rules.ts';
+import { loggerOf, warnerOf } from '../client/session/logging.ts';
+import type { InstanceHost } from '../operations/fleet/instance.ts';
+import { startInstance } from '../operations/fleet/instance.ts';
+import type { LocalNode } from '../server/node/ensemble-node.ts';
+import { joinEnsemble } from '../server/node/joining/join.ts';
+import { MemberSearch } from '../server/node/joining/member-search.ts';
+import type { Service } from '../server/node/service.ts';
+import type { ResolvedBackups } from '../server/options/backups.ts';
+import { FORMS } from '../server/options/forms.ts';
+import { clientOf } from '../server/options/open-ports.ts';
+import type { NodePlan } from '../server/options/plan.ts';
+import { planInstance, planJoin, planMember, planSingleServer } from '../server/options/plan.ts';
+import type { AnyOptions } from '../server/options/ways-to-start.ts';
+import { wayToStart } from '../server/options/ways-to-start.ts';
+import { startInDirectory } from './claimed-directories.ts';
+import { nodeFileSystem } from './disk/file-system.ts';
+import { ownBoot } from './disk/process-lock.ts';
+import { sessionFile } from './disk/session-file.ts';
+import { servicesOf } from './http/services.ts';
+import { hostMemoryMeter } from './memory-meter.ts';
+import { quorumSockets } from './net/quorum-sockets.ts';
+import { NODE_JS } from './platform.ts';
+import { startThread } from './thread/replica-thread.ts';
 import { searchInThread } from './thread/search-thread.ts';
 import { membershipStore } from './zoo-cfg/stored-members.ts';
-
-/** Options of {@link createEnsembleNode} for a server that joins a running ensemble. */
-export interface JoinOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions>, JoinSettings {}
 
 /**
  * Creates one of a fixed list of members in this process. Most applications want the next form, a fleet. This one does
@@ -51,54 +66,107 @@ export function createEnsembleNode<Procedures = any>(
  */
 export function createEnsembleNode<Procedures = any>(options: JoinOptions): Promise<EnsembleNode<Procedures>>;
 export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
-  return detached(() => createFrom(options));
+  // Each way to start makes a plan from the options, finds its ensemble if it has to, and ends in `buildNode`.
+  return detached(() => {
+    const warn = warnerOf(options);
+    switch (wayToStart(options)) {
+      case 'member':
+        return buildNode(planMember(options as EnsembleNodeOptions, NODE_JS, warn), warn).node;
+      case 'single':
+        return startSingleServer(options as SingleServerOptions, warn);
+      case 'join':
+        return join(options as JoinOptions, warn);
+      case 'fleet':
+        return startInFleet(options as FleetOptions, warn);
+    }
+  });
 }
 
-function createFrom(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
-  const warn = warnerOf(options);
-  if (options?.discover !== undefined) return createInstance(options as FleetOptions, warn);
-  const fleetOnly = FLEET_ONLY.filter((name) => options?.[name] !== undefined);
-  if (isSingleServer(options)) {
-    const unset = NAMING_AN_ENSEMBLE.find((name) => name in options);
-    if (unset !== undefined) throw badOption(unset, 'must have a value, or be omitted for a single server', undefined);
-    if (fleetOnly.length === 0 && 'discover' in options) warn(UNSET_DISCOVER);
-    if (fleetOnly.length === 0) return createSingleServer(options as SingleServerOptions, warn);
-    // Most likely an unset variable. Every instance would serve a tree of its own.
-    return Promise.reject(new ZabError('BAD_OPTIONS', `option discover: required with ${fleetOnly.join(', ')}`));
+/**
+ * Has `assembly/assemble.ts` wire the node. With `thread`, its replica runs in a worker thread, created on start.
+ * `services` run in the application's thread.
+ */
+function buildNode(plan: NodePlan, warn: Warn, services: readonly Service[] = []): AssembledNode {
+  const { resolved, thread } = plan;
+  const { audit, dataDir, storage, fileMode } = plan.options;
+  // A thread creates its own HTTP services. Invalid certificates must still be reported now instead of on start.
+  const ports = servicesOf(plan);
+  const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
+  const memory = FORMS[resolved.form].hasBudget ? hostMemoryMeter(thread !== null) : undefined;
+  const parts = { sessionRecord, memory, hasAlarms: true };
+  if (thread === null) return assembleNode(resolved, { ...parts, services: [...ports, ...services] });
+  return assembleApplication(resolved, {
+    ...parts,
+    services,
+    open: () => startThread(`replica ${resolved.id}`, thread, warn),
+    audit: typeof audit === 'function' ? audit : undefined,
+  });
+}
+
+async function startSingleServer(given: SingleServerOptions, warn: Warn): Promise<EnsembleNode> {
+  const plan = planSingleServer(given, NODE_JS, warn);
+  const { node } = buildNode(plan, warn);
+  const { dataDir, storage } = plan.options;
+  if (dataDir === undefined || storage !== undefined) return startOrStop(node);
+  // Only a `releaseTimeout` that the application has set makes it wait for a node of its own process.
+  const claim = { ...plan.options, dataDir, releaseTimeout: given.releaseTimeout };
+  return startInDirectory(claim, warn, () => startOrStop(node));
+}
+
+async function startOrStop(node: LocalNode): Promise<LocalNode> {
+  try {
+    await node.start();
+    return node;
+  } catch (error) {
+    await node.stop();
+    throw error;
   }
-  const own: AnyOptions = fleetOnly.length === 0 ? options : withoutFleetOptions(options, warn);
-  if (own?.join !== undefined) return join(own as JoinOptions, warn);
-  return buildNode(checkedNodeOptions(own as EnsembleNodeOptions, warn), warn).node;
-}
-
-const UNSET_DISCOVER =
-  'option discover is undefined, so this process starts a single server that shares no data or locks with any other. Set its variable, or omit the option if that is intended';
-
-/** If one of these is present but undefined, a variable is probably unset, and a single server would split the data. */
-const NAMING_AN_ENSEMBLE = ['join', 'servers', 'id', 'self', 'transport'] as const;
-
-const isSingleServer = (options: AnyOptions): boolean =>
-  (options?.dataDir ?? options?.storage) !== undefined &&
-  NAMING_AN_ENSEMBLE.every((name) => options[name] === undefined);
-
-function withoutFleetOptions(options: AnyOptions, warn: Warn): AnyOptions {
-  warnIneffective(options, FLEET_ONLY, 'without discover', warn);
-  return { ...options, ...Object.fromEntries(FLEET_ONLY.map((name) => [name, undefined])) };
 }
 
 async function join(given: JoinOptions, warn: Warn): Promise<EnsembleNode> {
-  const options = checkedNodeOptions(given, warn);
-  const { join: _join, self: _self, signal: _signal, ...own } = options;
-  const { dataDir, thread = false } = own;
-  const start = thread === false ? null : threadStart(own);
-  // Reports invalid options of the HTTP ports before the search.
-  servicesOf(options);
-  const parts = withDefaults(start?.module ? withoutModuleParts(options) : options, false);
-  const searchParts = { ...parts, logger: loggerOf(parts.logger) };
-  const search = (target: SearchTarget): Promise<FoundEnsemble> =>
-    start?.module ? searchInThread(start, target, searchParts, warn) : new MemberSearch(target, searchParts).found;
-  const create = ({ id, servers, configVersion, reconfigEnabled, ensembleId }: PortableNodeOptions): EnsembleNode =>
-    buildNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId }, warn).node;
-  const memory = dataDir === undefined ? null : membershipStore(dataDir, own.fileMode);
-  return joinEnsemble(parts, { memory, hasStorage: start === null, search, create });
+  const plan = planJoin(given, NODE_JS, warn);
+  const { options, provisional } = plan;
+  const { thread } = provisional;
+  checkCertificates(provisional);
+  const parts = { ...options, logger: loggerOf(options.logger) };
+  return joinEnsemble(plan, {
+    memory: options.dataDir === undefined ? null : membershipStore(options.dataDir, options.fileMode),
+    hasStorage: thread === null,
+    search: (target) =>
+      thread?.module ? searchInThread(thread, target, parts, warn) : new MemberSearch(target, parts).found,
+    create: (found) => buildNode(plan.final(found), warn).node,
+  });
 }
+
+async function startInFleet(given: FleetOptions, warn: Warn): Promise<EnsembleNode> {
+  const { checked, fleet, backups, provisional, final } = planInstance(given, NODE_JS, warn);
+  const { dataDir, fileMode, signal } = checked;
+  const { clock, random, releaseTimeout } = provisional.resolved;
+  checkCertificates(provisional);
+  let assembled: AssembledNode;
+  const host: InstanceHost = {
+    ...provisional.options,
+    dataDir,
+    signal,
+    fs: nodeFileSystem({ roots: [dataDir], fileMode }),
+    sockets: quorumSockets(checked, {}).sockets,
+    logger: loggerOf(checked.logger),
+    client: clientOf(checked),
+    machine: ownBoot(),
+    clock,
+    random,
+    releaseTimeout,
+    warn,
+    create: (found, service) => (assembled = buildNode(final(found), warn, [service])),
+  };
+  const job = backups && fleetBackups(withAbsoluteStore(backups), fleet.name, nodeFileSystem({ fileMode }), host);
+  const node = await startInDirectory(checked, warn, () => startInstance(fleet, { ...host, backups: job?.source }));
+  job?.start(assembled!);
+  return node;
+}
+
+const withAbsoluteStore = (backups: ResolvedBackups): ResolvedBackups =>
+  typeof backups.to === 'string' ? { ...backups, to: resolve(backups.to) } : backups;
+
+/** Reports invalid certificates of the HTTP ports before the search for the ensemble. Creating a service opens nothing. */
+const checkCertificates = (plan: NodePlan): void => void servicesOf(plan);

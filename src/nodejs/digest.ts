@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { badOption } from '../client/session/options.ts';
+import { badOption } from '../base/validation/values.ts';
 import { ALGORITHM_RULE, algorithmOf, digestIdBy, type Hash } from '../tree/digest-id.ts';
 
 /** The hash function that the option `digestAlg` names. Throws BAD_OPTIONS. */

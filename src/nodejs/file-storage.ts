@@ -1,5 +1,6 @@
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { checkedOptions, warnerOf, warnIneffective } from '../client/session/option-rules.ts';
+import { checkedOptions, warnIneffective } from '../base/validation/rules.ts';
+import { warnerOf } from '../client/session/logging.ts';
 import {
   type FileStorageOptions as PortableFileOptions,
   fileStorage as portableFileStorage,

@@ -1,4 +1,5 @@
-import { checkedOptions, warnerOf, warnIneffective } from '../client/session/option-rules.ts';
+import { checkedOptions, warnIneffective } from '../base/validation/rules.ts';
+import { warnerOf } from '../client/session/logging.ts';
 import { resolveQuorumAuth } from '../io/transport/quorum-handshake.ts';
 import {
   type TcpTransportOptions as PortableTcpOptions,
@@ -8,11 +9,10 @@ import type { QuorumSecurity } from '../seams/quorum-security.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemRandom } from '../seams/system-clock.ts';
 import type { Transport } from '../seams/transport.ts';
+import { QUORUM_TLS } from '../server/options/combinations.ts';
 import { NODE_SOCKETS_RULES, TCP_TRANSPORT_RULES } from '../server/options/tables.ts';
 import { quorumSockets } from './net/quorum-sockets.ts';
 import { type NodeSocketsOptions, nodeSockets as uncheckedSockets } from './net/sockets.ts';
-
-export const QUORUM_TLS = ['quorumTls', 'sslQuorum', 'portUnification'] as const;
 
 /** Options of {@link tcpTransport}. */
 export interface TcpTransportOptions

@@ -1,5 +1,6 @@
 import { ZabError } from '../base/model/errors.ts';
-import { badArgument, show } from '../client/session/arguments.ts';
+import { show } from '../base/validation/values.ts';
+import { badArgument } from '../client/session/arguments.ts';
 import type { Clock } from '../seams/clock.ts';
 
 /* What queue workers and schedules share: how long a job can run, how often it is retried, and how its error is stored. */

@@ -4,7 +4,8 @@ import type { MultiOperation } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../base/model/errors.ts';
 import { acrossCopies } from '../base/util/across-copies.ts';
-import { badArgument, show } from '../client/session/arguments.ts';
+import { show } from '../base/validation/values.ts';
+import { badArgument } from '../client/session/arguments.ts';
 import { isSameSession } from '../client/session/internals.ts';
 import { MultiError } from '../client/session/results.ts';
 

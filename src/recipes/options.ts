@@ -1,4 +1,5 @@
-import { badArgument, checkedPath, isSignal, show } from '../client/session/arguments.ts';
+import { isSignal, show } from '../base/validation/values.ts';
+import { badArgument, checkedPath } from '../client/session/arguments.ts';
 
 /**
  * Throws BAD_ARGUMENTS if `options` is a value that would be silently ignored, such as a number or a signal. Missing

@@ -1,9 +1,9 @@
 import type { Session } from '../api/session.ts';
+import { checkedOptions } from '../base/validation/rules.ts';
 import { connectSession } from '../client/remote/connect.ts';
 import type { ConnectOptions } from '../client/remote/options.ts';
 import { LISTENER_FAILED } from '../client/session/listeners.ts';
-import { loggerOf } from '../client/session/logging.ts';
-import { checkedOptions, warnerOf } from '../client/session/option-rules.ts';
+import { loggerOf, warnerOf } from '../client/session/logging.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { CONNECT_SESSION_RULES } from '../server/options/tables.ts';
 import { awaitable } from './awaitable.ts';

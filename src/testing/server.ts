@@ -13,6 +13,7 @@ import type { Engine } from '../server/node/ensemble-node.ts';
 import type { Service } from '../server/node/service.ts';
 import type { SessionRecord } from '../server/node/sessions/abandoned.ts';
 import type { Form } from '../server/options/forms.ts';
+import { resolveOptions } from '../server/options/resolve.ts';
 import type { ReplicaHooks } from '../server/replica/hooks.ts';
 import type { Slicing } from '../server/replica/link-pacer.ts';
 import type { Replica } from '../server/replica/replica.ts';
@@ -190,18 +191,29 @@ export abstract class SimServer {
     };
     const tap = (probe: Probe) => (hooks: ReplicaHooks, engine: () => Engine) =>
       tapHooks(hooks, { ...tapped, probe }, engine);
-    const replica = { form, tap: tap(tapped.probe), slicing: this.#slicing(), services: replicaServices };
+    const replica = { tap: tap(tapped.probe), slicing: this.#slicing(), services: replicaServices };
     const open = (): ReplicaLink =>
       openThread(this.#threadDelay(clock), (link) =>
-        REPLICAS.set(machine, assembleReplicaThread(options, { ...replica, link, maxUnread: MAX_UNREAD })),
+        REPLICAS.set(
+          machine,
+          assembleReplicaThread(resolveOptions(options, form), { ...replica, link, maxUnread: MAX_UNREAD }),
+        ),
       );
     const hasAlarms = form === 'fleet';
     const built = this.hasThread
-      ? assembleApplication(
-          { ...options, clock },
-          { form, services, sessionRecord, hasAlarms, open, tap: tap(probes.sides.application) },
-        )
-      : assembleNode(options, { ...replica, sessionRecord, hasAlarms, services: [...replicaServices, ...services] });
+      ? assembleApplication(resolveOptions({ ...options, clock }, form), {
+          services,
+          sessionRecord,
+          hasAlarms,
+          open,
+          tap: tap(probes.sides.application),
+        })
+      : assembleNode(resolveOptions(options, form), {
+          ...replica,
+          sessionRecord,
+          hasAlarms,
+          services: [...replicaServices, ...services],
+        });
     if (!this.hasThread) REPLICAS.set(machine, built.replica as Replica);
     // A shutdown calls it too, and is checked like any other time until then.
     const stop = built.node.stop.bind(built.node);

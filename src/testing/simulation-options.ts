@@ -2,14 +2,8 @@ import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../base/model/errors.ts';
-import {
-  boolean,
-  checkedOnUse,
-  checkedOptions,
-  fields,
-  type OptionRules,
-  warnerOf,
-} from '../client/session/option-rules.ts';
+import { boolean, checkedOptions, checkedWithRange, fields, type OptionRules } from '../base/validation/rules.ts';
+import { warnerOf } from '../client/session/logging.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Sockets } from '../seams/sockets.ts';
@@ -137,25 +131,25 @@ export interface PartitionOptions {
   readonly oneWay?: boolean | undefined;
 }
 
-const FLEET_RULE = fields({ voters: checkedOnUse, replaceAfter: checkedOnUse });
+const FLEET_RULE = fields({ voters: checkedWithRange, replaceAfter: checkedWithRange });
 
 const RULES: OptionRules<SimulationOptions> = {
-  seed: checkedOnUse,
+  seed: checkedWithRange,
   fleet: (value, ...rest) => (typeof value === 'object' ? FLEET_RULE : boolean)(value, ...rest),
-  servers: checkedOnUse,
-  observers: checkedOnUse,
-  ensemble: checkedOnUse,
-  latency: checkedOnUse,
-  diskLatency: checkedOnUse,
-  snapshotPause: checkedOnUse,
-  syncPause: checkedOnUse,
-  threadLatency: checkedOnUse,
-  preAllocSize: checkedOnUse,
-  logSizeLimit: checkedOnUse,
-  transport: checkedOnUse,
-  storage: checkedOnUse,
-  story: checkedOnUse,
-  maxEvents: checkedOnUse,
+  servers: checkedWithRange,
+  observers: checkedWithRange,
+  ensemble: checkedWithRange,
+  latency: checkedWithRange,
+  diskLatency: checkedWithRange,
+  snapshotPause: checkedWithRange,
+  syncPause: checkedWithRange,
+  threadLatency: checkedWithRange,
+  preAllocSize: checkedWithRange,
+  logSizeLimit: checkedWithRange,
+  transport: checkedWithRange,
+  storage: checkedWithRange,
+  story: checkedWithRange,
+  maxEvents: checkedWithRange,
   simulateGlobals: boolean,
 };
 

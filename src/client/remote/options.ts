@@ -3,6 +3,7 @@ import type { SessionOptions } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Acl } from '../../base/model/records.ts';
 import { MAX_INT } from '../../base/util/integer.ts';
+import { integerOption } from '../../base/validation/values.ts';
 import { CLIENT_SCOPE } from '../../io/auth/client-secret.ts';
 import type { SaslLogin } from '../../io/auth/sasl-client.ts';
 import { secretsOf } from '../../io/auth/secrets.ts';
@@ -16,7 +17,6 @@ import { copyOfData } from '../session/copies.ts';
 import { checkedDefaultAcl } from '../session/default-acl.ts';
 import { silent } from '../session/listeners.ts';
 import { loggerOf } from '../session/logging.ts';
-import { integerOption } from '../session/options.ts';
 import { checkedSession } from '../session/saved-session.ts';
 import { type ConnectString, parseConnectString } from './address.ts';
 

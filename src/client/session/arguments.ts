@@ -6,6 +6,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import { type LongInput, longOf } from '../../base/model/zxid.ts';
 import { detached } from '../../base/util/bytes.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { isSignal, show } from '../../base/validation/values.ts';
 import { pathProblem } from '../../tree/paths.ts';
 
 /*
@@ -169,8 +170,6 @@ function checkWatch(call: CallName, options: ReadOptions, path: string | undefin
   }
 }
 
-export const isSignal = (value: object): boolean => typeof (value as Partial<AbortSignal>).aborted === 'boolean';
-
 /**
  * Rejects an option that another client library uses for what `own` sets here, if `own` is missing and that option
  * requests something. Options can carry fields for other libraries, but an effect that the caller expects must not be
@@ -199,13 +198,4 @@ export function checkedKind(kind: WatchKind, path: string): WatchKind {
   if (!WATCH_KINDS.includes(kind))
     throw badArgument(`the watch kind must be one of ${WATCH_KINDS.join(', ')}, not ${show(kind)}`, path);
   return kind;
-}
-
-/** Describes a value for an error message: briefly, and without the contents of objects. */
-export function show(value: unknown): string {
-  if (typeof value === 'string') return value.length > 40 ? 'a long string' : JSON.stringify(value);
-  if (typeof value === 'function') return 'a function';
-  if (typeof value !== 'object' || value === null) return String(value);
-  if (Array.isArray(value)) return 'a list';
-  return isSignal(value) ? 'an AbortSignal' : 'an object';
 }

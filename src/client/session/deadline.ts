@@ -1,8 +1,9 @@
 import type { CallOptions } from '../../api/operations.ts';
 import { type Outcome, ZabError } from '../../base/model/errors.ts';
+import { isSignal, show } from '../../base/validation/values.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
-import { badArgument, isSignal, show } from './arguments.ts';
+import { badArgument } from './arguments.ts';
 import { internalsOf } from './internals.ts';
 
 /** The longest timer of a {@link Clock}, in ms. */

@@ -1,8 +1,9 @@
 import { Perms } from '../../base/model/codes.ts';
 import type { Acl } from '../../base/model/records.ts';
+import { show } from '../../base/validation/values.ts';
 import { BUILT_IN_SCHEMES, isOpenList, isValidId, OPEN_ACL } from '../../tree/acl.ts';
 import { type AclRules, PLAIN_RULES } from '../../tree/acl-schemes.ts';
-import { badArgument, show } from './arguments.ts';
+import { badArgument } from './arguments.ts';
 import { checkedAcl } from './operations.ts';
 
 /**

@@ -1,4 +1,6 @@
 import { detached } from '../../base/util/detached.ts';
+import { emitHostWarning } from '../../base/util/host-warning.ts';
+import type { Warn } from '../../base/validation/rules.ts';
 import type { Logger, LogLevel, ObjectLogger } from '../../seams/logger.ts';
 
 type Fields = NonNullable<Parameters<Logger>[2]>;
@@ -48,3 +50,15 @@ const withStacks = (fields: Fields): Fields =>
   Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, value instanceof Error ? (value.stack ?? `${value}`) : value]),
   );
+
+/** Emits each distinct warning once, as a process warning and to the logger in `options`. */
+export function warnerOf(options?: { readonly logger?: Logger | ObjectLogger }): Warn {
+  const logger = loggerOf(options?.logger);
+  const seen = new Set<string>();
+  return (message) => {
+    if (seen.has(message)) return;
+    seen.add(message);
+    emitHostWarning(message);
+    logger?.('warn', message);
+  };
+}

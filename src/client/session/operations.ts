@@ -19,6 +19,7 @@ import type {
 } from '../../base/model/records.ts';
 import { detached, type Octets, octetsFromBytes, octetsFromText } from '../../base/util/bytes.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { show } from '../../base/validation/values.ts';
 import { requestBody } from '../../io/wire/requests.ts';
 import { OPEN_ACL } from '../../tree/acl.ts';
 import { MAX_TTL } from '../../tree/store/row.ts';
@@ -29,7 +30,6 @@ import {
   checkedTarget,
   checkOptions,
   rejectForeignOptions,
-  show,
   tooLarge,
 } from './arguments.ts';
 

@@ -5,10 +5,11 @@ import { ZabError } from '../../base/model/errors.ts';
 import type { Acl, MultiRequest } from '../../base/model/records.ts';
 import { brand } from '../../base/util/brand.ts';
 import { octetsFromText } from '../../base/util/bytes.ts';
+import { show } from '../../base/validation/values.ts';
 import { OPEN_ACL } from '../../tree/acl.ts';
 import { callRequest, isResponsePath, parseResponse } from '../../tree/procedure-call.ts';
 import type { OpResult } from '../../tree/tree.ts';
-import { badArgument, checkOptions, show } from './arguments.ts';
+import { badArgument, checkOptions } from './arguments.ts';
 import { type ExplainQuota, MultiError, multiResults, rejectionError } from './results.ts';
 
 /* Encodes procedure calls as requests, and decodes their results. */

@@ -1,8 +1,9 @@
 import type Long from 'long';
 import type { WatchEvent, Watcher, WatchKind, WatchOptions } from '../../api/watches.ts';
+import { show } from '../../base/validation/values.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { outer } from '../../tree/paths.ts';
-import { badArgument, checkedPath, checkOptions, show } from './arguments.ts';
+import { badArgument, checkedPath, checkOptions } from './arguments.ts';
 import type { ListenerErrors } from './listeners.ts';
 import { DEFAULT_CAPACITY, WatchStream } from './watch-stream.ts';
 import {

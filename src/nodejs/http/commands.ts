@@ -3,17 +3,15 @@ import { type AdminCommand, COMMANDS, NOT_SERVING, runCommand } from '../../oper
 import { Turns } from '../../operations/admin/pacing.ts';
 import { anyone, operators, readersOfAll } from '../../operations/admin/policy.ts';
 import { snapshotFile } from '../../operations/admin/snapshot-command.ts';
-import type { AdminOptions } from '../../seams/http.ts';
+import type { ResolvedAdmin } from '../../server/options/http.ts';
 import { commandRefusal, commandResponse } from './command-response.ts';
 import { restoreRoute } from './restore.ts';
 import type { HttpExchange, Route } from './router.ts';
 import type { HttpResponse } from './server.ts';
 
-const baseOf = ({ commandUrl = '/commands' }: AdminOptions): string => commandUrl;
-
 /** The commands of ZooKeeper's admin server, and the page with links to them. */
-export function commandRoutes(options: AdminOptions): Route[] {
-  const base = baseOf(options);
+export function commandRoutes(options: ResolvedAdmin): Route[] {
+  const base = options.commandUrl;
   const names = COMMANDS.map(({ names }) => names[0]).sort();
   // The links are relative, because a proxy can serve the port below a path.
   const links = ({ pathname }: URL): string => {
@@ -37,8 +35,8 @@ export function commandRoutes(options: AdminOptions): Route[] {
 }
 
 /** As in ZooKeeper, an unknown command returns status 200. Undefined for a path outside the command URL. */
-export function unknownCommand(path: string, options: AdminOptions): HttpResponse | undefined {
-  const prefix = `${baseOf(options)}/`;
+export function unknownCommand(path: string, options: ResolvedAdmin): HttpResponse | undefined {
+  const prefix = `${options.commandUrl}/`;
   if (!path.startsWith(prefix)) return undefined;
   const command = path.slice(prefix.length);
   return commandResponse({ command, error: `Unknown command: ${command}` });
@@ -53,7 +51,7 @@ const reportRoute = (command: AdminCommand): Route => ({
 
 const SNAPSHOT_OFF = 'The snapshot command is disabled: enable it with admin.snapshot.enabled (option admin.snapshot)';
 
-const snapshotRoute = ({ snapshot = true }: AdminOptions, turns: Turns): Route => ({
+const snapshotRoute = ({ snapshot }: ResolvedAdmin, turns: Turns): Route => ({
   paths: ['snapshot', 'snap'],
   policy: readersOfAll,
   disabled: snapshot ? undefined : { status: 503, error: SNAPSHOT_OFF },

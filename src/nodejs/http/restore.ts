@@ -3,21 +3,19 @@ import type { AuditEntry } from '../../api/audit.ts';
 import { isStorageError, ZabError } from '../../base/model/errors.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
 import { monotonicNow } from '../../base/util/host-timers.ts';
-import { integerOption } from '../../client/session/options.ts';
 import { NOT_SERVING } from '../../operations/admin/commands.ts';
 import { ownersOfAll } from '../../operations/admin/policy.ts';
 import { readSnapshot, SnapshotTooLargeError } from '../../operations/admin/restore-command.ts';
-import type { AdminOptions } from '../../seams/http.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
+import type { ResolvedAdmin } from '../../server/options/http.ts';
 import { commandResponse } from './command-response.ts';
 import type { HttpExchange, Route } from './router.ts';
 import { bodyOf, type HttpResponse } from './server.ts';
 
 const OFF = 'The restore command is disabled: enable it with admin.restore.enabled (option admin.restore)';
 
-/** Throws BAD_OPTIONS. */
-export function restoreRoute({ restore = false, restoreInterval = 300_000 }: AdminOptions): Route {
-  const command = new RestoreCommand(integerOption('admin.restoreInterval', restoreInterval, 0));
+export function restoreRoute({ restore, restoreInterval }: ResolvedAdmin): Route {
+  const command = new RestoreCommand(restoreInterval);
   return {
     paths: ['restore', 'rest'],
     method: 'POST',

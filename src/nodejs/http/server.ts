@@ -4,14 +4,13 @@ import { pipeline, Readable } from 'node:stream';
 import { ZabError } from '../../base/model/errors.ts';
 import { monotonicNow, setImmediate } from '../../base/util/host-timers.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
-import { badOption, integerOption } from '../../client/session/options.ts';
 import { type Acceptor, Handshakes } from '../../io/tls/handshakes.ts';
 import { logSkipped } from '../../io/transport/listen-addresses.ts';
 import { portUnavailable } from '../../io/transport/open-port.ts';
-import type { HttpAddress } from '../../seams/http.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
 import type { PortName, Service, ServiceHost } from '../../server/node/service.ts';
+import type { ResolvedHttp } from '../../server/options/http.ts';
 import { CLOSING, HttpPort } from './port.ts';
 
 /** An HTTP response. `type` is the content type of `body`. */
@@ -26,7 +25,8 @@ export type HttpHandler = (url: URL, request: IncomingMessage, host: ServiceHost
 
 /** The base for parsing a request path as a URL. */
 const BASE = 'http://localhost';
-const IDLE_TIMEOUT = 30_000;
+/** The longest time between two checks for idle connections, in ms. */
+const MAX_CHECK_INTERVAL = 30_000;
 const KEEP_ALIVE_DELAY = 10_000;
 /** The maximum size of the URL and headers, in bytes, as in ZooKeeper. */
 const MAX_HEADERS = 8192;
@@ -37,16 +37,15 @@ const MAX_PIPELINED = 100;
 export class HttpService implements Service {
   readonly #option: PortName;
   readonly #name: string;
-  readonly #address: HttpAddress;
+  readonly #address: ResolvedHttp;
   readonly #handler: HttpHandler;
   /** Null without TLS. */
   readonly #handshakes: Handshakes | null;
   readonly #pipelined = new WeakMap<Socket, number>();
   #port: HttpPort | null = null;
 
-  /** `option` is the name of the option that `address` came from. Throws BAD_OPTIONS. */
-  constructor(option: PortName, name: string, address: HttpAddress, handler: HttpHandler) {
-    checkAddress(option, address);
+  /** `option` is the name of the option that `address` came from. Throws BAD_OPTIONS for invalid certificates. */
+  constructor(option: PortName, name: string, address: ResolvedHttp, handler: HttpHandler) {
     this.#option = option;
     this.#name = name;
     this.#address = address;
@@ -55,7 +54,7 @@ export class HttpService implements Service {
   }
 
   open(host: ServiceHost): Promise<void> | undefined {
-    const { port, host: listenHost = '127.0.0.1' } = this.#address;
+    const { port, host: listenHost } = this.#address;
     const logger: Logger = (level, text, fields) => host.logger(level, text, { server: host.node.id, ...fields });
     const address = `${listenHost}:${port}`;
     const origin = `${this.#handshakes === null ? 'http' : 'https'}://${listenHost.includes(':') ? `[${listenHost}]` : listenHost}`;
@@ -83,14 +82,14 @@ export class HttpService implements Service {
   }
 
   #createServer(host: ServiceHost): Server {
-    const { idleTimeout = IDLE_TIMEOUT } = this.#address;
+    const { idleTimeout } = this.#address;
     const server = createServer(
       {
         maxHeaderSize: MAX_HEADERS,
         // A large body can take any time, as long as data keeps arriving.
         requestTimeout: 0,
         headersTimeout: idleTimeout,
-        connectionsCheckingInterval: Math.min(idleTimeout, IDLE_TIMEOUT),
+        connectionsCheckingInterval: Math.min(idleTimeout, MAX_CHECK_INTERVAL),
         // No timeout runs while a client waits for its response, so only this detects that it is gone.
         keepAlive: true,
         keepAliveInitialDelay: KEEP_ALIVE_DELAY,
@@ -151,7 +150,7 @@ export class HttpService implements Service {
       host.logger('error', `${this.#name}: ${method} ${url} failed: ${error?.message}`, { server: host.node.id });
       return { status: 500, body: 'The request failed; see the server log for the cause.\n' };
     });
-    request.socket.setTimeout(this.#address.idleTimeout ?? IDLE_TIMEOUT);
+    request.socket.setTimeout(this.#address.idleTimeout ?? MAX_CHECK_INTERVAL);
     send(response, answer);
   }
 
@@ -174,18 +173,8 @@ export async function* bodyOf(request: IncomingMessage): AsyncGenerator<Uint8Arr
   }
 }
 
-function checkAddress(option: string, { port, host = '127.0.0.1', idleTimeout = 1 }: HttpAddress): void {
-  integerOption(`${option}.port`, port, 0, 65535);
-  integerOption(`${option}.idleTimeout`, idleTimeout, 1);
-  if (typeof host !== 'string' || host === '')
-    throw badOption(`${option}.host`, 'must be a host name or an IP address', host);
-}
-
-function handshakesOf(option: string, { tls, portUnification = false }: HttpAddress): Handshakes | null {
-  if (tls === undefined) {
-    if (portUnification) throw new ZabError('BAD_OPTIONS', `option ${option}.portUnification: requires ${option}.tls`);
-    return null;
-  }
+function handshakesOf(option: string, { tls, portUnification = false }: ResolvedHttp): Handshakes | null {
+  if (tls === undefined) return null;
   try {
     return new Handshakes({ certificates: withDefaultClientAuth(tls), acceptsPlaintext: portUnification });
   } catch (error) {

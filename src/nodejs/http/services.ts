@@ -6,21 +6,36 @@ import type { PageArchive } from '../../operations/admin/page-archive.ts';
 import { anyone } from '../../operations/admin/policy.ts';
 import { readiness } from '../../operations/admin/readiness.ts';
 import { RecipeMetrics } from '../../operations/admin/recipes/metrics.ts';
-import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
 import type { Service } from '../../server/node/service.ts';
+import type { ResolvedAdmin, ResolvedHttp, ResolvedPrometheus } from '../../server/options/http.ts';
+import { needsCertificate } from '../../server/options/open-ports.ts';
+import type { NodePlan } from '../../server/options/plan.ts';
+import { pageArchive } from '../archive.ts';
 import { commandRoutes, unknownCommand } from './commands.ts';
 import { pageRoutes } from './page.ts';
 import { type Route, router } from './router.ts';
 import { type HttpResponse, HttpService } from './server.ts';
 
 /** What the HTTP ports need to know about the server's options. */
-export interface ServiceContext {
+interface ServiceContext {
   /** Reads the history of this server, if it has a data directory. */
   readonly archive: PageArchive | undefined;
   /** The schemes of the option `authProviders`. */
   readonly customSchemes: readonly string[];
   /** Whether every client port requires a client certificate. */
   needsCertificate(): boolean;
+}
+
+/** The admin and Prometheus services that the options enable. Throws BAD_OPTIONS for invalid certificates. */
+export function servicesOf({ options, admin, prometheus }: NodePlan): Service[] {
+  const { dataDir, dataLogDir } = options;
+  const archive = dataDir === undefined ? undefined : pageArchive(dataDir, dataLogDir);
+  const customSchemes = Object.keys(options.authProviders ?? {});
+  const surroundings: ServiceContext = { archive, customSchemes, needsCertificate: () => needsCertificate(options) };
+  const services: Service[] = [];
+  if (admin !== undefined) services.push(adminService(admin, surroundings));
+  if (prometheus !== undefined) services.push(prometheusService(prometheus, surroundings));
+  return services;
 }
 
 const probeRoute = (path: string, unreadyStatus: number): Route => ({
@@ -38,14 +53,14 @@ const probeRoute = (path: string, unreadyStatus: number): Route => ({
 const PROBES: readonly Route[] = [probeRoute('/livez', 200), probeRoute('/readyz', 503)];
 
 /** All routes of the admin port. If `commandUrl` makes two routes share a path, the later one wins. */
-export const adminRoutes = (options: AdminOptions, archive: PageArchive | undefined): Route[] => [
+export const adminRoutes = (options: ResolvedAdmin, archive: PageArchive | undefined): Route[] => [
   ...PROBES,
   ...pageRoutes(archive, options.pageChanges ?? false),
   ...commandRoutes(options),
 ];
 
-export function adminService(options: AdminOptions, { archive, ...access }: ServiceContext): Service {
-  const { host: listenHost = '127.0.0.1', allowedHosts = [], tls, portUnification } = options;
+function adminService(options: ResolvedAdmin, { archive, ...access }: ServiceContext): Service {
+  const { host: listenHost, allowedHosts = [], tls, portUnification } = options;
   const missing = (path: string): HttpResponse | undefined => unknownCommand(path, options);
   const handler = router(adminRoutes(options, archive), {
     hosts: [listenHost, ...allowedHosts],
@@ -66,7 +81,7 @@ export function adminService(options: AdminOptions, { archive, ...access }: Serv
 }
 
 /** All routes of the Prometheus port. */
-export function prometheusRoutes({ processMetrics = true }: PrometheusOptions): Route[] {
+export function prometheusRoutes({ processMetrics }: ResolvedPrometheus): Route[] {
   const recipes = new RecipeMetrics();
   const answer: Route['answer'] = async ({ url, caller, host }) => {
     const { report } = host;
@@ -80,17 +95,14 @@ export function prometheusRoutes({ processMetrics = true }: PrometheusOptions): 
   return [...PROBES, { paths: ['/metrics'], policy: anyone, isCrossSite: true, answer }];
 }
 
-export function prometheusService(
-  options: PrometheusOptions,
-  { customSchemes, needsCertificate }: ServiceContext,
-): Service {
+function prometheusService(options: ResolvedPrometheus, { customSchemes, needsCertificate }: ServiceContext): Service {
   const handler = router(prometheusRoutes(options), { hosts: [], customSchemes, needsCertificate });
   const http = new HttpService('prometheus', 'metrics for Prometheus', options, handler);
   return { open: (host) => http.open(host), checkPort: () => checkPort(options), close: () => http.close() };
 }
 
 /** See {@link Service.checkPort}. The service itself reports any other failure when it opens the port. */
-function checkPort({ host = '127.0.0.1', port }: HttpAddress): Promise<Error | null> {
+function checkPort({ host, port }: ResolvedHttp): Promise<Error | null> {
   return new Promise((resolve) => {
     const probe = createServer((socket) => socket.destroy());
     probe.on('error', (cause: NodeJS.ErrnoException) =>

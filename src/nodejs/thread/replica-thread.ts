@@ -1,29 +1,16 @@
-import { isAbsolute } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { brotliDecompressSync } from 'node:zlib';
 import { ZabError } from '../../base/model/errors.ts';
-import type { Warn } from '../../client/session/option-rules.ts';
-import { badOption } from '../../client/session/options.ts';
+import type { Warn } from '../../base/validation/rules.ts';
 import type { SearchTarget } from '../../server/node/joining/member-search.ts';
-import type { Form } from '../../server/options/forms.ts';
+import type { ResolvedThread } from '../../server/options/thread.ts';
 import type { ReplicaLink, ToApplication, ToReplica } from '../../server/thread/link.ts';
-import { type SendableOptions, sendableOptions, type ThreadOptions } from '../../server/thread/sendable-options.ts';
 import { transferred } from '../../server/thread/transferred.ts';
 import { installedFile } from '../installed-file.ts';
 import { workerScript } from '../package-files.ts';
 
 /** The `workerData` of a replica thread. */
-export interface ThreadStart extends SendableOptions {
-  /** The URL of the module that exports the options that cannot be cloned. */
-  readonly module: string | null;
-  readonly hangTimeout: number | undefined;
-  /** Whether the application has a logger. */
-  readonly logs: boolean;
-  /** The destination of audit entries. */
-  readonly audit: 'nowhere' | 'log' | 'application';
-  /** @default 'member' */
-  readonly form?: Form;
+export interface ThreadStart extends ResolvedThread {
   /** If set, the thread runs no replica: it searches for the members of an ensemble, and reports them as `config`. */
   readonly search?: SearchTarget;
 }
@@ -32,44 +19,6 @@ export interface ThreadStart extends SendableOptions {
 export interface OptionWarning {
   readonly kind: 'optionWarning';
   readonly text: string;
-}
-
-interface ThreadedOptions {
-  readonly thread?: boolean | ThreadOptions;
-  readonly logger?: unknown;
-  readonly audit?: unknown;
-}
-
-/** Throws BAD_OPTIONS for options that cannot be passed to the thread. */
-export function threadStart(options: ThreadedOptions): ThreadStart {
-  const { thread, logger, audit = false } = options;
-  const module = moduleOf(thread);
-  return {
-    ...sendableOptions(options, module !== null),
-    module,
-    hangTimeout: hangTimeoutOf(thread),
-    logs: logger !== undefined,
-    audit: audit === false ? 'nowhere' : audit === true ? 'log' : 'application',
-  };
-}
-
-function hangTimeoutOf(thread: ThreadedOptions['thread']): number | undefined {
-  const ms = typeof thread === 'object' ? thread.hangTimeout : undefined;
-  if (ms === undefined || (typeof ms === 'number' && ms > 0)) return ms;
-  throw badOption('thread.hangTimeout', 'must be a positive number of ms', ms);
-}
-
-function moduleOf(thread: unknown): string | null {
-  if (thread === true) return null;
-  if (typeof thread === 'object' && thread !== null) {
-    const { module } = thread as ThreadOptions;
-    if (module === undefined) return null;
-    const address = typeof module === 'object' && module !== null ? module.href : module;
-    if (typeof address === 'string' && isAbsolute(address)) return pathToFileURL(address).href;
-    if (typeof address === 'string' && URL.canParse(address)) return address;
-    throw badOption('thread.module', 'must be a URL or an absolute path', module);
-  }
-  throw badOption('thread', 'must be true, false or an object', thread);
 }
 
 /**

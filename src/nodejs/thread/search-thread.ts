@@ -1,6 +1,6 @@
 import Long from 'long';
+import type { Warn } from '../../base/validation/rules.ts';
 import { abortError } from '../../client/session/calls.ts';
-import type { Warn } from '../../client/session/option-rules.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import type { FoundEnsemble, SearchDependencies, SearchTarget } from '../../server/node/joining/member-search.ts';
 import { deserializeFields, type ErrorRecord, errorOf } from '../../server/thread/error-record.ts';

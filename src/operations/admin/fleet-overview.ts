@@ -1,8 +1,9 @@
 import type { ServerSpec } from '../../api/members.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
+import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import type { Decision, FleetHealth, InstanceDiagnosis } from '../../zab/extension.ts';
-import { addressOf, formatAddress } from '../fleet/status.ts';
+import { addressOf } from '../fleet/status.ts';
 import type { Surveyed } from '../fleet/survey.ts';
 
 /** How often an inquiry looks for its answer, in ms. */

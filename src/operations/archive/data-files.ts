@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { counterOf, epochOf, makeZxid, ZXID_NONE } from '../../base/model/zxid.ts';
-import { badArgument, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import { corrupt } from '../../io/storage/checksums.ts';
 import { Disk, DiskError } from '../../io/storage/disk.ts';
 import {

@@ -3,7 +3,7 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { SnapshotSource } from '../../base/model/records.ts';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { asError } from '../../base/util/assert.ts';
-import type { Warn } from '../../client/session/option-rules.ts';
+import type { Warn } from '../../base/validation/rules.ts';
 import { sleep, until } from '../../io/async/waits.ts';
 import { SnapshotFileReader, SnapshotFileWriter } from '../../io/wire/snapshot.ts';
 import { Schedule } from '../../recipes/schedules/schedule.ts';

@@ -1,7 +1,7 @@
 import type { BackupStore } from '../../api/backups.ts';
 import { ZXID_NONE } from '../../base/model/zxid.ts';
 import { asError } from '../../base/util/assert.ts';
-import type { Warn } from '../../client/session/option-rules.ts';
+import type { Warn } from '../../base/validation/rules.ts';
 import { until } from '../../io/async/waits.ts';
 import { type Steps, step } from '../../io/storage/steps.ts';
 import { SnapshotFileReader } from '../../io/wire/snapshot.ts';

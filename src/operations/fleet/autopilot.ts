@@ -4,6 +4,7 @@ import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
+import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { Verdict } from '../../server/node/guidance.ts';
 import { byAutopilot } from '../../server/node/reconfiguration.ts';
 import { diagnose } from './diagnosis.ts';
@@ -11,7 +12,7 @@ import { Domains } from './domains.ts';
 import { HealthHistory } from './health.ts';
 import { type Change, type FleetView, failuresTolerated, MIN_VOTERS, nextChange, voterIds } from './policy.ts';
 import { Releases } from './releases.ts';
-import { addressOf, formatAddress } from './status.ts';
+import { addressOf } from './status.ts';
 import type { Surveyed } from './survey.ts';
 
 /** How often the leader looks at its learners, and how often while a change waits for them, in ms. */

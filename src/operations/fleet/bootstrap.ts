@@ -3,6 +3,7 @@ import type { ServerSpec } from '../../api/members.ts';
 import { DataError } from '../../base/model/errors.ts';
 import { makeZxid } from '../../base/model/zxid.ts';
 import type { Random } from '../../seams/random.ts';
+import { type Address, formatAddress, PORTS_PER_INSTANCE } from '../../server/membership/instance-address.ts';
 import type { Place } from '../../server/node/guidance.ts';
 import { configText } from '../../zab/ensemble-config.ts';
 import { newEnsembleId } from '../../zab/identity.ts';
@@ -10,7 +11,7 @@ import { acknowledge, chosenPlan, type EnsembleInfo, propose } from './ballots.t
 import { Domains } from './domains.ts';
 import type { InstanceRecord } from './instance-file.ts';
 import { type Peer, type Round, withGaps } from './peers.ts';
-import { type Address, formatAddress, isInstanceState, PORTS_PER_INSTANCE, specOf } from './status.ts';
+import { isInstanceState, specOf } from './status.ts';
 
 /** How long no new address must have appeared before an ensemble is founded, in ms. */
 const SETTLE_TIME = 1000;

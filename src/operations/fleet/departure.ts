@@ -1,13 +1,14 @@
 import type { ServerSpec } from '../../api/members.ts';
 import type { EnsembleNode } from '../../api/node.ts';
-import type { Warn } from '../../client/session/option-rules.ts';
+import type { Warn } from '../../base/validation/rules.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
+import type { Address } from '../../server/membership/instance-address.ts';
 import type { Guided } from '../../server/node/guidance.ts';
 import type { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
-import { type Address, addressOf } from './status.ts';
+import { addressOf } from './status.ts';
 
 /** How often an instance looks at the leader's verdict, in ms. */
 const PERIOD = 100;

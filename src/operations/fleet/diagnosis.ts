@@ -1,8 +1,9 @@
+import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { Guidance } from '../../server/node/guidance.ts';
 import type { FleetHealth, InstanceDiagnosis, Problem } from '../../zab/extension.ts';
 import { Domains } from './domains.ts';
 import { type FleetView, failuresTolerated, type InstanceHealth, isSpare, isStable, voterIds } from './policy.ts';
-import { addressOf, formatAddress } from './status.ts';
+import { addressOf } from './status.ts';
 import type { Survey } from './survey.ts';
 
 /** Describes the members and every other instance that is connected to the leader, as the autopilot judges them. */

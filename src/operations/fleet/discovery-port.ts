@@ -3,9 +3,10 @@ import { hostOf } from '../../io/transport/fleet-sockets.ts';
 import { portUnavailable } from '../../io/transport/open-port.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { ByteSocket, Listener, SocketHandler } from '../../seams/sockets.ts';
+import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
 import { Exchange, type ExchangeParts } from './exchange.ts';
 import type { Resolver } from './resolver.ts';
-import { type Address, formatAddress, type InstanceStatus } from './status.ts';
+import type { InstanceStatus } from './status.ts';
 
 /** The maximum number of incoming connections. Beyond it, the oldest is closed. */
 const MAX_CONNECTIONS = 256;

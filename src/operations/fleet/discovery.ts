@@ -1,43 +1,19 @@
 import { asError } from '../../base/util/assert.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
-import { notAnAddress, parseAddress } from '../../client/remote/address.ts';
-import { canBeHost } from '../../client/remote/host-syntax.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
+import type { DiscoverySource } from '../../server/membership/instance-address.ts';
+import { type Address, parseList } from '../../server/membership/instance-address.ts';
 import type { Resolver } from './resolver.ts';
-import { type Address, isHost, MAX_PORT } from './status.ts';
 
 /** After this many ms, a result of `discover` is outdated, and a call in flight no longer prevents another one. */
 const TIMEOUT = 10_000;
 const NOT_RETURNING = 'discover is not returning';
 
-type List = string | readonly string[];
-/** The option `discover`. */
-export type DiscoverySource = List | (() => List | Promise<List>);
-
 /** The addresses that `discover` has produced, and what prevented others. */
 interface Discovered {
   readonly addresses: readonly Address[];
   readonly failures: readonly string[];
-}
-
-/** Parses a value of `discover`. An entry without a port gets `port`. Throws an Error that names an invalid entry. */
-export function parseList(list: unknown, port: number): Address[] {
-  const entries: unknown = typeof list === 'string' ? list.split(',') : list;
-  if (!Array.isArray(entries) || !entries.every((entry) => typeof entry === 'string'))
-    throw new TypeError('must be a string or a list of strings');
-  return entries
-    .map((entry: string) => entry.trim())
-    .filter((entry) => entry !== '')
-    .map((entry) => {
-      const isBareIpv6 = /^[^[]*:.*:/.test(entry);
-      const address = isBareIpv6 ? { host: entry, port } : parseAddress(entry, 'discovery', port);
-      if (!isHost(address.host) || !canBeHost(address.host)) throw notAnAddress(entry, 'discovery');
-      if (address.port <= MAX_PORT) return address;
-      throw new RangeError(
-        `the port of ${JSON.stringify(entry)} must be at most ${MAX_PORT}: an instance uses the next two`,
-      );
-    });
 }
 
 export interface DiscoveryHost {

@@ -2,10 +2,11 @@ import { FleetSockets, type Plaintext } from '../../io/transport/fleet-sockets.t
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Sockets } from '../../seams/sockets.ts';
+import { formatAddress } from '../../server/membership/instance-address.ts';
+import type { ResolvedFleet } from '../../server/options/fleet.ts';
 import type { InstanceRecord } from './instance-file.ts';
-import type { ResolvedFleet } from './options.ts';
 import type { Peer } from './peers.ts';
-import { type EncryptionState, formatAddress } from './status.ts';
+import type { EncryptionState } from './status.ts';
 
 /** How long an upgrade stays open after its last old instance, in ms. That instance might only be restarting. */
 const GRACE = 30_000;

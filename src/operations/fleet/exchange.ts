@@ -8,8 +8,9 @@ import type { Clock } from '../../seams/clock.ts';
 import type { Random } from '../../seams/random.ts';
 import { secretIndexOf } from '../../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
+import type { Address } from '../../server/membership/instance-address.ts';
 import { sourceOf } from './own-address.ts';
-import { type Address, type InstanceStatus, isInstanceStatus, parseJson } from './status.ts';
+import { type InstanceStatus, isInstanceStatus, parseJson } from './status.ts';
 
 /** The time limit of an exchange once it is connected, in ms. */
 const TIMEOUT = 4000;

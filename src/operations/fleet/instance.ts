@@ -1,14 +1,13 @@
 import type { ServerSpec } from '../../api/members.ts';
 import type { EnsembleNode } from '../../api/node.ts';
-import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { DataError, ZabError } from '../../base/model/errors.ts';
 import { asError } from '../../base/util/assert.ts';
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
+import type { Warn } from '../../base/validation/rules.ts';
 import { abortError } from '../../client/session/calls.ts';
 import { silent } from '../../client/session/listeners.ts';
-import type { Warn } from '../../client/session/option-rules.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -16,10 +15,13 @@ import type { FileSystem, LockNotes } from '../../seams/file-system.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import type { Sockets } from '../../seams/sockets.ts';
+import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
 import type { Guided, Place } from '../../server/node/guidance.ts';
 import { randomServerId } from '../../server/node/joining/join.ts';
 import type { Service } from '../../server/node/service.ts';
+import type { ResolvedFleet, Slot } from '../../server/options/fleet.ts';
+import type { FoundOptions } from '../../server/options/plan.ts';
 import { isInUse, ReleaseWait } from '../../server/replica/release-wait.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { BackupSearch, type BackupSource } from './backup-search.ts';
@@ -30,14 +32,13 @@ import { DiscoveryPort } from './discovery-port.ts';
 import { Encryption } from './encryption.ts';
 import { InstanceFile, type InstanceRecord } from './instance-file.ts';
 import { Membership } from './membership.ts';
-import type { ResolvedFleet, Slot } from './options.ts';
 import { leaderlessReason } from './outage.ts';
 import { type FirstQueries, type Pace, type PollRole, paceOf } from './pace.ts';
 import { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
 import { Resolver } from './resolver.ts';
 import type { Seed } from './seed.ts';
-import { type Address, addressOf, formatAddress, type InstanceState, specOf } from './status.ts';
+import { addressOf, type InstanceState, specOf } from './status.ts';
 
 /** How often a start looks again without having been woken, in ms. */
 const START_PERIOD = 500;
@@ -53,8 +54,7 @@ const MANUAL_CHANGE =
   'the autopilot of a fleet undoes reconfigure() and leave(): use the option voters, and shutdown()';
 
 /** The options of the replica that the fleet layer determines. */
-export interface InstanceOptions
-  extends Pick<PortableNodeOptions, 'id' | 'servers' | 'configVersion' | 'reconfigEnabled' | 'ensembleId'> {
+export interface InstanceOptions extends FoundOptions {
   readonly listenHost: string;
 }
 

@@ -3,13 +3,14 @@ import { DataError } from '../../base/model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
+import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
 import { NO_VERDICT, type Place } from '../../server/node/guidance.ts';
+import type { ResolvedFleet } from '../../server/options/fleet.ts';
 import { configText, serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import { Departure, type DepartureHost } from './departure.ts';
-import type { ResolvedFleet } from './options.ts';
 import type { Peers } from './peers.ts';
-import { type Address, formatAddress, type InstanceState, specOf } from './status.ts';
+import { type InstanceState, specOf } from './status.ts';
 
 export interface MembershipHost extends DepartureHost {
   readonly fleet: ResolvedFleet;

@@ -1,6 +1,7 @@
 import type { ServerSpec } from '../../api/members.ts';
+import { formatAddress } from '../../server/membership/instance-address.ts';
 import { type Round, withGaps } from './peers.ts';
-import { addressOf, formatAddress } from './status.ts';
+import { addressOf } from './status.ts';
 
 const MANUAL = 'docs/operations/fleet.md#when-a-majority-is-lost';
 

@@ -1,4 +1,4 @@
-import type { Address } from './status.ts';
+import type { Address } from '../../server/membership/instance-address.ts';
 
 /* How often an instance queries the others (docs/internals/protocol/discovery.md#polling). Times are in ms. */
 

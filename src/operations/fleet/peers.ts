@@ -1,11 +1,12 @@
 import type { Clock } from '../../seams/clock.ts';
+import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
+import type { Slot } from '../../server/options/fleet.ts';
 import type { Discovery } from './discovery.ts';
 import type { DiscoveryPort } from './discovery-port.ts';
-import type { Slot } from './options.ts';
 import { chooseHost } from './own-address.ts';
 import type { Pace } from './pace.ts';
 import { QueryLane } from './query-lane.ts';
-import { type Address, formatAddress, type InstanceState, type InstanceStatus, MAX_INSTANCES } from './status.ts';
+import { type InstanceState, type InstanceStatus, MAX_INSTANCES } from './status.ts';
 
 /** An address is forgotten when it has been neither discovered nor reached for this long, in ms. */
 const RETENTION = 30_000;

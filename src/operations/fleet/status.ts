@@ -5,6 +5,8 @@ import { MAX_SERVER_ID } from '../../client/session/session-id.ts';
 import { MAX_SECRETS } from '../../io/auth/secrets.ts';
 import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
 import { isPlace } from '../../io/wire/extension.ts';
+import type { Address } from '../../server/membership/instance-address.ts';
+import { isHost, MAX_PORT } from '../../server/membership/instance-address.ts';
 import { resolveServers } from '../../server/membership/resolve-servers.ts';
 import type { Place } from '../../server/node/guidance.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
@@ -13,10 +15,6 @@ import type { BallotState, EnsembleInfo } from './ballots.ts';
 
 /* The messages of the discovery port (docs/internals/protocol/discovery.md). */
 
-/** The number of consecutive ports that an instance uses: for discovery, the quorum and elections. */
-export const PORTS_PER_INSTANCE = 3;
-export const MAX_PORT = 65536 - PORTS_PER_INSTANCE;
-
 /** The most addresses or ids in one list of a status, and the most members in its configuration. */
 export const MAX_INSTANCES = 1000;
 const MAX_CONFIG_LENGTH = 256 << 10;
@@ -24,12 +22,6 @@ const MAX_CONFIG_LENGTH = 256 << 10;
 const MAX_CONFIG_LINES = 3 * MAX_INSTANCES + 1;
 /** A status has four levels, and four values for each address. The rest is room for later releases. */
 const LIMITS: JsonLimits = { depth: 16, values: 10 * MAX_INSTANCES };
-
-/** The address of a discovery port. */
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
 
 export interface EncryptionState {
   /** Identifies each of its secrets, first the one that it uses. */
@@ -85,11 +77,6 @@ export const specOf = (id: number, { host, port }: Address, client?: Address): S
 });
 
 export const addressOf = ({ host, quorumPort }: ServerSpec): Address => ({ host, port: quorumPort - 1 });
-
-export const formatAddress = ({ host, port }: Address): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
-
-/** Excludes the characters that would change the meaning of a configuration line. */
-export const isHost: Check = (value) => typeof value === 'string' && /^[\w.:%-]{1,255}$/.test(value);
 
 /**
  * An instance stores the configuration that it finds, so one that no node can start with would fail every later start.

@@ -1,4 +1,5 @@
-import { badArgument, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import type { Random } from '../../seams/random.ts';
 import type { ServiceInstance } from './service-instance.ts';
 

@@ -1,4 +1,5 @@
-import { badArgument, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { checkedLength } from '../options.ts';
 import { buildUri, type UriPart, uriParts, uriSpecOf } from './uri-spec.ts';

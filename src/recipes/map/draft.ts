@@ -1,7 +1,8 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { badArgument, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import type { Incarnation } from '../exactly-once.ts';
 import { checkedOptions, refuseLookalikes } from '../options.ts';
 import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';

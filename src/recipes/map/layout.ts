@@ -1,5 +1,6 @@
 import { detached } from '../../base/util/bytes.ts';
-import { badArgument, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { childPath } from '../own-znode.ts';
 

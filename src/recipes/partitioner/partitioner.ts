@@ -1,7 +1,8 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
-import { badArgument, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { sessionOf } from '../kept-session.ts';

@@ -1,4 +1,5 @@
-import { badArgument, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath } from '../own-znode.ts';
 import { retried } from '../retry.ts';

@@ -1,7 +1,8 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { warnOnce } from '../../base/util/unknown-options.ts';
-import { badArgument, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfOperation } from '../../client/session/copies.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { observerOf } from '../activity.ts';

@@ -1,5 +1,6 @@
 import PQueue from 'p-queue';
-import { badArgument, isTooLarge, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries, checkedTimeout, timeLimit } from '../attempts.ts';
 import { mayHold } from '../lease.ts';

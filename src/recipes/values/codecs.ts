@@ -1,5 +1,6 @@
 import { ZabError } from '../../base/model/errors.ts';
-import { badArgument, show } from '../../client/session/arguments.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import { withDefaults } from './defaults.ts';
 import { isStandardSchema, type StandardSchema, validated } from './standard-schema.ts';

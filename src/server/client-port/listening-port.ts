@@ -1,6 +1,6 @@
 import { openPort } from '../../io/transport/open-port.ts';
 import type { ByteSocket, Listener, SocketHandler } from '../../seams/sockets.ts';
-import type { PortAddress, ResolvedOptions } from '../replica/options.ts';
+import type { PortAddress, ResolvedOptions } from '../options/resolve.ts';
 
 /** A listening port whose address can change at runtime. */
 export class ListeningPort {

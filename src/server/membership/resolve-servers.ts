@@ -1,8 +1,11 @@
 import type { ServerSpec } from '../../api/members.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { badOption, integerOption } from '../../client/session/options.ts';
+import { badOption, integerOption } from '../../base/validation/values.ts';
 import { MAX_SERVER_ID } from '../../client/session/session-id.ts';
 import { MAX_PARTICIPANTS } from '../../zab/quorum.ts';
+
+/** The lowest randomly chosen server id. Lower ids are left for manual assignment. */
+export const MIN_RANDOM_ID = 1000;
 
 /** A server with the defaults filled in. */
 export interface ResolvedServer extends ServerSpec {

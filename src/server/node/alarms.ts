@@ -2,7 +2,7 @@ import type { DataError } from '../../base/model/errors.ts';
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { silent } from '../../client/session/listeners.ts';
 import { Timer } from '../../io/async/timer.ts';
-import type { ResolvedOptions } from '../replica/options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 import type { Service } from './service.ts';
 
 /** How long a node is without a quorum before it says so, in ms. No election takes as long. */

@@ -1,5 +1,5 @@
 import type { ClientPort, PortListener } from '../client-port/client-port.ts';
-import type { ResolvedOptions } from '../replica/options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 import { ReleaseWait } from '../replica/release-wait.ts';
 import type { Service, ServiceHost } from './service.ts';
 

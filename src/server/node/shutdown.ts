@@ -1,12 +1,12 @@
 import type { ZabError } from '../../base/model/errors.ts';
+import type { Warn } from '../../base/validation/rules.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
 import { silent } from '../../client/session/listeners.ts';
-import type { Warn } from '../../client/session/option-rules.ts';
 import { abortable, until } from '../../io/async/waits.ts';
 import { awaitCleanup } from '../../recipes/cleanup.ts';
 import { checkedWait, onState, WAIT_OPTIONS } from '../../recipes/waits.ts';
-import type { ResolvedOptions } from '../replica/options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 import type { Service } from './service.ts';
 import type { LocalSession } from './sessions/session.ts';
 import type { Sessions } from './sessions/sessions.ts';

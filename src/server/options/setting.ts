@@ -1,5 +1,5 @@
 import { MAX_INT } from '../../base/util/integer.ts';
-import { badOption, flag, integerOption } from '../../client/session/options.ts';
+import { badOption, flag, integerOption } from '../../base/validation/values.ts';
 
 /** An option whose value is a number, a flag or one of a few words. */
 export interface Setting<Value> {
@@ -48,7 +48,7 @@ export const oneOf = <const Word extends string>(words: readonly Word[], key?: s
 });
 
 /** Computes defaults from the values of the settings that come earlier in the table. */
-type Derived<Values> = { readonly [Name in keyof Values]?: (earlier: Values) => Values[Name] };
+export type Derived<Values> = { readonly [Name in keyof Values]?: (earlier: Values) => Values[Name] };
 
 /** The validated value or the default of every setting of a table. Null counts as absent. */
 export function valuesOf<Table extends Settings>(

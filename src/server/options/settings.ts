@@ -1,10 +1,11 @@
 import type { PortableNodeOptions } from '../../api/node-options.ts';
+import type { Derived, ValuesOf } from './setting.ts';
 import { integer, oneOf, type Setting, toggle } from './setting.ts';
 
 /*
  * The type, default, range and `zoo.cfg` key of every simple option. Validation, the resolved options and the parser of
  * `zoo.cfg` derive from these tables. docs/reference/options.md is generated from them and from the options' doc
- * comments.
+ * comments. `forms.ts` overrides a few defaults for a fleet and a single server.
  */
 
 type NodeSettings = { readonly [Name in keyof PortableNodeOptions]?: Setting<PortableNodeOptions[Name]> };
@@ -47,6 +48,13 @@ export const REPLICA_SETTINGS = {
   procedureReads: oneOf(['all', 'caller']),
 } satisfies NodeSettings;
 
+/** The defaults of the settings above that follow from other options. */
+export const derivedDefaults = (hasConfigVersion: boolean): Derived<ValuesOf<typeof REPLICA_SETTINGS>> => ({
+  reconfigEnabled: () => hasConfigVersion,
+  minSessionTimeout: ({ tickTime }) => 2 * tickTime,
+  maxSessionTimeout: ({ tickTime, minSessionTimeout }) => Math.max(20 * tickTime, minSessionTimeout),
+});
+
 export const CLIENT_PORT_SETTINGS = {
   maxClientCnxns: integer({ default: 60, min: 0, key: 'maxClientCnxns' }),
   maxCnxns: integer({ default: 0, min: 0, key: 'maxCnxns' }),
@@ -62,3 +70,16 @@ export const FLEET_SETTINGS = {
   replaceAfter: integer({ default: 5000, min: 100 }),
   allowPlaintext: toggle({ default: false }),
 };
+
+/** The defaults of the options that are nested, or have a check of their own. Any other option is off or empty. */
+export const DEFAULTS = {
+  /** Also the default of `secureClientHost`. */
+  clientHost: '::',
+  fourLetterWords: ['srvr'],
+  fleet: { name: 'default', port: 2880 },
+  backups: { every: 3_600_000, keep: 24 },
+  /** For both `admin` and `prometheus`. */
+  http: { host: '127.0.0.1', idleTimeout: 30_000 },
+  admin: { commandUrl: '/commands', snapshot: true, restoreInterval: 300_000 },
+  prometheus: { processMetrics: true },
+} as const;

@@ -3,12 +3,10 @@ import type { PortableNodeOptions } from '../../api/node-options.ts';
 import type { SessionOptions } from '../../api/session.ts';
 import type { Id } from '../../base/model/records.ts';
 import { FILE_MODE_RULE, isFileMode } from '../../base/util/file-mode.ts';
-import type { ConnectOptions, Credential } from '../../client/remote/options.ts';
-import { isLogger, LOGGER_FORMS } from '../../client/session/logging.ts';
 import {
   boolean,
   callback,
-  checkedOnUse,
+  checkedWithRange,
   fields,
   listOf,
   number,
@@ -19,10 +17,11 @@ import {
   renewable,
   string,
   typed,
-  type Warn,
   withMethods,
-} from '../../client/session/option-rules.ts';
-import { badOption } from '../../client/session/options.ts';
+} from '../../base/validation/rules.ts';
+import { badOption } from '../../base/validation/values.ts';
+import type { ConnectOptions, Credential } from '../../client/remote/options.ts';
+import { isLogger, LOGGER_FORMS } from '../../client/session/logging.ts';
 import type { SaslLogin } from '../../io/auth/sasl-client.ts';
 import { type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
@@ -62,13 +61,13 @@ const TLS = {
 /** Options that are passed through to the `tls` module. */
 const PASSTHROUGH_TLS = {
   allowPartialTrustChain: boolean,
-  dhparam: checkedOnUse,
-  ecdhCurve: checkedOnUse,
+  dhparam: checkedWithRange,
+  ecdhCurve: checkedWithRange,
   honorCipherOrder: boolean,
-  sessionIdContext: checkedOnUse,
-  sessionTimeout: checkedOnUse,
-  sigalgs: checkedOnUse,
-  ticketKeys: checkedOnUse,
+  sessionIdContext: checkedWithRange,
+  sessionTimeout: checkedWithRange,
+  sigalgs: checkedWithRange,
+  ticketKeys: checkedWithRange,
 };
 
 const TLS_CLIENT = {
@@ -80,7 +79,7 @@ const TLS_CLIENT = {
 
 const TLS_SERVER = {
   ...TLS,
-  clientAuth: checkedOnUse,
+  clientAuth: checkedWithRange,
   checkClientIdentity: orNull(callback),
 } satisfies OptionRules<TlsServerOptions>;
 
@@ -99,8 +98,8 @@ const QUORUM_SECURITY = {
   sslQuorum: boolean,
   portUnification: boolean,
   quorumSasl: fields<QuorumSaslOptions>({
-    username: checkedOnUse,
-    password: checkedOnUse,
+    username: checkedWithRange,
+    password: checkedWithRange,
     users: record,
     learnerRequireSasl: boolean,
     serverRequireSasl: boolean,
@@ -110,13 +109,13 @@ const QUORUM_SECURITY = {
 // ---- nodes ----
 
 const SERVER = {
-  host: checkedOnUse,
-  quorumPort: checkedOnUse,
-  electionPort: checkedOnUse,
-  role: checkedOnUse,
-  weight: checkedOnUse,
-  group: checkedOnUse,
-  client: fields<NonNullable<ServerSpec['client']>>({ host: checkedOnUse, port: checkedOnUse }),
+  host: checkedWithRange,
+  quorumPort: checkedWithRange,
+  electionPort: checkedWithRange,
+  role: checkedWithRange,
+  weight: checkedWithRange,
+  group: checkedWithRange,
+  client: fields<NonNullable<ServerSpec['client']>>({ host: checkedWithRange, port: checkedWithRange }),
 } satisfies OptionRules<Omit<ServerSpec, 'id'>>;
 
 /** An empty password is most often an empty file or an unset variable. */
@@ -136,58 +135,49 @@ const clientSecret: OptionRule = (value, name, warn) => {
 
 const sockets: OptionRule = withMethods('connect', 'listen', 'lookup');
 
-const SIMPLE_RULES = Object.fromEntries(Object.keys(NODE_SETTINGS).map((name) => [name, checkedOnUse])) as OptionRules<
-  typeof NODE_SETTINGS
->;
+const SIMPLE_RULES = Object.fromEntries(
+  Object.keys(NODE_SETTINGS).map((name) => [name, checkedWithRange]),
+) as OptionRules<typeof NODE_SETTINGS>;
 
 /** The options of `createNode`. */
 export const NODE_RULES = {
   ...SIMPLE_RULES,
-  id: checkedOnUse,
-  servers: listOf(fields<ServerSpec>({ id: checkedOnUse, ...SERVER })),
-  configVersion: checkedOnUse,
+  id: checkedWithRange,
+  servers: listOf(fields<ServerSpec>({ id: checkedWithRange, ...SERVER })),
+  configVersion: checkedWithRange,
   reconfigEnabled: orNull(boolean),
-  transport: checkedOnUse,
-  storage: checkedOnUse,
-  clock: checkedOnUse,
-  random: checkedOnUse,
-  logger: checkedOnUse,
-  ensembleId: checkedOnUse,
-  superDigest: checkedOnUse,
-  digestAlg: checkedOnUse,
+  transport: checkedWithRange,
+  storage: checkedWithRange,
+  clock: checkedWithRange,
+  random: checkedWithRange,
+  logger: checkedWithRange,
+  ensembleId: checkedWithRange,
+  superDigest: checkedWithRange,
+  digestAlg: checkedWithRange,
   saslUsers: orNull(passwords),
-  allowSaslFailedClients: checkedOnUse,
-  superUsers: orNull(listOf(fields<Id>({ scheme: checkedOnUse, id: checkedOnUse }))),
-  enforceAuthSchemes: orNull(listOf(checkedOnUse)),
+  allowSaslFailedClients: checkedWithRange,
+  superUsers: orNull(listOf(fields<Id>({ scheme: checkedWithRange, id: checkedWithRange }))),
+  enforceAuthSchemes: orNull(listOf(checkedWithRange)),
   clientSecret,
   authProviders: orNull(record),
-  audit: checkedOnUse,
+  audit: checkedWithRange,
   procedures: orNull(record),
-  clientPort: checkedOnUse,
-  clientHost: checkedOnUse,
+  clientPort: checkedWithRange,
+  clientHost: checkedWithRange,
   sockets: orNull(sockets),
-  secureClientPort: checkedOnUse,
-  secureClientHost: checkedOnUse,
+  secureClientPort: checkedWithRange,
+  secureClientHost: checkedWithRange,
   secureSockets: orNull(sockets),
-  fourLetterWords: checkedOnUse,
-  environment: checkedOnUse,
-  processMeter: checkedOnUse,
-  memoryBudget: checkedOnUse,
+  fourLetterWords: checkedWithRange,
+  environment: checkedWithRange,
+  processMeter: checkedWithRange,
+  memoryBudget: checkedWithRange,
 } satisfies OptionRules<PortableNodeOptions>;
 
-/** A client proves its secret on `clientPort`. The secure port has only certificates. */
-export function warnIfSecretHasNoPort(
-  { clientSecret, clientPort }: Pick<PortableNodeOptions, 'clientSecret' | 'clientPort'>,
-  warn: Warn,
-): void {
-  if (clientSecret !== undefined && clientPort === undefined)
-    warn('option clientSecret cannot be used by any client without clientPort');
-}
-
 const HTTP = {
-  port: checkedOnUse,
-  host: checkedOnUse,
-  idleTimeout: checkedOnUse,
+  port: checkedWithRange,
+  host: checkedWithRange,
+  idleTimeout: checkedWithRange,
   tls: serverSideTls,
   portUnification: boolean,
 } satisfies OptionRules<HttpAddress>;
@@ -195,7 +185,7 @@ const HTTP = {
 const isHostName = (value: unknown): boolean =>
   typeof value === 'string' && /^[\w.:-]+$/.test(value) && value.split(':').length !== 2;
 
-const threadFields: OptionRule = fields({ module: checkedOnUse, hangTimeout: checkedOnUse });
+const threadFields: OptionRule = fields({ module: checkedWithRange, hangTimeout: checkedWithRange });
 const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;
 
 const fileMode: OptionRule = (value, name) => {
@@ -213,7 +203,7 @@ export const ENSEMBLE_NODE_RULES = {
   listenHost: string,
   clientTls: serverSideTls,
   clientPortUnification: orNull(boolean),
-  thread: (value, name, warn) => (typeof value === 'object' ? threadFields : checkedOnUse)(value, name, warn),
+  thread: (value, name, warn) => (typeof value === 'object' ? threadFields : checkedWithRange)(value, name, warn),
   admin: fields<AdminOptions>({
     ...HTTP,
     commandUrl: string,
@@ -221,7 +211,7 @@ export const ENSEMBLE_NODE_RULES = {
     snapshot: boolean,
     pageChanges: orNull(boolean),
     restore: orNull(boolean),
-    restoreInterval: checkedOnUse,
+    restoreInterval: checkedWithRange,
   }),
   prometheus: fields<PrometheusOptions>({ ...HTTP, processMetrics: boolean }),
   join: string,
@@ -254,11 +244,11 @@ export const ENSEMBLE_NODE_RULES = {
 
 /** The options of `openSession`. Their errors have the code BAD_ARGUMENTS, like those of session calls. */
 export const SESSION_RULES = {
-  timeout: checkedOnUse,
-  resume: checkedOnUse,
-  defaultAcl: checkedOnUse,
+  timeout: checkedWithRange,
+  resume: checkedWithRange,
+  defaultAcl: checkedWithRange,
   transparentFailover: orNull(boolean),
-  signal: checkedOnUse,
+  signal: checkedWithRange,
 } satisfies OptionRules<SessionOptions>;
 
 /** The options of `connectSession`. */
@@ -268,17 +258,17 @@ export const CONNECT_SESSION_RULES = {
   clock: withMethods('now', 'setTimer', 'clearTimer'),
   random: withMethods('below'),
   logger: orNull(typed(LOGGER_FORMS, isLogger)),
-  auth: orNull(listOf(fields<Credential>({ scheme: checkedOnUse, credential: checkedOnUse }))),
-  sasl: fields<SaslLogin>({ username: checkedOnUse, password: checkedOnUse }),
+  auth: orNull(listOf(fields<Credential>({ scheme: checkedWithRange, credential: checkedWithRange }))),
+  sasl: fields<SaslLogin>({ username: checkedWithRange, password: checkedWithRange }),
   secret: string,
   readOnly: orNull(boolean),
   followMembers: orNull(boolean),
-  openTimeout: checkedOnUse,
-  connectTimeout: checkedOnUse,
-  backoff: orNull(fields<NonNullable<ConnectOptions['backoff']>>({ min: checkedOnUse, max: checkedOnUse })),
-  maxRequestBytes: checkedOnUse,
-  maxReplyBytes: checkedOnUse,
-  maxOutstanding: checkedOnUse,
+  openTimeout: checkedWithRange,
+  connectTimeout: checkedWithRange,
+  backoff: orNull(fields<NonNullable<ConnectOptions['backoff']>>({ min: checkedWithRange, max: checkedWithRange })),
+  maxRequestBytes: checkedWithRange,
+  maxReplyBytes: checkedWithRange,
+  maxOutstanding: checkedWithRange,
 } satisfies OptionRules<ConnectOptions>;
 
 /** The options of `connect`. */

@@ -3,7 +3,7 @@ import { Fifo } from '../../base/util/fifo.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { writeTimeoutOf } from '../../zab/election/withdrawal.ts';
-import type { ResolvedOptions } from './options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 
 interface PendingWrite {
   readonly what: string;

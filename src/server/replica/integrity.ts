@@ -4,7 +4,7 @@ import { LogThrottle } from '../../base/util/log-throttle.ts';
 import type { Done } from '../../seams/storage.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import type { EnsembleConfig } from '../../zab/ensemble-config.ts';
-import type { ResolvedOptions } from './options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 
 /** Reports corrupt, diverged and foreign data, and quarantines this server's own data if that is allowed. */
 export class Integrity {

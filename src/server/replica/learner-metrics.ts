@@ -7,8 +7,8 @@ import type { QuorumLink } from '../../seams/transport.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { LearnerHandle } from '../../zab/roles/learner-handle.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 import type { LearnerReport } from './hooks.ts';
-import type { ResolvedOptions } from './options.ts';
 
 /** The limit for the batches that are tracked for one learner. Further packets join the last batch. */
 const MAX_BATCHES = 4096;

@@ -5,14 +5,14 @@ import { copyOfLong } from '../../base/model/zxid.ts';
 import { octetsToText } from '../../base/util/bytes.ts';
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
+import { show } from '../../base/validation/values.ts';
 import { Access } from '../../client/session/access.ts';
-import { show } from '../../client/session/arguments.ts';
 import { silent } from '../../client/session/listeners.ts';
 import { checkSize, multiOps } from '../../client/session/operations.ts';
 import type { PendingTree } from '../../tree/pending-tree.ts';
 import { type ProcedureCall, type ProcedureResponse, responsePart } from '../../tree/procedure-call.ts';
 import type { ProcedureOutcome, ProcedureRunner, Write } from '../../tree/procedure-runner.ts';
-import type { ResolvedOptions } from './options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 import { ProcedureTransaction } from './procedure-transaction.ts';
 
 /** The time limit for a procedure, in ms. The leader does nothing else in the meantime. */

@@ -3,7 +3,7 @@ import { abortError } from '../../client/session/calls.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Storage, StorageOptions } from '../../seams/storage.ts';
-import type { ResolvedOptions } from './options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 
 /** The shortest delay between attempts, in ms. It varies, because two attempts at the same lock can both fail. */
 const RETRY_DELAY = 50;

@@ -4,7 +4,7 @@ import type { CheckTxn, CloseSessionTxn, CreateSessionTxn, ErrorTxn, Txn, TxnBod
 import { payloadTime } from '../../io/wire/txnlog.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import type { Peer } from '../../zab/peer.ts';
-import type { ResolvedOptions } from './options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 
 /** Measures a replica's roles, and its part in each transaction. */
 export class ReplicaMetrics {

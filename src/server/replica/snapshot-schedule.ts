@@ -4,8 +4,8 @@ import { Timer } from '../../io/async/timer.ts';
 import type { Done, Recovered } from '../../seams/storage.ts';
 import { footprintOf } from '../../tree/footprint.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 import type { WrittenSnapshot } from './hooks.ts';
-import type { ResolvedOptions } from './options.ts';
 
 /** What a snapshot stores for a znode besides its path and data, bytes. */
 const ZNODE_OVERHEAD = 76;

@@ -4,7 +4,7 @@ import type { Done, Recovered } from '../../seams/storage.ts';
 import type { EnsembleConfig } from '../../zab/ensemble-config.ts';
 import type { History } from '../../zab/history.ts';
 import { type Identity, parseIdentity } from '../../zab/identity.ts';
-import type { ResolvedOptions } from './options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 import type { ReplicaMetrics } from './replica-metrics.ts';
 import type { ReplicaState } from './replica-state.ts';
 import { clockEpoch, endsInRestore } from './restored-state.ts';

@@ -4,7 +4,7 @@ import { addressedAuth } from '../../io/transport/quorum-handshake.ts';
 import type { TcpOpenOptions } from '../../io/transport/tcp.ts';
 import type { OpenTransport, ServerAddress, TransportHandler } from '../../seams/transport.ts';
 import type { EnsembleConfig } from '../../zab/ensemble-config.ts';
-import type { ResolvedOptions } from './options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 
 /** Allows for one retransmission, which TCP sends after a second. */
 const MIN_OPEN_TIMEOUT = 2000;

@@ -2,7 +2,7 @@ import type { ZabConfig } from '../../zab/context.ts';
 import type { EnsembleConfig } from '../../zab/ensemble-config.ts';
 import { Identity, newEnsembleId } from '../../zab/identity.ts';
 import type { Outbox } from '../../zab/outbox.ts';
-import type { ResolvedOptions } from './options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 import { clockEpoch } from './restored-state.ts';
 
 export function identityOf({ storage, random, ensembleId }: ResolvedOptions, out: Outbox): Identity {

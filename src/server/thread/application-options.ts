@@ -1,4 +1,4 @@
-import type { ResolvedOptions } from '../replica/options.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 
 /**
  * The options for the application's node when its replica is in another thread. Ports, reports and measurements belong

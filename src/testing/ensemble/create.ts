@@ -1,19 +1,14 @@
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
-import {
-  boolean,
-  checkedOnUse,
-  checkedOptions,
-  fields,
-  type OptionRules,
-  warnerOf,
-} from '../../client/session/option-rules.ts';
-import { badOption, integerOption } from '../../client/session/options.ts';
+import { boolean, checkedOptions, checkedWithRange, fields, type OptionRules } from '../../base/validation/rules.ts';
+import { badOption, integerOption } from '../../base/validation/values.ts';
+import { warnerOf } from '../../client/session/logging.ts';
 import { memoryStorage } from '../../io/storage/memory-storage.ts';
 import { MemoryNetwork } from '../../io/transport/memory.ts';
-import type { ResolvedFleet } from '../../operations/fleet/options.ts';
-import { PORTS_PER_INSTANCE, specOf } from '../../operations/fleet/status.ts';
+import { specOf } from '../../operations/fleet/status.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
+import { PORTS_PER_INSTANCE } from '../../server/membership/instance-address.ts';
+import type { ResolvedFleet } from '../../server/options/fleet.ts';
 import { NODE_RULES } from '../../server/options/tables.ts';
 import type { TestEnsemble, TestEnsembleOptions } from './api.ts';
 import { MemoryEnsemble } from './ensemble.ts';
@@ -39,13 +34,13 @@ const OWN_OPTIONS: Record<Exclude<keyof PortableNodeOptions, keyof TestEnsembleO
   secureClientHost: true,
 };
 
-const FLEET_RULE = fields({ voters: checkedOnUse });
+const FLEET_RULE = fields({ voters: checkedWithRange });
 
 const RULES = {
   ...Object.fromEntries(Object.entries(NODE_RULES).filter(([name]) => !(name in OWN_OPTIONS))),
   fleet: (value, ...rest) => (typeof value === 'object' ? FLEET_RULE : boolean)(value, ...rest),
-  size: checkedOnUse,
-  observers: checkedOnUse,
+  size: checkedWithRange,
+  observers: checkedWithRange,
   clientPorts: boolean,
 } as OptionRules<TestEnsembleOptions>;
 

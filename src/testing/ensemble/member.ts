@@ -6,6 +6,7 @@ import { Op } from '../../base/model/codes.ts';
 import type { FleetLinks } from '../../operations/fleet/fleet-links.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
 import type { Service } from '../../server/node/service.ts';
+import { resolveOptions } from '../../server/options/resolve.ts';
 import type { Replica } from '../../server/replica/replica.ts';
 import type { FleetHealth } from '../../zab/extension.ts';
 import type { MemoryFleet } from './fleet.ts';
@@ -50,10 +51,8 @@ export class Member {
         this.#changed();
       },
     };
-    const { node, replica, guided } = assembleNode(this.#options, {
-      form: this.#fleet ? 'fleet' : 'member',
-      services: [observer],
-    });
+    const options = resolveOptions(this.#options, this.#fleet ? 'fleet' : 'member');
+    const { node, replica, guided } = assembleNode(options, { services: [observer] });
     const membership = this.#fleet?.attach(this, { node, replica, guided });
     this.#links = guided;
     this.#replica = replica;

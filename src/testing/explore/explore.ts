@@ -4,11 +4,11 @@ import { saveText } from '../../base/util/host-files.ts';
 import {
   boolean,
   callback,
-  checkedOnUse,
   checkedOptions,
+  checkedWithRange,
   type OptionRules,
   typed,
-} from '../../client/session/option-rules.ts';
+} from '../../base/validation/rules.ts';
 import { playerOf } from '../player/record.ts';
 import { Violation } from '../probes/probe.ts';
 import { formatLine } from '../time/trace.ts';
@@ -48,16 +48,16 @@ const RULES: OptionRules<ExploreOptions> = {
   seeds: typed('a count from 0 or an iterable of seeds', isSeeds),
   scenario: callback,
   simulateGlobals: boolean,
-  fleet: checkedOnUse,
-  simulation: checkedOnUse,
-  setup: checkedOnUse,
-  faults: checkedOnUse,
-  duration: checkedOnUse,
-  stopAtFirst: checkedOnUse,
-  shrinkRuns: checkedOnUse,
-  print: checkedOnUse,
-  player: checkedOnUse,
-  onRun: checkedOnUse,
+  fleet: checkedWithRange,
+  simulation: checkedWithRange,
+  setup: checkedWithRange,
+  faults: checkedWithRange,
+  duration: checkedWithRange,
+  stopAtFirst: checkedWithRange,
+  shrinkRuns: checkedWithRange,
+  print: checkedWithRange,
+  player: checkedWithRange,
+  onRun: checkedWithRange,
 };
 
 /** The result of an exploration that was not stopped by a failure. */

@@ -1,7 +1,7 @@
 import type { EnsembleNode } from '../../api/node.ts';
 import type { InstanceOptions } from '../../operations/fleet/instance.ts';
-import { type FleetSettings, resolveFleet } from '../../operations/fleet/options.ts';
 import { voterIds } from '../../operations/fleet/policy.ts';
+import { type FleetSettings, resolveFleet } from '../../server/options/fleet.ts';
 import type { Checks } from '../checks/all.ts';
 import type { SimNetwork } from '../network/network.ts';
 import { Violation } from '../probes/probe.ts';

@@ -1,17 +1,18 @@
 import type Long from 'long';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { AssembledNode } from '../../assembly/assemble.ts';
-import { type BackupSettings, fleetBackups } from '../../assembly/backups.ts';
+import { fleetBackups } from '../../assembly/backups.ts';
 import { tcpTransport } from '../../io/transport/tcp.ts';
 import { type InstanceHost, type InstanceOptions, startInstance } from '../../operations/fleet/instance.ts';
-import { type FleetSettings, resolveFleet } from '../../operations/fleet/options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Sockets } from '../../seams/sockets.ts';
-import { clientOf } from '../../server/node/joining/join.ts';
 import type { Service, ServiceHost } from '../../server/node/service.ts';
 import type { SessionRecord } from '../../server/node/sessions/abandoned.ts';
+import { type BackupSettings, resolveBackups } from '../../server/options/backups.ts';
+import { type FleetSettings, resolveFleet } from '../../server/options/fleet.ts';
 import { withFleetDefaults } from '../../server/options/forms.ts';
+import { clientOf } from '../../server/options/open-ports.ts';
 import type { Remains } from '../disk/disk.ts';
 import { Violation } from '../probes/probe.ts';
 import { tapTransport } from '../probes/taps.ts';
@@ -97,7 +98,8 @@ export class SimInstance extends SimServer {
     this.#logger = launch.logger;
     const fleet = resolveFleet(launch.settings, () => {});
     const host = this.#hostOf(launch, random, abort.signal);
-    const backups = launch.backups && fleetBackups(launch.backups, fleet.name, this.disk, host);
+    const settings = launch.backups && resolveBackups(launch.backups, { ensembleId: host.ensembleId }, host.warn);
+    const backups = settings && fleetBackups(settings, fleet.name, this.disk, host);
     let assembled: AssembledNode;
     const create: InstanceHost['create'] = (...parts) => (assembled = host.create(...parts) as AssembledNode);
     const started = startInstance(fleet, { ...host, create, backups: backups?.source }).then(

@@ -5,6 +5,7 @@ import { assembleNode } from '../../../src/assembly/assemble.ts';
 import { fileStorage } from '../../../src/io/storage/file-storage.ts';
 import { tcpTransport } from '../../../src/io/transport/tcp.ts';
 import type { Sockets } from '../../../src/seams/sockets.ts';
+import { resolveOptions } from '../../../src/server/options/resolve.ts';
 import type { Replica } from '../../../src/server/replica/replica.ts';
 import { SimDisk } from '../../../src/testing/disk/disk.ts';
 import type { Simulation } from '../../../src/testing/simulation.ts';
@@ -85,7 +86,7 @@ export class Outsider {
       },
       ...more,
     };
-    Object.assign(this, assembleNode(options, { form: 'member' }));
+    Object.assign(this, assembleNode(resolveOptions(options), {}));
     this.node.on('dataError', ({ code, message }) => this.errors.push(`${code}: ${message}`));
     this.node.on('fatal', (error) => (this.fatal = error));
     this.node.start().catch(() => {});

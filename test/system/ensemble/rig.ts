@@ -2,6 +2,7 @@ import { expect } from 'vitest';
 import { assembleApplication, assembleReplicaThread } from '../../../src/assembly/assemble.ts';
 import type { EnsembleNode, Logger, PortableNodeOptions, ServerSpec, Storage, Transport } from '../../../src/index.ts';
 import { createNode, MemoryNetwork, memoryStorage, systemClock, systemRandom } from '../../../src/index.ts';
+import { resolveOptions } from '../../../src/server/options/resolve.ts';
 import { openThread } from '../../../src/testing/threads.ts';
 import { contents, eventually, Writer, within } from './client.ts';
 
@@ -165,9 +166,9 @@ export class Rig {
 export const making = { threads: false };
 
 function threadedNode(options: PortableNodeOptions): EnsembleNode {
-  const form = 'member';
-  const open = () => openThread(options.clock.defer, (link) => assembleReplicaThread(options, { form, link }));
-  return assembleApplication(options, { form, open }).node;
+  const open = () =>
+    openThread(options.clock.defer, (link) => assembleReplicaThread(resolveOptions(options), { link }));
+  return assembleApplication(resolveOptions(options), { open }).node;
 }
 
 function memoryServers(voters: number, observers = 0): ServerSpec[] {

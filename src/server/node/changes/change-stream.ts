@@ -14,9 +14,9 @@ import { isComplete } from '../../../tree/closed-paths.ts';
 import { ExactSnapshot } from '../../../tree/exact-snapshot.ts';
 import { PathFilter } from '../../../tree/path-filter.ts';
 import { restorePoint } from '../../../tree/tree-diff.ts';
+import type { ResolvedOptions } from '../../options/resolve.ts';
 import type { ReplicaControl } from '../../replica/hooks.ts';
 import { type LogBatch, txnsIn } from '../../replica/log-batches.ts';
-import type { ResolvedOptions } from '../../replica/options.ts';
 import { LiveBuffer, type Selection, sizeOf } from './live-buffer.ts';
 import { formatPosition, type Position } from './position.ts';
 

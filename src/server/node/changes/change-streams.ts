@@ -1,7 +1,8 @@
 import type { ChangeSet, ChangesOptions } from '../../../api/changes.ts';
 import { Op } from '../../../base/model/codes.ts';
 import type { Txn, TxnHeader } from '../../../base/model/records.ts';
-import { badArgument, checkedPath, checkOptions, show } from '../../../client/session/arguments.ts';
+import { show } from '../../../base/validation/values.ts';
+import { badArgument, checkedPath, checkOptions } from '../../../client/session/arguments.ts';
 import { listedIn } from '../../../tree/closed-paths.ts';
 import { outer } from '../../../tree/paths.ts';
 import { ChangeStream, type StreamHost } from './change-stream.ts';

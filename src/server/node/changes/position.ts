@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { formatZxid, type LongInput, longOf } from '../../../base/model/zxid.ts';
-import { badArgument, show } from '../../../client/session/arguments.ts';
+import { show } from '../../../base/validation/values.ts';
+import { badArgument } from '../../../client/session/arguments.ts';
 
 /** A point in the history of an ensemble. Zxids alone repeat in a fleet that was founded again. */
 export interface Position {

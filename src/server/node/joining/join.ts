@@ -3,25 +3,22 @@ import type { EnsembleNode } from '../../../api/node.ts';
 import type { PortableNodeOptions } from '../../../api/node-options.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { octetsFromText } from '../../../base/util/bytes.ts';
-import { parseConnectString } from '../../../client/remote/address.ts';
+import { badOption } from '../../../base/validation/values.ts';
 import { silent } from '../../../client/session/listeners.ts';
 import { loggerOf } from '../../../client/session/logging.ts';
 import { isApplied } from '../../../client/session/members.ts';
-import { badOption } from '../../../client/session/options.ts';
 import { Timer } from '../../../io/async/timer.ts';
 import { md5Hex } from '../../../io/auth/md5.ts';
 import type { Random } from '../../../seams/random.ts';
-import type { Sockets } from '../../../seams/sockets.ts';
 import type { Storage } from '../../../seams/storage.ts';
 import { serversIn, versionOf } from '../../../zab/ensemble-config.ts';
-import { resolveServer } from '../../membership/resolve-servers.ts';
-import { resolveOptions } from '../../replica/options.ts';
+import { MIN_RANDOM_ID } from '../../membership/resolve-servers.ts';
+import { clientOf } from '../../options/open-ports.ts';
+import type { FoundOptions, JoiningNodeOptions, JoinPlan } from '../../options/plan.ts';
 import { ReleaseWait } from '../../replica/release-wait.ts';
 import { MIN_QUERY_ID } from './member-query.ts';
 import type { FoundEnsemble, SearchTarget } from './member-search.ts';
 
-/** The lowest randomly chosen server id. Lower ids are left for manual assignment. */
-const MIN_RANDOM_ID = 1000;
 /** The delay before retrying the reconfiguration that adds this server, in ms. */
 const RETRY_DELAY = 200;
 
@@ -46,50 +43,6 @@ export interface StoredMembership {
   readonly isAlone?: boolean;
 }
 
-/**
- * Not part of the public API. The options that a joining server takes from the ensemble.
- *
- * @internal
- */
-export type DiscoveredOptions =
-  | 'id'
-  | 'servers'
-  | 'configVersion'
-  | 'reconfigEnabled'
-  | 'standalone'
-  | 'standaloneEnabled'
-  | 'election';
-
-/**
- * Not part of the public API: use `JoinOptions`, which includes these options.
- *
- * @internal
- */
-export interface JoinSettings {
-  /**
-   * The election addresses of one or more members, such as `host:3888,host2:3888`. Every IP address of a host name is
-   * tried.
-   */
-  readonly join: string;
-  /**
-   * The role of this server, and the addresses at which all members must be able to reach it. `client` defaults to
-   * `clientHost` and `clientPort`.
-   */
-  readonly self: Omit<ServerSpec, 'id'>;
-  /**
-   * A server id that no other server has ever used.
-   *
-   * @default a random id, which is stored in `dataDir` for later starts; without `dataDir`, one derived from `self`
-   */
-  readonly id?: number | undefined;
-  /** Cancels the join and stops the server. */
-  readonly signal?: AbortSignal | undefined;
-}
-
-export interface JoiningNodeOptions extends Omit<PortableNodeOptions, DiscoveredOptions>, JoinSettings {
-  readonly sockets: Sockets;
-}
-
 /** What joining needs from the host. */
 export interface JoinHost {
   /** Null if there is no data directory. */
@@ -97,7 +50,7 @@ export interface JoinHost {
   /** Whether the storage can be opened in this thread. */
   readonly hasStorage: boolean;
   search(target: SearchTarget): Promise<FoundEnsemble>;
-  create(options: PortableNodeOptions): EnsembleNode;
+  create(found: FoundOptions): EnsembleNode;
 }
 
 /**
@@ -105,27 +58,16 @@ export interface JoinHost {
  * never leads an ensemble of its own, and it has the whole tree by the time it counts towards the quorum.
  */
 export async function joinEnsemble(
-  options: JoiningNodeOptions,
+  { options, servers, provisional: { resolved } }: JoinPlan,
   { memory, hasStorage, search, create }: JoinHost,
 ): Promise<EnsembleNode> {
-  const { join, self, id, signal, ...rest } = options;
-  const logger = loggerOf(rest.logger) ?? silent;
-  const { servers, chroot } = parseConnectString(join, 'join');
-  if (chroot !== '') throw badOption('join', 'must be a list of host:electionPort', join);
-  if ('standalone' in rest && rest.standalone === true) throw badOption('standalone', 'must be false with join', true);
-  // Reports invalid options before the search.
-  const placeholder: ServerSpec = {
-    ...resolveServer({ ...self, id: MIN_RANDOM_ID }, 'self'),
-    role: 'participant',
-    weight: undefined,
-    id: id ?? MIN_RANDOM_ID,
-  };
-  const resolved = resolveOptions({ ...rest, id: placeholder.id, servers: [placeholder] });
+  const { self, id, signal } = options;
+  const { logger } = resolved;
   const release = new ReleaseWait({ ...resolved, id });
   release.begin();
 
   const stored = await (memory === null
-    ? storedIn(hasStorage ? rest.storage : null, options)
+    ? storedIn(hasStorage ? options.storage : null, options)
     : release.repeat(memory.read, signal));
   const ownIds = id === undefined ? [stored.id, stored.proposedId] : [id];
   const isMember = stored.members?.servers.some((server) => ownIds.includes(server.id));
@@ -136,10 +78,10 @@ export async function joinEnsemble(
   // The first id is stored by the storage itself.
   const isProposed = stored.id !== undefined && (ownId !== stored.id || stored.proposedId !== undefined);
   if (isProposed && ownId !== stored.id) await memory?.proposeId(ownId);
-  const own: ServerSpec = { client: clientOf(rest), ...self, id: ownId };
+  const own: ServerSpec = { client: clientOf(options), ...self, id: ownId };
 
-  const ensembleId = rest.ensembleId ?? members.ensembleId;
-  const node = create({ ...rest, ...startingMembers(members, own), id: ownId, ensembleId, reconfigEnabled: true });
+  const ensembleId = options.ensembleId ?? members.ensembleId;
+  const node = create({ ...startingMembers(members, own), id: ownId, ensembleId, reconfigEnabled: true });
   try {
     await Promise.race([node.start(), node.ready({ signal })]);
     const replaced = node.members.servers.filter(
@@ -235,13 +177,6 @@ const memberOf = ({ servers }: Members, id: number | undefined): ServerSpec | un
 
 const isAt = (server: ServerSpec, { host, quorumPort, electionPort }: Omit<ServerSpec, 'id'>): boolean =>
   server.host === host && server.quorumPort === quorumPort && server.electionPort === electionPort;
-
-/** The address of the client port, as it is published. Port 0 is not published, because it changes at each start. */
-export const clientOf = ({
-  clientPort: port,
-  clientHost = '::',
-}: Pick<PortableNodeOptions, 'clientPort' | 'clientHost'>): ServerSpec['client'] =>
-  port === undefined || port === 0 ? undefined : { host: clientHost === '::' ? '0.0.0.0' : clientHost, port };
 
 /** Retries the reconfiguration until enough of the new members are synchronised. */
 async function add(node: EnsembleNode, change: MembersChange, { clock, signal }: JoiningNodeOptions): Promise<void> {

@@ -5,8 +5,8 @@ import type { Access } from '../../../client/session/access.ts';
 import type { MemoryMeter } from '../../../seams/memory-meter.ts';
 import { footprintOf, largestSubtrees, type Subtree } from '../../../tree/footprint.ts';
 import { outer, parentOf } from '../../../tree/paths.ts';
+import type { ResolvedOptions } from '../../options/resolve.ts';
 import type { ReplicaControl } from '../../replica/hooks.ts';
-import type { ResolvedOptions } from '../../replica/options.ts';
 import { CapacityProbe } from './capacity-probe.ts';
 
 /** The parts of the budget at which there is a warning, and the part below which they are given again. */

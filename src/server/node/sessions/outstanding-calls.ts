@@ -1,7 +1,7 @@
 import { ZabError } from '../../../base/model/errors.ts';
 import { Fifo } from '../../../base/util/fifo.ts';
 import { type Call, overloaded } from '../../../client/session/calls.ts';
-import type { ResolvedOptions } from '../../replica/options.ts';
+import type { ResolvedOptions } from '../../options/resolve.ts';
 
 type Limits = Pick<ResolvedOptions, 'maxOutstanding' | 'maxOutstandingBytes' | 'maxRequestBytes'>;
 

@@ -14,6 +14,7 @@ import {
   ZabError,
 } from '../../../../src/index.ts';
 import { adminRoutes, prometheusRoutes } from '../../../../src/nodejs/http/services.ts';
+import { resolveAdmin, resolvePrometheus } from '../../../../src/server/options/http.ts';
 import { type Answer, as, ask, type Server, type ServerOptions, startServer, stopServers } from './http.ts';
 
 /*
@@ -304,7 +305,12 @@ const ROWS: Record<string, Row> = {
   '/metrics': metrics,
 };
 
-const ROUTES = [...new Set([...adminRoutes({ port: 1 }, undefined), ...prometheusRoutes({ port: 1 })])];
+const ROUTES = [
+  ...new Set([
+    ...adminRoutes(resolveAdmin({ port: 1 }), undefined),
+    ...prometheusRoutes(resolvePrometheus({ port: 1 })),
+  ]),
+];
 
 it('has a row for every route', () => {
   expect(Object.keys(ROWS).sort()).toEqual(ROUTES.map(({ paths }) => paths[0]).sort());

@@ -5,6 +5,7 @@ import { freePorts } from '../../../../examples/support/ports.ts';
 import { digestId, READ_ACL } from '../../../../src/index.ts';
 import { HttpService } from '../../../../src/nodejs/http/server.ts';
 import type { ServiceHost } from '../../../../src/server/node/service.ts';
+import { resolveAdmin } from '../../../../src/server/options/http.ts';
 import { eventually } from '../../../system/ensemble/client.ts';
 import { as, ask, askJson, startServer, stopServers } from './http.ts';
 
@@ -169,7 +170,7 @@ describe('pipelined requests', () => {
   async function serve(body: string | Uint8Array) {
     const [port] = await freePorts(1);
     const handler = vi.fn(async () => ({ body }));
-    const service = new HttpService('admin', 'test', { port }, handler);
+    const service = new HttpService('admin', 'test', resolveAdmin({ port }), handler);
     await new Promise((listening) =>
       service.open({ node: { id: 1 }, listening, logger: () => {} } as unknown as ServiceHost),
     );

@@ -9,6 +9,7 @@ import { HttpService } from '../../../../src/nodejs/http/server.ts';
 import { Turns } from '../../../../src/operations/admin/pacing.ts';
 import { snapshotFile } from '../../../../src/operations/admin/snapshot-command.ts';
 import type { ServiceHost } from '../../../../src/server/node/service.ts';
+import { resolveAdmin } from '../../../../src/server/options/http.ts';
 import { ZnodeTree } from '../../../../src/tree/tree.ts';
 import { ask } from './http.ts';
 
@@ -67,7 +68,7 @@ it('two historical reads run concurrently, 100 wait, and abandoned ones never ru
 it('a client that waits for its response is not idle', async () => {
   const [port] = await freePorts(1);
   let timeout: number | undefined;
-  const service = new HttpService('admin', 'test', { port }, async (_url, { socket }) => {
+  const service = new HttpService('admin', 'test', resolveAdmin({ port }), async (_url, { socket }) => {
     timeout = socket.timeout;
     return { body: '' };
   });
@@ -83,7 +84,9 @@ it('a client that waits for its response is not idle', async () => {
 
 it('a client whose headers never end is disconnected after the idle timeout', async () => {
   const [port] = await freePorts(1);
-  const service = new HttpService('admin', 'test', { port, idleTimeout: 300 }, async () => ({ body: '' }));
+  const service = new HttpService('admin', 'test', resolveAdmin({ port, idleTimeout: 300 }), async () => ({
+    body: '',
+  }));
   await new Promise((listening) =>
     service.open({ node: { id: 1 }, listening, logger: () => {} } as unknown as ServiceHost),
   );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Address, MAX_PORT } from '../../../../src/operations/fleet/status.ts';
+import { type Address, MAX_PORT } from '../../../../src/server/membership/instance-address.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import { FleetRig } from './fleet-rig.ts';
 import { type Conversation, framed, PORT, Stranger } from './stranger.ts';

@@ -2,8 +2,8 @@ import { isIPv6 } from 'node:net';
 import { expect, test } from 'vitest';
 import { parseConnectString } from '../../../../src/client/remote/address.ts';
 import { canBeHost } from '../../../../src/client/remote/host-syntax.ts';
-import { parseList } from '../../../../src/operations/fleet/discovery.ts';
-import { resolveFleet } from '../../../../src/operations/fleet/options.ts';
+import { parseList } from '../../../../src/server/membership/instance-address.ts';
+import { resolveFleet } from '../../../../src/server/options/fleet.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 
 const fleet = (settings: { discover?: string; host?: string }) => () =>

@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { resolveFleet } from '../../../../src/operations/fleet/options.ts';
+import { resolveFleet } from '../../../../src/server/options/fleet.ts';
 
 const GOOD = 'f3a9c1d07be2486591c0de77a4b35e18';
 

@@ -1,7 +1,7 @@
 import { FleetSockets } from '../../../../src/io/transport/fleet-sockets.ts';
 import { QuorumHandshake } from '../../../../src/io/transport/quorum-handshake.ts';
-import type { Address } from '../../../../src/operations/fleet/status.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../../../src/seams/sockets.ts';
+import type { Address } from '../../../../src/server/membership/instance-address.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { encrypting } from '../../../../src/testing/fleet/secret-sockets.ts';
 import type { FleetRig } from './fleet-rig.ts';

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, createEnsembleNode, memoryStorage, nodeSockets, type Sockets } from '../../../../src/index.ts';
 import { listenOnEach } from '../../../../src/io/transport/listen-addresses.ts';
-import { clientOf } from '../../../../src/server/node/joining/join.ts';
+import { clientOf } from '../../../../src/server/options/open-ports.ts';
 import { has } from '../../../support/prerequisites.ts';
 import { Authority } from '../../io/tls/certificates.ts';
 

@@ -10,7 +10,7 @@ import {
   type EnsembleNodeOptions,
   memoryStorage,
 } from '../../../../src/index.ts';
-import { openClientPorts } from '../../../../src/nodejs/open-ports.ts';
+import { openClientPorts } from '../../../../src/server/options/open-ports.ts';
 
 const clientSecret = '7c1f09be52a4d8e6613b';
 const closed = { clientSecret, clientPort: 0, clientHost: '127.0.0.1' };

@@ -34,18 +34,18 @@ function optionsOf(file: string, ...names: string[]): Options {
 
 const NODE: Options = {
   ...optionsOf('api/node-options.ts', 'PortableNodeOptions'),
-  ...optionsOf('nodejs/options.ts', 'EnsembleNodeOptions'),
+  ...optionsOf('api/ensemble-node-options.ts', 'EnsembleNodeOptions'),
   ...optionsOf('seams/quorum-security.ts', 'QuorumSecurity'),
   ...optionsOf('seams/tls.ts', 'ClientSecurity'),
 };
-const FLEET = optionsOf('nodejs/fleet-options.ts', 'FleetOptions');
+const FLEET = optionsOf('api/fleet-options.ts', 'FleetOptions');
 
 /** The options below each heading. All other sections have those of a node. */
 const SECTIONS: Record<string, Options> = {
   'A fleet': FLEET,
   'Admin port': optionsOf('seams/http.ts', 'HttpAddress', 'AdminOptions'),
   quorumSasl: optionsOf('seams/quorum-security.ts', 'QuorumSaslOptions'),
-  Joining: optionsOf('server/node/joining/join.ts', 'JoinSettings'),
+  Joining: optionsOf('api/join-options.ts', 'JoinSettings'),
   createTestEnsemble: {},
   openSession: optionsOf('api/session.ts', 'SessionOptions'),
   connect: {

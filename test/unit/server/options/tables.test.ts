@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createSimulation } from 'zab-ensemble/testing';
 import { freePorts, loopbackServers } from '../../../../examples/support/ports.ts';
 import { emitHostWarning } from '../../../../src/base/util/host-warning.ts';
-import { renewable, string } from '../../../../src/client/session/option-rules.ts';
+import { renewable, string } from '../../../../src/base/validation/rules.ts';
 import {
   configFromZooCfg,
   connect,
@@ -23,7 +23,6 @@ import {
   systemRandom,
   tcpTransport,
 } from '../../../../src/index.ts';
-import { FLEET_ONLY } from '../../../../src/nodejs/create-instance.ts';
 import { reconfigureWithRetry } from '../../../../src/server/node/reconfiguration.ts';
 import {
   CONNECT_RULES,
@@ -35,6 +34,7 @@ import {
   SESSION_RULES,
   TCP_TRANSPORT_RULES,
 } from '../../../../src/server/options/tables.ts';
+import { FLEET_ONLY } from '../../../../src/server/options/ways-to-start.ts';
 import { sharedOptionsOf } from '../../../../src/testing/simulation-options.ts';
 import { within } from '../../../system/ensemble/client.ts';
 import { Authority } from '../../io/tls/certificates.ts';

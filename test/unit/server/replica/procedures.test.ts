@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, test, vi } from 'vitest';
 import { procedureRequest, procedureResult } from '../../../../src/client/session/procedures.ts';
 import { memoryStorage, type Procedure, READ_ACL, systemClock, type ZabError } from '../../../../src/index.ts';
 import { soloTransport } from '../../../../src/io/transport/solo.ts';
-import { resolveOptions } from '../../../../src/server/replica/options.ts';
+import { resolveOptions } from '../../../../src/server/options/resolve.ts';
 import { Procedures } from '../../../../src/server/replica/procedures.ts';
 import { create, Rig } from '../../tree/support.ts';
 

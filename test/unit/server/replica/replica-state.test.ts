@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Op } from '../../../../src/base/model/codes.ts';
 import { makeZxid, ZXID_NONE } from '../../../../src/base/model/zxid.ts';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
-import { resolveOptions } from '../../../../src/server/replica/options.ts';
+import { resolveOptions } from '../../../../src/server/options/resolve.ts';
 import { ReplicaState } from '../../../../src/server/replica/replica-state.ts';
 import { configText, EnsembleConfig } from '../../../../src/zab/ensemble-config.ts';
 import { LogEntry } from '../../../../src/zab/entry.ts';

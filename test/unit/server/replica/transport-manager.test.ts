@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ZXID_NONE } from '../../../../src/base/model/zxid.ts';
 import type { OpenTransport, TransportHandler } from '../../../../src/seams/transport.ts';
-import { resolveOptions } from '../../../../src/server/replica/options.ts';
+import { resolveOptions } from '../../../../src/server/options/resolve.ts';
 import { TransportManager } from '../../../../src/server/replica/transport-manager.ts';
 import { EnsembleConfig } from '../../../../src/zab/ensemble-config.ts';
 import { nodeOptions } from '../node/fake-replica.ts';

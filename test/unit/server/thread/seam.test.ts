@@ -6,7 +6,7 @@ import { Op } from '../../../../src/base/model/codes.ts';
 import type { Octets } from '../../../../src/base/util/bytes.ts';
 import type { WatchEvent } from '../../../../src/index.ts';
 import type { LocalNode } from '../../../../src/server/node/ensemble-node.ts';
-import { resolveOptions } from '../../../../src/server/replica/options.ts';
+import { resolveOptions } from '../../../../src/server/options/resolve.ts';
 import { ReplicaHost } from '../../../../src/server/thread/replica-host.ts';
 import { openThread } from '../../../../src/testing/threads.ts';
 import { OPEN_ACL } from '../../../../src/tree/acl.ts';
@@ -35,7 +35,7 @@ class Threads {
         (deliver, to) => clock.defer(to === 'replica' ? deliver : () => arrive(deliver)),
         (link) => new ReplicaHost(resolveOptions(options), { link, engine, maxUnread }),
       );
-    this.node = assembleApplication(options, { form: 'member', open }).node;
+    this.node = assembleApplication(resolveOptions(options), { open }).node;
   }
 
   get replica(): FakeReplica {

@@ -1,8 +1,5 @@
-import { ZabError } from '../../base/model/errors.ts';
-import { closest } from '../../base/util/closest.ts';
-import { emitHostWarning } from '../../base/util/host-warning.ts';
-import type { Logger, ObjectLogger } from '../../seams/logger.ts';
-import { loggerOf } from './logging.ts';
+import { ZabError } from '../model/errors.ts';
+import { closest } from '../util/closest.ts';
 
 /*
  * Validates an options object against a table of rules. An error names the type of an invalid value but never the
@@ -17,18 +14,6 @@ export type OptionRule = (value: unknown, name: string, warn: Warn) => unknown;
 
 /** A rule for every option of `Options`: the compiler rejects a table that lacks one. */
 export type OptionRules<Options> = Readonly<Record<keyof Options, OptionRule>>;
-
-/** Emits each distinct warning once, as a process warning and to the logger in `options`. */
-export function warnerOf(options?: { readonly logger?: Logger | ObjectLogger }): Warn {
-  const logger = loggerOf(options?.logger);
-  const seen = new Set<string>();
-  return (message) => {
-    if (seen.has(message)) return;
-    seen.add(message);
-    emitHostWarning(message);
-    logger?.('warn', message);
-  };
-}
 
 /** A checked copy of `options`, without those that are unknown or undefined. */
 export function checkedOptions<Options extends object>(
@@ -90,8 +75,8 @@ function typeName(value: unknown): string {
 const isRecord = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && !(Symbol.iterator in value) && !(value instanceof Promise);
 
-/** The code that uses the option checks its value, together with its range and its default. */
-export const checkedOnUse: OptionRule = (value) => value;
+/** Accepts any value. The step that fills in the option's default checks its type together with its range. */
+export const checkedWithRange: OptionRule = (value) => value;
 
 export const boolean: OptionRule = typed('true or false', (value) => typeof value === 'boolean');
 export const number: OptionRule = typed('a number', (value) => typeof value === 'number');

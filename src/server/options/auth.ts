@@ -1,9 +1,9 @@
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Id } from '../../base/model/records.ts';
+import { badOption, flag } from '../../base/validation/values.ts';
 import type { AuthenticationOptions } from '../../client/session/authentication.ts';
 import { CustomScheme } from '../../client/session/custom-scheme.ts';
-import { badOption, flag } from '../../client/session/options.ts';
 import type { SaslUsers } from '../../io/auth/sasl-server.ts';
 import { secretsOf } from '../../io/auth/secrets.ts';
 import type { Logger } from '../../seams/logger.ts';

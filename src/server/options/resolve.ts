@@ -4,10 +4,10 @@ import type { Procedure } from '../../api/procedures.ts';
 import { ServerMetrics } from '../../base/metrics/server-metrics.ts';
 import { longOf, ZXID_NONE } from '../../base/model/zxid.ts';
 import { MAX_INT } from '../../base/util/integer.ts';
+import { badOption, integerOption } from '../../base/validation/values.ts';
 import { Audit } from '../../client/session/audit.ts';
 import { silent } from '../../client/session/listeners.ts';
 import { isLogger, LOGGER_FORMS, loggerOf } from '../../client/session/logging.ts';
-import { badOption, integerOption } from '../../client/session/options.ts';
 import { isProcedureName } from '../../client/session/procedures.ts';
 import { MAX_SERVER_ID, type SessionIdShare } from '../../client/session/session-id.ts';
 import { CLIENT_SCOPE } from '../../io/auth/client-secret.ts';
@@ -22,9 +22,11 @@ import type { Transport } from '../../seams/transport.ts';
 import { isEnsembleId } from '../../zab/identity.ts';
 import type { ResolvedServer } from '../membership/resolve-servers.ts';
 import { resolveServers } from '../membership/resolve-servers.ts';
-import { type ValuesOf, valuesOf } from '../options/setting.ts';
-import { CLIENT_PORT_SETTINGS, REPLICA_SETTINGS } from '../options/settings.ts';
-import { type ResolvedAuth, resolveAuth } from './auth-options.ts';
+import { type ResolvedAuth, resolveAuth } from './auth.ts';
+import type { Form } from './forms.ts';
+import { FORMS } from './forms.ts';
+import { type ValuesOf, valuesOf } from './setting.ts';
+import { CLIENT_PORT_SETTINGS, DEFAULTS, derivedDefaults, REPLICA_SETTINGS } from './settings.ts';
 
 /** In ms. With a shorter timeout, every garbage collection pause would depose the leader. */
 const MIN_LEADER_TIMEOUT = 50;
@@ -33,6 +35,7 @@ type ReplicaSettings = ValuesOf<typeof REPLICA_SETTINGS>;
 
 /** {@link PortableNodeOptions} after validation, with every default filled in. Times are in ms, sizes in bytes. */
 export interface ResolvedOptions extends ReplicaSettings {
+  readonly form: Form;
   readonly id: number;
   /** The entry of `servers` for this server. */
   readonly self: ResolvedServer;
@@ -98,7 +101,7 @@ function seam<T extends object>(option: string, value: T | undefined, methods: r
  * Validates `options` and fills in the defaults. Throws a ZabError with code BAD_OPTIONS that names the option, the
  * rule and the value.
  */
-export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
+export function resolveOptions(options: PortableNodeOptions, form: Form = 'member'): ResolvedOptions {
   const id = integerOption('id', options.id, 0, MAX_SERVER_ID);
   const servers = resolveServers(options.servers);
   const self = servers.find((server) => server.id === id);
@@ -109,11 +112,7 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
   const logger = loggerOf(options.logger) ?? silent;
   const configVersion = resolveVersion(options.configVersion ?? ZXID_NONE);
   const auth = resolveAuth(options, logger);
-  const settings = valuesOf(REPLICA_SETTINGS, options, {
-    reconfigEnabled: () => !configVersion.isZero(),
-    minSessionTimeout: ({ tickTime }) => 2 * tickTime,
-    maxSessionTimeout: ({ tickTime, minSessionTimeout }) => Math.max(20 * tickTime, minSessionTimeout),
-  });
+  const settings = valuesOf(REPLICA_SETTINGS, options, derivedDefaults(!configVersion.isZero()));
   checkTimes(settings);
   checkEnsemble(settings, options);
   return {
@@ -122,7 +121,8 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
     servers,
     configVersion,
     sessionIds: 'all',
-    transparentFailover: false,
+    form,
+    transparentFailover: FORMS[form].transparentFailover,
     transport: seam('transport', options.transport, ['open']),
     storage: seam('storage', options.storage, ['open', 'recover', 'append']),
     clock: seam('clock', options.clock, ['now', 'wall', 'setTimer', 'clearTimer', 'defer']),
@@ -184,7 +184,7 @@ function resolveAudit(
 }
 
 function resolvePort(options: PortableNodeOptions, secrets: readonly string[]): ResolvedPort {
-  const words = options.fourLetterWords ?? ['srvr'];
+  const words = options.fourLetterWords ?? DEFAULTS.fourLetterWords;
   if (!Array.isArray(words) || !words.every((word) => typeof word === 'string' && /^([a-z]{4}|\*)$/.test(word))) {
     throw badOption('fourLetterWords', "must be a list of four-letter words or '*'", words);
   }
@@ -212,7 +212,7 @@ function resolveAddress(
   host: 'clientHost' | 'secureClientHost',
   sockets: 'sockets' | 'secureSockets',
 ): PortAddress | null {
-  const address = options[host] ?? '::';
+  const address = options[host] ?? DEFAULTS.clientHost;
   if (typeof address !== 'string' || address === '')
     throw badOption(host, 'must be a host name or an IP address', address);
   if (options[port] === undefined) return null;

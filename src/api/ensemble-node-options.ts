@@ -1,8 +1,7 @@
-import type { PortableNodeOptions } from '../api/node-options.ts';
 import type { AdminOptions, PrometheusOptions } from '../seams/http.ts';
 import type { QuorumSecurity } from '../seams/quorum-security.ts';
 import type { ClientSecurity } from '../seams/tls.ts';
-import type { ThreadOptions } from '../server/thread/sendable-options.ts';
+import type { PortableNodeOptions } from './node-options.ts';
 
 /**
  * Options of `createEnsembleNode`: those of {@link PortableNodeOptions}, with defaults for
@@ -77,3 +76,19 @@ export interface EnsembleNodeOptions
 
 /** @deprecated Use {@link EnsembleNodeOptions}. */
 export type NodeOptions = EnsembleNodeOptions;
+
+/** Options for running the replica in a worker thread. */
+export interface ThreadOptions {
+  /**
+   * A module for the thread to load, as a URL or an absolute path. Its named exports become options of the replica. Use
+   * it for `procedures`, `authProviders` and any other option that contains functions.
+   */
+  readonly module?: string | { readonly href: string } | undefined;
+  /**
+   * If the application's event loop is blocked for this many ms, the replica stops keeping its sessions alive. Each
+   * session then expires after its own timeout, which releases its locks.
+   *
+   * @default no limit
+   */
+  readonly hangTimeout?: number | undefined;
+}

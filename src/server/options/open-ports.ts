@@ -1,14 +1,24 @@
-import { isLoopback } from '../base/util/ip-address.ts';
-import type { Renewable, TlsServerOptions } from '../seams/tls.ts';
-import type { EnsembleNodeOptions } from './options.ts';
+import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
+import type { ServerSpec } from '../../api/members.ts';
+import type { PortableNodeOptions } from '../../api/node-options.ts';
+import { isLoopback } from '../../base/util/ip-address.ts';
+import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
+import { DEFAULTS } from './settings.ts';
 
-/* Whom the ports for clients admit, judged from validated options. */
+/* Where the ports for clients are and whom they admit, judged from validated options. */
 
 type Options = Partial<EnsembleNodeOptions>;
 
 /** The names of the options whose ports listen beyond loopback and let anyone at the tree. */
 export function openClientPorts(options: Options): string[] {
-  const { clientPort, clientHost = '::', secureClientPort, secureClientHost = '::', clientTls, admin } = options;
+  const {
+    clientPort,
+    clientHost = DEFAULTS.clientHost,
+    secureClientPort,
+    secureClientHost = DEFAULTS.clientHost,
+    clientTls,
+    admin,
+  } = options;
   const { clientSecret, enforceAuthSchemes: schemes = [] } = options;
   if (clientSecret !== undefined || (schemes.length > 0 && !schemes.includes('digest'))) return [];
   const isOpen = {
@@ -16,7 +26,7 @@ export function openClientPorts(options: Options): string[] {
     secureClientPort: secureClientPort !== undefined && !isLoopback(secureClientHost) && !isMutual(clientTls),
     'admin.port':
       admin !== undefined &&
-      !isLoopback(admin.host ?? '127.0.0.1') &&
+      !isLoopback(admin.host ?? DEFAULTS.http.host) &&
       !needsCertificate(options) &&
       (admin.portUnification === true || !isMutual(admin.tls, 'none')),
   };
@@ -38,3 +48,10 @@ function isMutual(tls: Renewable<TlsServerOptions> | undefined, withoutCa: 'need
     return true;
   }
 }
+
+/** The address of the client port, as it is published. Port 0 is not published, because it changes at each start. */
+export const clientOf = ({
+  clientPort: port,
+  clientHost = DEFAULTS.clientHost,
+}: Pick<PortableNodeOptions, 'clientPort' | 'clientHost'>): ServerSpec['client'] =>
+  port === undefined || port === 0 ? undefined : { host: clientHost === '::' ? '0.0.0.0' : clientHost, port };

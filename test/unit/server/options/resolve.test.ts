@@ -5,7 +5,7 @@ import { ZabError } from '../../../../src/base/model/errors.ts';
 import { ZXID_NONE } from '../../../../src/base/model/zxid.ts';
 import { digestId } from '../../../../src/nodejs/digest.ts';
 import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
-import { resolveOptions } from '../../../../src/server/replica/options.ts';
+import { resolveOptions } from '../../../../src/server/options/resolve.ts';
 import { nodeOptions } from '../node/fake-replica.ts';
 
 const server = (id: number, more: Partial<ServerSpec> = {}): ServerSpec => ({
@@ -33,6 +33,7 @@ test('defaults are filled in', () => {
   expect(metrics.commits.value).toBe(0);
   expect(port).toMatchObject({ plain: null, secure: null });
   expect(rest).toEqual({
+    form: 'member',
     id: 1,
     configVersion: ZXID_NONE,
     reconfigEnabled: false,

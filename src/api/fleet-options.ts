@@ -1,6 +1,6 @@
-import type { BackupStore } from '../api/backups.ts';
-import type { DiscoveredOptions } from '../server/node/joining/join.ts';
-import type { EnsembleNodeOptions } from './options.ts';
+import type { BackupStore } from './backups.ts';
+import type { EnsembleNodeOptions } from './ensemble-node-options.ts';
+import type { DiscoveredOptions } from './join-options.ts';
 
 /**
  * Options of `createEnsembleNode` for identical instances that form one ensemble.

@@ -1,20 +1,26 @@
 import { ZabError } from '../../base/model/errors.ts';
 import { asError } from '../../base/util/assert.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
+import type { Warn } from '../../base/validation/rules.ts';
+import { badOption, integerOption } from '../../base/validation/values.ts';
 import { canBeHost } from '../../client/remote/host-syntax.ts';
-import type { Warn } from '../../client/session/option-rules.ts';
-import { badOption, integerOption } from '../../client/session/options.ts';
 import { HOW_TO_MAKE_SECRET, type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
 import { isLabel } from '../../io/wire/extension.ts';
-import { valuesOf } from '../../server/options/setting.ts';
-import { FLEET_SETTINGS } from '../../server/options/settings.ts';
-import { type DiscoverySource, parseList } from './discovery.ts';
-import { type Address, formatAddress, isHost, MAX_PORT, PORTS_PER_INSTANCE } from './status.ts';
+import {
+  type Address,
+  type DiscoverySource,
+  formatAddress,
+  isHost,
+  MAX_PORT,
+  PORTS_PER_INSTANCE,
+  parseList,
+} from '../membership/instance-address.ts';
+import { valuesOf } from './setting.ts';
+import { DEFAULTS, FLEET_SETTINGS } from './settings.ts';
 
-const DEFAULT_PORT = 2880;
 const MAX_STABLE_AFTER = 1000;
 
-/** The options of `FleetOptions` that this layer interprets. */
+/** The options of `FleetOptions` that concern discovery and the autopilot. */
 export interface FleetSettings {
   readonly discover: DiscoverySource;
   readonly name?: string;
@@ -53,7 +59,7 @@ export interface ResolvedFleet {
 
 /** Validates the options of a fleet. Throws BAD_OPTIONS. */
 export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet {
-  const { discover, name = 'default', secret, host, listenHost } = settings;
+  const { discover, name = DEFAULTS.fleet.name, secret, host, listenHost } = settings;
   if (!/^[\w.-]{1,100}$/.test(name)) throw badOption('name', 'must have 1 to 100 letters, digits, _, - or .', name);
   const secrets = secretsOf('secret', secret ?? name);
   if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || !canBeHost(host)))
@@ -62,7 +68,7 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
   const zone = settings.zone || undefined;
   if (zone !== undefined && !isLabel(zone))
     throw badOption('zone', 'must have up to 100 ASCII characters, without spaces', zone);
-  const defaultPort = integerOption('port', settings.port ?? DEFAULT_PORT, 1, MAX_PORT);
+  const defaultPort = integerOption('port', settings.port ?? DEFAULTS.fleet.port, 1, MAX_PORT);
   const { voters, replaceAfter, allowPlaintext } = valuesOf(FLEET_SETTINGS, settings);
   const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
   const isLocal = slots.every((slot) => isLoopback(slot.host ?? '')) && isLoopback(listenHost ?? 'localhost');

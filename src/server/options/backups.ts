@@ -1,0 +1,35 @@
+import type { BackupStore } from '../../api/backups.ts';
+import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import type { Warn } from '../../base/validation/rules.ts';
+import { integerOption } from '../../base/validation/values.ts';
+import { DEFAULTS } from './settings.ts';
+
+/** The option `backups` of a fleet. */
+export interface BackupSettings {
+  readonly to: string | BackupStore;
+  readonly every?: number;
+  readonly keep?: number;
+  readonly restore?: boolean;
+}
+
+export type ResolvedBackups = Required<BackupSettings>;
+
+export function resolveBackups(
+  { to, every, keep, restore = false }: BackupSettings,
+  { storage, ensembleId }: Pick<EnsembleNodeOptions, 'storage' | 'ensembleId'>,
+  warn: Warn,
+): ResolvedBackups {
+  if (restore && storage !== undefined)
+    throw new ZabError(
+      'BAD_OPTIONS',
+      'option backups.restore: not available with storage, because it writes to dataDir',
+    );
+  const schedule = {
+    every: integerOption('backups.every', every ?? DEFAULTS.backups.every, 1000),
+    keep: integerOption('backups.keep', keep ?? DEFAULTS.backups.keep, 1),
+  };
+  if (restore && ensembleId !== undefined)
+    warn('option backups.restore has no effect with ensembleId, which forbids founding an ensemble');
+  return { to, restore, ...schedule };
+}

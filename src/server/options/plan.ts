@@ -1,0 +1,191 @@
+import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
+import type { FleetOptions, SingleServerOptions } from '../../api/fleet-options.ts';
+import type { JoinOptions } from '../../api/join-options.ts';
+import type { ServerSpec } from '../../api/members.ts';
+import type { PortableNodeOptions } from '../../api/node-options.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import type { Warn } from '../../base/validation/rules.ts';
+import { checkedOptions } from '../../base/validation/rules.ts';
+import { badOption } from '../../base/validation/values.ts';
+import type { ClientAddress } from '../../client/remote/address.ts';
+import { parseConnectString } from '../../client/remote/address.ts';
+import type { Sockets } from '../../seams/sockets.ts';
+import type { Hash } from '../../tree/digest-id.ts';
+import { MIN_RANDOM_ID, resolveServer } from '../membership/resolve-servers.ts';
+import type { ResolvedBackups } from './backups.ts';
+import { resolveBackups } from './backups.ts';
+import {
+  checkClientAccess,
+  checkClientTls,
+  checkDirectories,
+  checkOtherPorts,
+  warnIfSecretHasNoPort,
+  warnOfCombinations,
+} from './combinations.ts';
+import type { ResolvedFleet } from './fleet.ts';
+import { resolveFleet } from './fleet.ts';
+import type { Form } from './forms.ts';
+import { FORMS, withFleetDefaults, withThreadDefaults } from './forms.ts';
+import type { ResolvedAdmin, ResolvedPrometheus } from './http.ts';
+import { resolveAdmin, resolvePrometheus } from './http.ts';
+import type { ResolvedOptions } from './resolve.ts';
+import { resolveOptions } from './resolve.ts';
+import { ENSEMBLE_NODE_RULES, NODE_RULES } from './tables.ts';
+import type { ResolvedThread, UrlOf } from './thread.ts';
+import { resolveThread, withoutModuleParts } from './thread.ts';
+import type { AnyOptions } from './ways-to-start.ts';
+import { ownOptions } from './ways-to-start.ts';
+
+/*
+ * Where the options of a node are checked and get their defaults. Each way to start has one function here, which turns
+ * what the user has passed into a *plan*, from which `assembly/assemble.ts` wires the node. The steps are:
+ *
+ * 1. `ways-to-start.ts` refuses the options of another way to start.
+ * 2. `tables.ts` checks names and types, and `combinations.ts` checks the options against each other.
+ * 3. `forms.ts` adds the defaults of a fleet or a single server, and the platform adds the seams that are missing.
+ * 4. `resolve.ts` checks the ranges and fills in all other defaults, which `settings.ts` lists. The options of a fleet,
+ *    of its backups, of the HTTP ports and of a thread each have a file for that step.
+ *
+ * A plan is made before any file or port is opened, and every function here throws BAD_OPTIONS. A server that first has
+ * to find its ensemble gets a *provisional* plan, with a placeholder for the members. Without that, a mistyped option
+ * would surface only after an instance had agreed to be a founder, and the others would wait for it.
+ *
+ * The built-in seams check their own credentials (TLS and `quorumSasl`) when the platform creates them, because users
+ * also create them directly.
+ */
+
+/** What a plan needs from the runtime. `nodejs/platform.ts` has that of Node.js. */
+export interface Platform {
+  withAbsolutePaths<T extends AnyOptions>(options: T): T;
+  readonly urlOf: UrlOf;
+  /** The seams that the options name, and the runtime's own for the others. */
+  seamsOf(options: AnyOptions): Seams;
+}
+
+export interface Seams
+  extends Pick<
+    PortableNodeOptions,
+    'transport' | 'storage' | 'clock' | 'random' | 'secureSockets' | 'environment' | 'processMeter'
+  > {
+  readonly sockets: Sockets;
+  readonly digestAlg: Hash | undefined;
+}
+
+/** All that is needed to build one node. */
+export interface NodePlan {
+  /** The checked options, with the defaults of their form. */
+  readonly options: EnsembleNodeOptions;
+  readonly seams: Seams;
+  readonly resolved: ResolvedOptions;
+  readonly admin: ResolvedAdmin | undefined;
+  readonly prometheus: ResolvedPrometheus | undefined;
+  /** Null if the replica runs in this thread. */
+  readonly thread: ResolvedThread | null;
+}
+
+/** The options that a server learns when it finds its ensemble. */
+export type FoundOptions = Pick<
+  PortableNodeOptions,
+  'id' | 'servers' | 'configVersion' | 'reconfigEnabled' | 'ensembleId'
+>;
+
+interface SearchPlan {
+  readonly provisional: NodePlan;
+  final(found: FoundOptions): NodePlan;
+}
+
+export type JoiningNodeOptions = Omit<JoinOptions, keyof Seams> & Seams;
+
+export interface JoinPlan extends SearchPlan {
+  readonly options: JoiningNodeOptions;
+  /** The election addresses in `join`. */
+  readonly servers: readonly ClientAddress[];
+}
+
+export interface InstancePlan extends SearchPlan {
+  /** The checked options, without any default. */
+  readonly checked: FleetOptions;
+  readonly fleet: ResolvedFleet;
+  readonly backups: ResolvedBackups | undefined;
+}
+
+/** The membership of a server that opens no port for other servers. */
+const SOLE_MEMBER: FoundOptions = {
+  id: 1,
+  servers: [{ id: 1, host: '127.0.0.1', quorumPort: 2888, electionPort: 3888 }],
+};
+
+/** For `createNode`, whose caller supplies the seams. */
+export function planPortableNode(given: PortableNodeOptions, warn: Warn): ResolvedOptions {
+  const checked = checkedOptions(given, NODE_RULES, warn);
+  warnIfSecretHasNoPort(checked, warn);
+  return resolveOptions(checked);
+}
+
+export function planMember(given: EnsembleNodeOptions, platform: Platform, warn: Warn): NodePlan {
+  return planNode(check(ownOptions(given, 'member', warn), platform, warn), 'member', platform);
+}
+
+export function planSingleServer(given: SingleServerOptions, platform: Platform, warn: Warn): NodePlan {
+  const checked = check(ownOptions(given, 'single', warn), platform, warn);
+  return planNode({ ...FORMS.single.defaults, ...checked, ...SOLE_MEMBER }, 'single', platform);
+}
+
+export function planJoin(given: JoinOptions, platform: Platform, warn: Warn): JoinPlan {
+  const checked = check(ownOptions(given, 'join', warn), platform, warn);
+  const { join, self, signal, id, ...own } = checked;
+  const { servers, chroot } = parseConnectString(join, 'join');
+  if (chroot !== '') throw badOption('join', 'must be a list of host:electionPort', join);
+  if ('standalone' in own && own.standalone === true) throw badOption('standalone', 'must be false with join', true);
+  const placeholder: ServerSpec = {
+    ...resolveServer({ ...self, id: MIN_RANDOM_ID }, 'self'),
+    role: 'participant',
+    weight: undefined,
+    id: id ?? MIN_RANDOM_ID,
+  };
+  const final = (found: FoundOptions): NodePlan => planNode({ ...own, ...found }, 'member', platform);
+  const provisional = final({ id: placeholder.id, servers: [placeholder] });
+  return { options: { ...checked, ...provisional.seams }, servers, provisional, final };
+}
+
+export function planInstance(given: FleetOptions, platform: Platform, warn: Warn): InstancePlan {
+  const checked = check(ownOptions(given, 'fleet', warn), platform, warn);
+  const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, zone, backups, signal, ...own } =
+    checked;
+  if (!own.dataDir)
+    throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this instance');
+  const fleet = resolveFleet(checked, warn);
+  const options = withFleetDefaults(own, hasThread(own));
+  const final = (found: FoundOptions): NodePlan => planNode({ ...options, ...found }, 'fleet', platform);
+  const provisional = final(SOLE_MEMBER);
+  checkOtherPorts(checked, fleet);
+  checkClientAccess(checked, fleet, warn);
+  return { checked, fleet, backups: backups && resolveBackups(backups, checked, warn), provisional, final };
+}
+
+/** For a replica thread. `given` has the exports of `thread.module`, which the application's thread could not check. */
+export function planReplicaThread(given: EnsembleNodeOptions, form: Form, platform: Platform, warn: Warn): NodePlan {
+  return planNode(withThreadDefaults(check(given, platform, warn)), form, platform);
+}
+
+/** Step 2. Returns a copy without the options that are unknown or undefined. */
+function check<T extends AnyOptions>(given: T, platform: Platform, warn: Warn): T {
+  const required = given?.join === undefined ? [] : (['self'] as const);
+  const options = checkedOptions<AnyOptions>(given, ENSEMBLE_NODE_RULES, warn, required);
+  warnOfCombinations(options, given, warn);
+  return platform.withAbsolutePaths(options as T);
+}
+
+/** Adds the seams, and runs step 4. */
+function planNode(options: EnsembleNodeOptions, form: Form, platform: Platform): NodePlan {
+  const thread = hasThread(options) ? resolveThread(options, form, platform.urlOf) : null;
+  const local = thread?.module ? withoutModuleParts(options) : options;
+  checkClientTls(local);
+  checkDirectories(local);
+  const seams = platform.seamsOf(local);
+  const admin = options.admin && resolveAdmin(options.admin);
+  const prometheus = options.prometheus && resolvePrometheus(options.prometheus);
+  return { options, seams, thread, admin, prometheus, resolved: resolveOptions({ ...local, ...seams }, form) };
+}
+
+const hasThread = ({ thread = false }: AnyOptions): boolean => thread !== false;
