@@ -78,10 +78,6 @@ export class Cluster {
     });
   }
 
-  async forget(id: number): Promise<void> {
-    await rm(this.#dataDir(id), { recursive: true, force: true });
-  }
-
   /** Stops every process in an orderly way, keeping the data. */
   async stop(): Promise<void> {
     await Promise.all([...this.#replicas.values()].map((replica) => replica.call('stop', undefined).catch(() => {})));

@@ -49,9 +49,9 @@ export const distant: Row = {
           ports[(await cluster.leader()) - 1],
         );
       }
-      rival = isAlone ? null : await Rival.start(folder, 0, undefined, route);
+      rival = isAlone ? null : await Rival.start(folder, route);
       if (rival !== null) addClient('  Apache ZooKeeper', rival.ports, await rival.leaderPort());
-      await Promise.all(clients.map(({ side, port }) => side.open([port], quick ? 3 : 10, false, 1)));
+      await Promise.all(clients.map(({ side, port }) => side.open([port], quick ? 3 : 10, 1)));
       await probe.call('open', { port: await route(await echo.call('listen', undefined)), folder, size: CONFIG.size });
       const floors: number[] = [];
       while (floors.length < (quick ? 5 : 30)) {

@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
-import { mutated } from '../simulation/mutants/build.ts';
 import { exceeded, line, type Result, whole } from './report.ts';
 import { Histogram, spread } from './stats.ts';
-import { SWITCHED } from './switched.ts';
 
 /* The figures that the bench prints have to be right before they can say anything. */
 
@@ -52,8 +50,4 @@ test('a target is missed before the limit is exceeded', () => {
   expect(line(pause(60))).toMatch(/MISSED/);
   expect(exceeded(pause(60))).toBe(false);
   expect(exceeded(pause(10, 251, 300))).toBe(true);
-});
-
-test.each(SWITCHED)('measuring can be switched off in $file, at $find', (change) => {
-  expect(mutated(change)).toContain('isUnmeasured');
 });

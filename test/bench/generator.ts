@@ -1,5 +1,4 @@
 import { connect, type Socket } from 'node:net';
-import { connect as connectTls, TLSSocket } from 'node:tls';
 import { answerCalls } from '../../examples/support/processes.ts';
 import { create, get, hello, set, XID } from './frames.ts';
 import { Histogram } from './stats.ts';
@@ -35,8 +34,6 @@ const HEADER = 20;
 /** One session. Requests have the numbers 1, 2, ...; the answers come in that order. */
 class Client {
   readonly #socket: Socket;
-  readonly #isSecure: boolean;
-  #isPlanned = false;
   #left: Buffer = Buffer.alloc(0);
   #greeted: (() => void) | null = null;
   #xid = 0;
@@ -49,7 +46,6 @@ class Client {
 
   private constructor(socket: Socket) {
     this.#socket = socket;
-    this.#isSecure = socket instanceof TLSSocket;
     socket.setNoDelay(true);
     socket.on('data', (chunk) => this.#data(chunk));
     socket.on('error', (error) => {
@@ -57,9 +53,8 @@ class Client {
     });
   }
 
-  static async open(port: number, isSecure: boolean): Promise<Client> {
-    const address = { port, host: '127.0.0.1' };
-    const socket = isSecure ? connectTls({ ...address, rejectUnauthorized: false }) : connect(address);
+  static async open(port: number): Promise<Client> {
+    const socket = connect(port, '127.0.0.1');
     const client = new Client(socket);
     socket.write(hello());
     await new Promise<void>((resolve) => {
@@ -103,15 +98,7 @@ class Client {
       this.#sent.splice(0, this.#head);
       this.#head = 0;
     }
-    // TLS gives each record by itself, and all that have come are to be answered together.
-    if (!this.#isSecure) this.onChunk();
-    else if (!this.#isPlanned) {
-      this.#isPlanned = true;
-      setImmediate(() => {
-        this.#isPlanned = false;
-        this.onChunk();
-      });
-    }
+    this.onChunk();
   }
 
   close(): void {
@@ -122,7 +109,6 @@ class Client {
 interface Opening {
   readonly ports: readonly number[];
   readonly sessions: number;
-  readonly isSecure: boolean;
 }
 
 class Generator {
@@ -130,10 +116,8 @@ class Generator {
   readonly #gets = Array.from({ length: ZNODES }, (_, i) => get(`${ROOT}/${i}`));
 
   /** `sessions` sessions, spread over the servers. */
-  async open({ ports, sessions, isSecure }: Opening): Promise<void> {
-    this.#clients = await Promise.all(
-      Array.from({ length: sessions }, (_, i) => Client.open(ports[i % ports.length], isSecure)),
-    );
+  async open({ ports, sessions }: Opening): Promise<void> {
+    this.#clients = await Promise.all(Array.from({ length: sessions }, (_, i) => Client.open(ports[i % ports.length])));
   }
 
   async prepare(): Promise<void> {

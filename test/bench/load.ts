@@ -191,7 +191,7 @@ export async function fill(node: EnsembleNode, parent: string, znodes: number, o
 }
 
 /** The same in a session of any sort. */
-export async function fillBy(
+async function fillBy(
   session: Session,
   parent: string,
   znodes: number,

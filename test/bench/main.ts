@@ -5,27 +5,21 @@ import { bold, dim, red } from '../../examples/support/print.ts';
 import { big } from './big.ts';
 import { blocked } from './blocked.ts';
 import { changes } from './changes.ts';
-import { crowd } from './crowd.ts';
 import { distant } from './distant.ts';
 import { compare } from './earlier.ts';
 import { everyday } from './everyday.ts';
 import { failover } from './failover.ts';
 import { fleet, secret } from './fleet.ts';
 import { endurance, flood } from './flood.ts';
-import { join } from './join.ts';
 import { map } from './map.ts';
-import { measuring } from './measuring.ts';
 import { commits, heap, reads } from './memory.ts';
-import { observer } from './observer.ts';
 import { pauses } from './pauses.ts';
 import { port } from './port.ts';
 import { queue } from './queue.ts';
-import { recipes } from './recipes.ts';
 import { exceeded, line, type Row, type Settings } from './report.ts';
 import { silent } from './silent.ts';
 import { single } from './single.ts';
 import { testEnsemble } from './test-ensemble.ts';
-import { tls } from './tls.ts';
 import { versus } from './versus.ts';
 import { writes } from './writes.ts';
 
@@ -39,24 +33,18 @@ const ROWS: readonly Row[] = [
   flood,
   endurance,
   port,
-  crowd,
-  tls,
   commits,
   reads,
   heap,
   failover,
   silent,
-  join,
   fleet,
   secret,
   big,
   pauses,
-  observer,
-  recipes,
   queue,
   map,
   changes,
-  measuring,
   testEnsemble,
 ];
 

@@ -1,4 +1,3 @@
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { answerCalls } from '../../examples/support/processes.ts';
 import { ReplicaProcess } from '../../examples/support/replica.ts';
 import { liveBytes } from './live-memory.ts';
@@ -11,14 +10,11 @@ import {
   prepareZnodes,
   SteadyWriter,
 } from './load.ts';
-import { type Contention, contend } from './recipes/contend.ts';
 import { TurnMeter } from './turns.ts';
 
 /* One replica of the bench, in a process of its own, with the clients that use it. */
 
 const replica = new ReplicaProcess();
-const PROBE_RESOLUTION = 1;
-const delays = monitorEventLoopDelay({ resolution: PROBE_RESOLUTION });
 const turns = new TurnMeter();
 let load: Load | undefined;
 let writer: SteadyWriter | undefined;
@@ -59,21 +55,10 @@ const handlers = {
     await writer?.session.close();
   },
 
-  contend: (contention: Contention): Promise<number[]> =>
-    contend(() => replica.node.openSession({ timeout: 30_000 }), contention),
-
   /** From now on the event loop stands still for `block` of every so many ms; with null it runs again. */
   block: (often: { block: number; every: number } | null): void => {
     clearInterval(blocking);
     if (often !== null) blocking = setInterval(() => Atomics.wait(NOBODY_WAKES, 0, 0, often.block), often.every);
-  },
-
-  /** The longest pause of this process's event loop since the last question, ms; the first one starts the probe. */
-  longestPause: (): number => {
-    delays.enable();
-    const longest = delays.max / 1e6 - PROBE_RESOLUTION;
-    delays.reset();
-    return Math.max(0, longest);
   },
 
   /**

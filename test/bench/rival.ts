@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ServerSpec } from 'zab-ensemble';
 import { freePorts } from '../../examples/support/ports.ts';
-import { type ApacheOptions, type ApacheServer, apacheServer, modeOf } from '../compatibility/interop/apache.ts';
+import { type ApacheServer, apacheServer, modeOf } from '../compatibility/interop/apache.ts';
 import { type Route, routed } from './cluster.ts';
 
 /** Three servers of Apache ZooKeeper. */
@@ -10,28 +10,18 @@ export class Rival {
   private constructor(
     readonly folder: string,
     readonly servers: readonly ApacheServer[],
-    /** All that the servers know of, observers too. */
-    readonly specs: readonly ServerSpec[],
   ) {}
 
   get ports(): number[] {
     return this.servers.map(({ clientPort }) => clientPort);
   }
 
-  /**
-   * Null if it is not installed. `observers` more servers are in the configuration, for somebody else to run. `config`
-   * gives further keys of a server's configuration file.
-   */
-  static async start(
-    parent: string,
-    observers = 0,
-    config: (id: number) => ApacheOptions['config'] = () => ({}),
-    route: Route = async (port) => port,
-  ): Promise<Rival | null> {
-    const ports = await freePorts(9 + 2 * observers);
-    const specs = Array.from({ length: 3 + observers }, (_, i): ServerSpec => {
+  /** Resolves to null if Apache ZooKeeper is not installed. */
+  static async start(parent: string, route: Route = async (port) => port): Promise<Rival | null> {
+    const ports = await freePorts(9);
+    const specs = Array.from({ length: 3 }, (_, i): ServerSpec => {
       const [quorumPort, electionPort] = ports.slice(3 + 2 * i);
-      return { id: i + 1, host: '127.0.0.1', quorumPort, electionPort, role: i < 3 ? 'participant' : 'observer' };
+      return { id: i + 1, host: '127.0.0.1', quorumPort, electionPort, role: 'participant' };
     });
     const members = await routed(specs, route);
     const folder = await mkdtemp(join(parent, 'zab-bench-apache-'));
@@ -44,13 +34,12 @@ export class Rival {
           clientPort: ports[id - 1],
           servers: members[id - 1],
           jvm: ['-Xmx1g'],
-          config: config(id),
         }),
       );
       await Promise.all(servers.map((server) => server.start()));
       while ((await Promise.all(servers.map(modeOf))).some((mode) => mode === undefined))
         await new Promise((resolve) => setTimeout(resolve, 50));
-      return new Rival(folder, servers, specs);
+      return new Rival(folder, servers);
     } catch (error) {
       await Promise.all(servers.map((server) => server.stop()));
       await rm(folder, { recursive: true, force: true });

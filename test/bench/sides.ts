@@ -38,8 +38,8 @@ export class Side {
     this.#generator = new Child(`${name} load`, new URL('generator.ts', import.meta.url));
   }
 
-  async open(ports: readonly number[], warmUp: number, isSecure = false, sessions = SESSIONS): Promise<void> {
-    await this.#generator.call('open', { ports, sessions, isSecure });
+  async open(ports: readonly number[], warmUp: number, sessions = SESSIONS): Promise<void> {
+    await this.#generator.call('open', { ports, sessions });
     await this.#generator.call('prepare', undefined);
     await this.warmUp([writes(1000), reads(1000)], warmUp);
   }

@@ -40,7 +40,7 @@ export const single: Row = {
       const own = targets.map((_, at) => new Side(`${name} ${PLACES[at].name}`, [CONFIG]));
       sides.push(own);
       // All at the same time, because a session that waits for the others expires.
-      await Promise.all(own.map((side, at) => side.open([targets[at]], quick ? 3 : 10, false, 1)));
+      await Promise.all(own.map((side, at) => side.open([targets[at]], quick ? 3 : 10, 1)));
     };
     try {
       await cluster.start(...cluster.ids);
