@@ -168,5 +168,5 @@ async function startInFleet(given: FleetOptions, warn: Warn): Promise<EnsembleNo
 const withAbsoluteStore = (backups: ResolvedBackups): ResolvedBackups =>
   typeof backups.to === 'string' ? { ...backups, to: resolve(backups.to) } : backups;
 
-/** Reports invalid certificates of the HTTP ports before the search for the ensemble. Creating a service opens nothing. */
+/** Reports invalid certificates of the HTTP ports before the search. Creating a service opens nothing. */
 const checkCertificates = (plan: NodePlan): void => void servicesOf(plan);

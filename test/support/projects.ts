@@ -12,3 +12,27 @@ export const LONG = ['{test,examples}/**/*.long.test.ts', `test/{${LONG_DIRECTOR
 
 /** `npm run pack:check`: tests of the built package. */
 export const PACKAGE = ['test/compatibility/package/*.test.ts', 'test/compatibility/releases/programs.test.ts'];
+
+/**
+ * The interoperability tests that `.ci/run` runs: all that involve earlier releases, and a short test of each boundary
+ * with Apache ZooKeeper. Tests that kill Apache's servers under load stay out, because defects of those servers can
+ * decide their outcome.
+ */
+export const STABLE_INTEROP = [
+  // Earlier releases.
+  'rolling-upgrade',
+  'release-calls',
+  'shared-recipes',
+  'recipes/earlier-release',
+  // The election and quorum ports.
+  'join',
+  'mixed-sync',
+  // The client port, from both sides.
+  'client',
+  'odd-multi',
+  'sasl',
+  'words',
+  'recipes/queues',
+  // The data directory.
+  'backup',
+].map((name) => `test/compatibility/interop/${name}.test.ts`);

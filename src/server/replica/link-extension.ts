@@ -11,7 +11,8 @@ import type { Routing } from './transport-manager.ts';
 
 /*
  * A link extension exchanges facts that Zab does not need, such as clocks or the health of a fleet, in the extension
- * fields of messages that the servers send anyway (docs/internals/protocol/extension.md). Such a message is a *carrier*.
+ * fields of messages that the servers send anyway (docs/internals/protocol/extension.md). Such a message is a
+ * *carrier*.
  *
  * An extension only adds fields: it cannot drop, delay or reorder a message. It runs in the replica's thread, so a busy
  * application cannot make a healthy server look silent. The driver calls its extensions in the order of their list.

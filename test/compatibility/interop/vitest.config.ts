@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { STABLE_INTEROP } from '../../support/projects.ts';
 import { SlowFirst } from '../../support/slow-first.ts';
 
 const fromRoot = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -8,7 +9,7 @@ const fromRoot = (path: string) => fileURLToPath(new URL(`../../../${path}`, imp
  * What needs Debian's packages of Apache ZooKeeper and its clients. Three files at a time keep two cores busy: each
  * starts several servers, but often waits.
  */
-export default defineConfig({
+export default defineConfig(({ mode }) => ({
   root: fromRoot('.'),
   resolve: {
     alias: [
@@ -18,7 +19,7 @@ export default defineConfig({
     ],
   },
   test: {
-    include: ['test/compatibility/interop/**/*.test.ts'],
+    include: mode === 'stable' ? STABLE_INTEROP : ['test/compatibility/interop/**/*.test.ts'],
     globalSetup: 'test/compatibility/interop/build.ts',
     testTimeout: 400_000,
     hookTimeout: 400_000,
@@ -28,4 +29,4 @@ export default defineConfig({
     isolate: false,
     sequence: { sequencer: SlowFirst },
   },
-});
+}));

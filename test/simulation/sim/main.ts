@@ -9,7 +9,6 @@ import { formatLine } from '../../../src/testing/time/trace.ts';
 import { bundle } from '../../support/bundle.ts';
 import { LARGE_NURSERY } from '../../support/node-options.ts';
 import { PLANS, planNamed, planOf, runOf } from './plans.ts';
-import { regressions } from './regressions.ts';
 import { RUN_TIMEOUT } from './run-timeout.ts';
 import { addTo, emptyTotals, printTotals, type Totals } from './totals.ts';
 
@@ -19,7 +18,6 @@ npm run sim -- --seed 7 [--story 200] [--trace file] [--player file.html]
                                                    one run again; the last line is the digest of its trace
 npm run sim -- --minutes 10 [--from 1] [--jobs 2]  as many seeds as fit
 npm run sim -- --seeds 500 [--from 1]              so many seeds
-npm run sim -- --fixed --seeds 60                  the seeds that once found something, then the first 60
 npm run sim -- --liveness [--seeds 1000]           a connected quorum must write while all other faults last
 npm run sim -- --fleet [--liveness]                a fleet, with an application and its operators
 
@@ -39,7 +37,6 @@ const { values } = parseArgs({
     shrink: { type: 'string' },
     liveness: { type: 'boolean' },
     fleet: { type: 'boolean' },
-    fixed: { type: 'boolean' },
     worker: { type: 'string' },
     help: { type: 'boolean' },
   },
@@ -57,7 +54,6 @@ else await many();
 
 /** What one worker process is to do. `until` is a moment in ms since 1970. */
 interface Share {
-  readonly first: readonly number[];
   readonly from: number;
   readonly step: number;
   readonly seeds: number;
@@ -90,12 +86,12 @@ async function one(seed: number): Promise<void> {
 }
 
 /** The seed of a worker's run number `index`. */
-function seedAt({ first, from, step }: Share, index: number): number {
-  return first[index] ?? from + (index - first.length) * step;
+function seedAt({ from, step }: Share, index: number): number {
+  return from + index * step;
 }
 
 async function work(share: Share): Promise<void> {
-  for (let index = 0; index < share.first.length + share.seeds && Date.now() <= share.until; index++) {
+  for (let index = 0; index < share.seeds && Date.now() <= share.until; index++) {
     const seed = seedAt(share, index);
     const result = await runSeed(seed, runOf(seed, plan));
     const told: Told = {
@@ -127,16 +123,18 @@ function totalsOf(result: RunResult): Totals {
 async function many(): Promise<void> {
   const jobs = number(values.jobs, cpus().length);
   // Fresh seeds unless asked otherwise; the first is printed, so that everything can be repeated.
-  const from = number(values.from, values.fixed ? 1 : Math.floor(Date.now() / 1000) * 1000);
+  const from = number(values.from, Math.floor(Date.now() / 1000) * 1000);
   const minutes = number(values.minutes, values.seeds === undefined ? 1 : 1e6);
   const seeds = Math.ceil(number(values.seeds, 1e9) / jobs);
   const began = Date.now();
   console.log(`exploring from seed ${from} with ${jobs} processes, Node ${process.version}`);
   const totals = emptyTotals();
-  const shares = Array.from({ length: jobs }, (_, k) => {
-    const first = values.fixed ? regressions.map(({ seed }) => seed).filter((_, i) => i % jobs === k) : [];
-    return { first, from: from + k, step: jobs, seeds, until: began + minutes * 60_000 };
-  });
+  const shares = Array.from({ length: jobs }, (_, k) => ({
+    from: from + k,
+    step: jobs,
+    seeds,
+    until: began + minutes * 60_000,
+  }));
   const program = await bundle(new URL(import.meta.url));
   await Promise.all(shares.map((share) => worker(program, share, totals)));
   printTotals(totals, (Date.now() - began) / 1000);
