@@ -3,8 +3,8 @@ import { getOrAdd } from '../base/util/get-or-add.ts';
 import { until } from '../io/async/waits.ts';
 import { childPath } from './own-znode.ts';
 import { retried } from './retry.ts';
-import { LONGEST_TURN, Turn } from './turns.ts';
 import { clockOf } from './waits.ts';
+import { LONGEST_TURN, WriteTurn } from './write-turn.ts';
 
 /** The result of a write that must be repeated with a new read. */
 export const CONFLICT: unique symbol = Symbol('conflict');
@@ -24,7 +24,7 @@ const SHORTEST_TURN = 500;
 
 /** A session's calls for one queue. */
 interface Calls {
-  readonly turn: Turn;
+  readonly turn: WriteTurn;
   /** Resolves when the last call has settled, and has passed the turn to the next call or ended it. */
   tail?: Promise<void>;
 }
@@ -44,7 +44,7 @@ export const queueUnder = (path: string): string => childPath(path, 'mark-turns'
 export function compareAndSet<Found, Result>(session: Session, steps: CompareAndSet<Found, Result>): Promise<Result> {
   const { queue, signal } = steps;
   const queues = getOrAdd(pending, session, () => new Map<string, Calls>());
-  const calls = getOrAdd(queues, queue, () => ({ turn: new Turn(session, queue) }));
+  const calls = getOrAdd(queues, queue, () => ({ turn: new WriteTurn(session, queue) }));
   const { turn, tail: earlier } = calls;
   const run = (): Promise<Result> => repeat(session, steps, turn);
   const result = earlier === undefined ? run() : until(signal, earlier).then(run);
@@ -65,7 +65,7 @@ export function compareAndSet<Found, Result>(session: Session, steps: CompareAnd
 async function repeat<Found, Result>(
   session: Session,
   { queue, signal, read, write }: CompareAndSet<Found, Result>,
-  turn: Turn,
+  turn: WriteTurn,
 ): Promise<Result> {
   const clock = clockOf(session);
   let begun = clock.now();

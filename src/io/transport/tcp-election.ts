@@ -67,7 +67,7 @@ interface DialAddress extends ServerAddress {
 }
 
 /** The state of the connection to another server. */
-interface Peer {
+interface ElectionPeer {
   address: DialAddress;
   /**
    * The address in its last knock, until that has been tried. It might have moved in a reconfiguration that this server
@@ -149,7 +149,7 @@ class ElectionConnection implements SocketHandler {
 export class ElectionManager {
   readonly #options: ElectionManagerOptions;
   readonly #handler: TransportHandler;
-  readonly #peers = new Map<number, Peer>();
+  readonly #peers = new Map<number, ElectionPeer>();
   readonly #anonymous = new Set<ElectionConnection>();
   #self: ServerAddress;
   #header: Uint8Array;
@@ -169,8 +169,8 @@ export class ElectionManager {
     for (const address of options.servers) if (address.id !== options.self.id) this.#add(address, true);
   }
 
-  #add(address: DialAddress, isMember: boolean): Peer {
-    const peer: Peer = {
+  #add(address: DialAddress, isMember: boolean): ElectionPeer {
+    const peer: ElectionPeer = {
       address,
       knockedFrom: null,
       isKnockUnconfirmed: false,
@@ -204,7 +204,7 @@ export class ElectionManager {
     for (const peer of [...this.#peers.values()]) if (!peer.isMember && peer.link === null) this.#forget(peer);
   }
 
-  #forget(peer: Peer): void {
+  #forget(peer: ElectionPeer): void {
     this.#stopRetry(peer);
     this.#peers.delete(peer.address.id);
     for (const connection of [peer.attempt, peer.link]) connection?.socket.destroy();
@@ -269,7 +269,7 @@ export class ElectionManager {
 
   // ---- connecting ----
 
-  #connect(peer: Peer): void {
+  #connect(peer: ElectionPeer): void {
     this.#stopRetry(peer);
     if (this.#closed || peer.attempt !== null || peer.link !== null) return;
     const { clock, sockets, connectTimeout, openTimeout, socketClosed } = this.#options;
@@ -317,7 +317,7 @@ export class ElectionManager {
   }
 
   /** Knocks that pass a NAT lead nowhere. However often they come, every other attempt goes to the known address. */
-  #nextAddress(peer: Peer): DialAddress {
+  #nextAddress(peer: ElectionPeer): DialAddress {
     const knocked = peer.isKnockUnconfirmed ? null : peer.knockedFrom;
     peer.knockedFrom = null;
     peer.isKnockUnconfirmed = knocked !== null;
@@ -329,7 +329,7 @@ export class ElectionManager {
     this.#options.socketCreated(socket);
   }
 
-  #knock(peer: Peer, connection: ElectionConnection, timer: TimerHandle): void {
+  #knock(peer: ElectionPeer, connection: ElectionConnection, timer: TimerHandle): void {
     connection.phase = {
       closed: () => {
         this.#options.clock.clearTimer(timer);
@@ -340,7 +340,7 @@ export class ElectionManager {
   }
 
   /** The other server has our header and has to connect back. */
-  #knockDone(peer: Peer, connection: ElectionConnection): void {
+  #knockDone(peer: ElectionPeer, connection: ElectionConnection): void {
     if (this.#closed || peer.attempt !== connection) return;
     peer.attempt = null;
     if (peer.link !== null) return;
@@ -354,7 +354,7 @@ export class ElectionManager {
   }
 
   /** Handles an attempt that ended without a link, after `duration` ms. */
-  #attemptFailed(peer: Peer, connection: ElectionConnection, reason: string, duration: number): void {
+  #attemptFailed(peer: ElectionPeer, connection: ElectionConnection, reason: string, duration: number): void {
     if (this.#closed || peer.attempt !== connection) return;
     peer.attempt = null;
     if (peer.link !== null) return;
@@ -368,14 +368,14 @@ export class ElectionManager {
   }
 
   /** Logs that there is no connection to `peer`, in ZooKeeper's wording, because operators search for it. */
-  #logUnreachable(peer: Peer, reason: string): void {
+  #logUnreachable(peer: ElectionPeer, reason: string): void {
     const { clock, logger } = this.#options;
     const isDue = this.#peerLogThrottle.admits(`none ${peer.address.id}`, clock.now());
     logger(isDue ? 'warn' : 'debug', `Cannot open channel to ${nameOf(peer.address)}`, { reason });
     if (isDue) peer.isReportedDown = true;
   }
 
-  #retryLater(peer: Peer): void {
+  #retryLater(peer: ElectionPeer): void {
     if (peer.retryTimer !== null || !peer.wanted) return;
     peer.retryTimer = this.#options.clock.setTimer(peer.retryAfter, () => {
       peer.retryTimer = null;
@@ -384,7 +384,7 @@ export class ElectionManager {
     peer.retryAfter = Math.min(2 * peer.retryAfter, RETRY_LAST);
   }
 
-  #stopRetry(peer: Peer): void {
+  #stopRetry(peer: ElectionPeer): void {
     if (peer.retryTimer !== null) this.#options.clock.clearTimer(peer.retryTimer);
     peer.retryTimer = null;
   }
@@ -522,7 +522,7 @@ export class ElectionManager {
   }
 
   /** A server outside the ensemble. */
-  #addNonMember(header: ElectionHeader, remote: string): Peer | undefined {
+  #addNonMember(header: ElectionHeader, remote: string): ElectionPeer | undefined {
     const dialAddress = this.#dialAddressOf(header, remote);
     if (dialAddress === null || header.sid === this.#self.id) return undefined;
     const others = [...this.#peers.values()].filter(({ isMember }) => !isMember);
@@ -546,7 +546,7 @@ export class ElectionManager {
   // ---- established links ----
 
   /** Makes `connection` the link to `peer` and closes the old one. `rest` is the input that it has already received. */
-  #adopt(peer: Peer, connection: ElectionConnection, rest: Uint8Array): void {
+  #adopt(peer: ElectionPeer, connection: ElectionConnection, rest: Uint8Array): void {
     this.#stopRetry(peer);
     const old = peer.link;
     peer.link = connection;
@@ -581,7 +581,7 @@ export class ElectionManager {
     connection.data(rest);
   }
 
-  #deliver(peer: Peer, connection: ElectionConnection, message: ElectionMessage): void {
+  #deliver(peer: ElectionPeer, connection: ElectionConnection, message: ElectionMessage): void {
     if (peer.link !== connection) return;
     // The other server sends valid messages, so the next failure starts with a short wait.
     peer.retryAfter = RETRY_FIRST;
@@ -590,7 +590,7 @@ export class ElectionManager {
   }
 
   /** Sends the waiting message, unless the network has not yet taken the last one. */
-  #write(peer: Peer, connection: ElectionConnection): void {
+  #write(peer: ElectionPeer, connection: ElectionConnection): void {
     if (peer.waiting === null || peer.link !== connection || connection.socket.pending > 0) return;
     const w = new JuteWriter(512);
     encodeElectionMessage(w, peer.waiting);
@@ -598,7 +598,7 @@ export class ElectionManager {
     connection.socket.write(w.view(), () => this.#write(peer, connection));
   }
 
-  #lost(peer: Peer, connection: ElectionConnection, reason: string): void {
+  #lost(peer: ElectionPeer, connection: ElectionConnection, reason: string): void {
     connection.socket.destroy();
     if (this.#closed || peer.link !== connection) return;
     const isDue = this.#peerLogThrottle.admits(`lost ${peer.address.id}`, this.#options.clock.now());
@@ -609,7 +609,7 @@ export class ElectionManager {
     else this.#forget(peer);
   }
 
-  #drop(peer: Peer, reason: string): void {
+  #drop(peer: ElectionPeer, reason: string): void {
     peer.link?.socket.destroy();
     peer.link = null;
     this.#options.logger('debug', 'election link down', { peer: peer.address.id, reason });

@@ -10,7 +10,7 @@ import { newEnsembleId } from '../../zab/identity.ts';
 import { acknowledge, chosenPlan, type EnsembleInfo, propose } from './ballots.ts';
 import { Domains } from './domains.ts';
 import type { InstanceRecord } from './instance-file.ts';
-import { type Peer, type Round, withGaps } from './peers.ts';
+import { type PeerInstance, type Round, withGaps } from './peers.ts';
 import { isInstanceState, specOf } from './status.ts';
 
 /** How long no new address must have appeared before an ensemble is founded, in ms. */
@@ -34,7 +34,7 @@ export interface BootstrapView {
   readonly seed?: string;
   readonly backup?: string | null;
   /** All instances that it has heard from. */
-  readonly peers: readonly Peer[];
+  readonly peers: readonly PeerInstance[];
   /** Its last round. */
   readonly round: Round;
   /** The time since its start, in ms. */

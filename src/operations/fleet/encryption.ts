@@ -5,7 +5,7 @@ import type { Sockets } from '../../seams/sockets.ts';
 import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { ResolvedFleet } from '../../server/options/fleet.ts';
 import type { InstanceRecord } from './instance-file.ts';
-import type { Peer } from './peers.ts';
+import type { PeerInstance } from './peers.ts';
 import type { EncryptionState } from './status.ts';
 
 /** How long an upgrade stays open after its last old instance, in ms. That instance might only be restarting. */
@@ -17,7 +17,7 @@ export interface EncryptionView {
   readonly ensembleId: string | undefined;
   /** The ids of the other members. */
   readonly members: readonly number[];
-  readonly peers: readonly Peer[];
+  readonly peers: readonly PeerInstance[];
   /** Whether it serves, so that `members` is current. */
   readonly isActive: boolean;
 }
@@ -79,7 +79,7 @@ export class Encryption {
   }
 
   /** Why the leader among these cannot connect to this instance, although this instance reaches it. */
-  mismatchWith(peers: readonly Peer[]): string | undefined {
+  mismatchWith(peers: readonly PeerInstance[]): string | undefined {
     const leader = peers.find(({ status }) => status.leader !== undefined);
     const used = leader?.status.encryption?.secrets[0];
     if (leader === undefined || used === undefined || this.#secretIds.includes(used)) return undefined;
@@ -96,11 +96,11 @@ export class Encryption {
 
   #followUpgrade(
     ensembleId: string | undefined,
-    peers: readonly Peer[],
+    peers: readonly PeerInstance[],
     members: readonly (EncryptionState | undefined)[],
   ): void {
     const old = peers.filter(({ status }) => status.encryption === undefined);
-    const reporters = (plaintext: Plaintext): Peer[] =>
+    const reporters = (plaintext: Plaintext): PeerInstance[] =>
       peers.filter(({ status }) => status.ensemble && status.encryption?.plaintext === plaintext);
     const canSeal = ensembleId !== undefined && !this.#allowsPlaintext;
     // Any other instance might have missed a rollback.

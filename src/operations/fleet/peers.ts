@@ -28,7 +28,7 @@ const STALLED_PERIOD = 20_000;
 const MAX_LOGGED_GAPS = 5;
 
 /** Another instance, as it last described itself. */
-export interface Peer {
+export interface PeerInstance {
   readonly status: InstanceStatus;
   readonly address: Address;
   /** Monotonic ms. */
@@ -38,7 +38,7 @@ export interface Peer {
 /** The result of the last query of every known address. */
 export interface Round {
   /** The other instances that have responded. */
-  readonly peers: readonly Peer[];
+  readonly peers: readonly PeerInstance[];
   /** What the round might have missed: discovery failures, and addresses without a response. */
   readonly gaps: readonly string[];
   /** How long no new address had appeared when its oldest query began, in ms. Negative if one has appeared since. */
@@ -93,7 +93,7 @@ export class Peers {
   twin: Address | undefined;
   readonly #host: PeersHost;
   readonly #entries = new Map<string, Entry>();
-  readonly #peers = new Map<number, Peer>();
+  readonly #peers = new Map<number, PeerInstance>();
   readonly #lanes: Readonly<Record<'silent' | 'responsive', QueryLane>>;
   #ownHost: string | undefined;
   /** Whether `#ownHost` was chosen with a result from every known address. */
@@ -122,12 +122,12 @@ export class Peers {
     return this.#ownHost === undefined ? undefined : { host: this.#ownHost, port: this.#host.slot.port };
   }
 
-  get all(): readonly Peer[] {
+  get all(): readonly PeerInstance[] {
     return [...this.#peers.values()];
   }
 
   /** The known instances whose last query has timed out. They might only be slow. */
-  get silent(): readonly Peer[] {
+  get silent(): readonly PeerInstance[] {
     return this.all.filter(({ address }) => isSilent(this.#entries.get(formatAddress(address))));
   }
 
@@ -142,7 +142,7 @@ export class Peers {
 
   get round(): Round {
     const { clock, discovery, run } = this.#host;
-    const peers = new Map<number, Peer>();
+    const peers = new Map<number, PeerInstance>();
     const gaps = [...discovery.failures];
     let startedAt = clock.now();
     for (const { address, last } of this.#entries.values()) {
@@ -155,7 +155,7 @@ export class Peers {
     return { peers: [...peers.values()], gaps, quietFor: startedAt - this.#addedAt, listed };
   }
 
-  get(id: number | undefined): Peer | undefined {
+  get(id: number | undefined): PeerInstance | undefined {
     return id === undefined ? undefined : this.#peers.get(id);
   }
 
@@ -375,7 +375,7 @@ const startOf = ({ last }: Entry): number => last?.startedAt ?? Number.NEGATIVE_
 const isSilent = ({ last }: Partial<Entry> = {}): boolean =>
   typeof last?.result === 'string' && last.endedAt - last.startedAt >= SILENCE;
 
-const peerOf = (status: InstanceStatus, host: string, heardAt: number): Peer => ({
+const peerOf = (status: InstanceStatus, host: string, heardAt: number): PeerInstance => ({
   status,
   address: { host: status.host ?? host, port: status.port },
   heardAt,

@@ -2,7 +2,7 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { admitted } from '../admission.ts';
+import { admitted } from '../call-admission.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { inSession } from '../in-session.ts';
 import { sessionOf } from '../kept-session.ts';

@@ -24,7 +24,7 @@ import { type Neighbour, SharedWaitQueue } from './shared-wait-queue.ts';
 export type Report = (cause: () => string) => void;
 
 /** The parameters of one wait. */
-interface Turn {
+interface TicketWait {
   readonly kind: EntryKind;
   readonly family: readonly string[];
   readonly isBlocking: boolean;
@@ -151,7 +151,7 @@ export class Ticket implements OwnZnode {
   }
 
   /** Resolves to true when no blocking entry remains. */
-  async #advance(turn: Turn, neighbour: Neighbour | undefined): Promise<boolean> {
+  async #advance(turn: TicketWait, neighbour: Neighbour | undefined): Promise<boolean> {
     if (this.#isFirstChild) return true;
     const floor = neighbour && turn.isBlocking && (await this.#follow(turn, neighbour)) ? neighbour.entry : undefined;
     if (floor !== undefined && areAdjacent(floor, this.#entry)) return true;
@@ -168,7 +168,7 @@ export class Ticket implements OwnZnode {
    * Waits for an earlier ticket of the same session, which needs no listing. Resolves to true if neither that ticket
    * nor any predecessor still blocks this one.
    */
-  async #follow(turn: Turn, { entry, hasTurn }: Neighbour): Promise<boolean> {
+  async #follow(turn: TicketWait, { entry, hasTurn }: Neighbour): Promise<boolean> {
     const { kind, signal, report } = turn;
     if (compare(entry, this.#entry) >= 0) return false;
     if (hasMark(entry, kind.waitsFor)) return this.#awaitDeletion(turn, entry.name);
@@ -182,7 +182,7 @@ export class Ticket implements OwnZnode {
   }
 
   /** Waits until an entry is gone. Resolves to true if it handed over, which means that it had no predecessor. */
-  async #awaitDeletion({ signal, report }: Turn, name: string): Promise<boolean> {
+  async #awaitDeletion({ signal, report }: TicketWait, name: string): Promise<boolean> {
     const path = childPath(this.#parent, name);
     this.#mustSignal = this.#isExclusive;
     report?.(() => {
@@ -199,7 +199,7 @@ export class Ticket implements OwnZnode {
    * the result might be already deleted or not an entry.
    */
   async #predecessor(
-    { kind, family, signal }: Turn,
+    { kind, family, signal }: TicketWait,
     floor: QueueEntry | undefined,
     mayGuess: boolean,
   ): Promise<Predecessor | undefined> {

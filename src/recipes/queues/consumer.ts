@@ -4,9 +4,9 @@ import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { abortable } from '../../io/async/waits.ts';
-import { Backlog } from './backlog.ts';
 import type { Claim } from './claim.ts';
 import type { QueueContext } from './context.ts';
+import { ElementBacklog } from './element-backlog.ts';
 import type { Rejections } from './rejections.ts';
 import { retryInQueue } from './retry-in-queue.ts';
 import { type ClaimResults, claimElements } from './taker.ts';
@@ -43,7 +43,7 @@ export class Consumer {
   readonly #label: DataInput | undefined;
   readonly #rejections: Rejections;
   readonly #requests = new Set<TakeRequest>();
-  #backlog: Backlog | undefined;
+  #backlog: ElementBacklog | undefined;
   /** The requests that the search in progress still serves. It stops when there are none. */
   #search: { readonly requests: Set<TakeRequest>; readonly stop: LightSignal } | undefined;
   #isRunning = false;
@@ -143,7 +143,7 @@ export class Consumer {
 
   async #claim(context: QueueContext, count: number, rejections: Rejections, signal: AbortSignal): Promise<Found> {
     const skipped = this.#draw(context.session, count);
-    this.#backlog = Backlog.of(context, this.#backlog);
+    this.#backlog = ElementBacklog.of(context, this.#backlog);
     const entries = await this.#backlog.first(count + skipped, rejections, signal);
     if (entries.length === 0 || signal.aborted) return [];
     // No element is left behind for one of a lower priority.

@@ -16,11 +16,11 @@ import { ClientReads } from './client-reads.ts';
 import { ClientSessions, type SessionsHost, STOPPING } from './client-sessions.ts';
 import { ClosureLog } from './closure-log.ts';
 import { ListeningPort } from './listening-port.ts';
+import { LoopTurn } from './loop-turn.ts';
 import { OutputPool } from './output.ts';
 import { PortReport, type ReportedPort } from './report.ts';
 import { RequestLimiter } from './request-limiter.ts';
 import { PortStats } from './stats.ts';
-import { Turn } from './turn.ts';
 
 /** How long a client has for its first frame, and how long it can then stay without an open session, in ms. */
 const HANDSHAKE_TIMEOUT = 10_000;
@@ -35,7 +35,7 @@ export type PortListener = (name: 'client' | 'secureClient', port: number) => vo
  */
 export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly clock: Clock;
-  readonly turn: Turn;
+  readonly turn: LoopTurn;
   readonly pool = new OutputPool();
   readonly limiter: RequestLimiter;
   readonly stats: PortStats;
@@ -83,7 +83,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.closures = new ClosureLog(options.clock, (level, text) => this.log(level, text));
     this.stats = new PortStats(options.metrics);
     this.maxFrame = options.maxRequestBytes;
-    this.turn = new Turn(options.clock, () => this.reads.update());
+    this.turn = new LoopTurn(options.clock, () => this.reads.update());
     this.limiter = new RequestLimiter(options.clock, port.globalOutstandingLimit);
     this.reads = new ClientReads(replica.control, replica.access, events, options.metrics);
     this.sessions = new ClientSessions(options, this, replica);

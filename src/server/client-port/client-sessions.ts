@@ -15,9 +15,9 @@ import type { HolderHost, SessionHolder } from '../replica/hooks.ts';
 import type { Client, OfferedSession, SessionService } from './client.ts';
 import type { ClosureLog } from './closure-log.ts';
 import { HeldHandshakes } from './held-handshakes.ts';
+import type { LoopTurn } from './loop-turn.ts';
 import type { RequestLimiter } from './request-limiter.ts';
 import type { PortStats } from './stats.ts';
-import type { Turn } from './turn.ts';
 
 /** The minimum time without a quorum before a server enters read-only mode, in ms, as in ZooKeeper. */
 const READ_ONLY_DELAY = 2000;
@@ -34,7 +34,7 @@ interface PendingResume {
 
 /** What the sessions need from the port. */
 export interface SessionsHost {
-  readonly turn: Turn;
+  readonly turn: LoopTurn;
   readonly stats: PortStats;
   readonly limiter: RequestLimiter;
   readonly clients: ReadonlySet<Client>;

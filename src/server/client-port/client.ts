@@ -7,10 +7,10 @@ import type { JuteReader, JuteWriter } from '../../io/wire/jute.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { TxnResult } from '../../tree/tree.ts';
 import type { ClosureLog } from './closure-log.ts';
+import type { LoopTurn } from './loop-turn.ts';
 import type { OutputPool } from './output.ts';
 import type { RequestLimiter } from './request-limiter.ts';
 import type { ConnectionStats, PortStats } from './stats.ts';
-import type { Turn } from './turn.ts';
 
 /**
  * The interfaces between a client's connection and the rest of the port. The connection knows
@@ -111,7 +111,7 @@ export interface ReadService {
 /** What the port gives to each of its connections. */
 export interface ConnectionHost {
   readonly clock: Clock;
-  readonly turn: Turn;
+  readonly turn: LoopTurn;
   readonly pool: OutputPool;
   readonly limiter: RequestLimiter;
   readonly stats: PortStats;

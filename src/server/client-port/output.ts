@@ -1,8 +1,8 @@
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { JuteWriter } from '../../io/wire/jute.ts';
 import type { ByteSocket } from '../../seams/sockets.ts';
+import type { Flushable, LoopTurn } from './loop-turn.ts';
 import type { ConnectionStats } from './stats.ts';
-import type { Flushable, Turn } from './turn.ts';
 
 /** The size of a new buffer, bytes. It is small because an event for thousands of watchers needs one for each. */
 const OUT_BYTES = 4 * 1024;
@@ -51,7 +51,7 @@ export interface OutputOwner {
 export class Output implements Flushable {
   readonly #pool: OutputPool;
   readonly #socket: ByteSocket;
-  readonly #turn: Turn;
+  readonly #turn: LoopTurn;
   readonly #stats: ConnectionStats;
   readonly #owner: OutputOwner;
   #writer: JuteWriter | null = null;
@@ -64,7 +64,7 @@ export class Output implements Flushable {
   /** Whether the turn, or the caller of {@link cork}, will flush this output. */
   #flushScheduled = false;
 
-  constructor(pool: OutputPool, turn: Turn, socket: ByteSocket, stats: ConnectionStats, owner: OutputOwner) {
+  constructor(pool: OutputPool, turn: LoopTurn, socket: ByteSocket, stats: ConnectionStats, owner: OutputOwner) {
     this.#pool = pool;
     this.#turn = turn;
     this.#socket = socket;

@@ -1,7 +1,7 @@
 import type { LogEntry } from '../../zab/entry.ts';
 import type { History } from '../../zab/history.ts';
 import type { PersistOp } from '../../zab/outbox.ts';
-import { sizeOfEntry } from '../../zab/roles/backlog.ts';
+import { sizeOfEntry } from '../../zab/roles/sync-backlog.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { DiskMonitor } from './disk-monitor.ts';
 import type { ReplicaMetrics } from './replica-metrics.ts';

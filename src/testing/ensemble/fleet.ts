@@ -5,7 +5,7 @@ import { silent } from '../../client/session/listeners.ts';
 import type { EnsembleInfo } from '../../operations/fleet/ballots.ts';
 import { FIRST_VERSION } from '../../operations/fleet/bootstrap.ts';
 import { Membership, type MembershipHost } from '../../operations/fleet/membership.ts';
-import type { Peer } from '../../operations/fleet/peers.ts';
+import type { PeerInstance } from '../../operations/fleet/peers.ts';
 import { addressOf } from '../../operations/fleet/status.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { systemRandom } from '../../seams/system-clock.ts';
@@ -39,7 +39,7 @@ export class MemoryFleet {
   readonly #ensemble: EnsembleInfo;
   readonly #memberships = new Map<Presence, Membership>();
   /** What each running instance has last announced. */
-  #announced: (Peer & { readonly from: Presence })[] = [];
+  #announced: (PeerInstance & { readonly from: Presence })[] = [];
   #isUpdateDue = false;
 
   constructor(fleet: ResolvedFleet, servers: readonly ServerSpec[], clock: Clock, id = newEnsembleId(systemRandom())) {
@@ -101,9 +101,9 @@ export class MemoryFleet {
   }
 
   #peersOf(self: Presence): MembershipHost['peers'] {
-    const reached = (): Peer[] =>
+    const reached = (): PeerInstance[] =>
       this.#announced.filter(({ from }) => from !== self && !from.isIsolated && !self.isIsolated);
-    const get = (id: number | undefined): Peer | undefined => reached().find(({ status }) => status.id === id);
+    const get = (id: number | undefined): PeerInstance | undefined => reached().find(({ status }) => status.id === id);
     return {
       get all() {
         return reached();

@@ -2,8 +2,8 @@ import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { ZabContext } from '../context.ts';
 import type { LogEntry } from '../entry.ts';
 import type { LinkToken } from '../outbox.ts';
-import { sizeOfEntry } from './backlog.ts';
 import type { LearnerHandle } from './learner-handle.ts';
+import { sizeOfEntry } from './sync-backlog.ts';
 
 /** The longest pause between two batches, in ticks. Session timeouts and health checks are multiples of a tick. */
 const MAX_PAUSE = 0.1;

@@ -30,7 +30,7 @@ import type {
 import { MAX_EPOCH, MAX_EPOCH_JUMP, Packet, PROTOCOL_VERSION } from '../messages.ts';
 import type { LinkToken } from '../outbox.ts';
 import { QuorumRules, type VoterSet } from '../quorum.ts';
-import { Admission, isEmptyVoter, learnerInfoFault } from '../sync/admission.ts';
+import { isEmptyVoter, LearnerAdmission, learnerInfoFault } from '../sync/learner-admission.ts';
 import { LearnerSync } from '../sync/learner-sync.ts';
 import { isProgressPing } from '../sync/progress.ts';
 import { InformBatches } from './inform-batches.ts';
@@ -85,7 +85,7 @@ export class Leader {
   readonly #leaderAcked = new Map<number, Long>();
   readonly #confirmation: LeadershipConfirmation;
   readonly #informs: InformBatches;
-  readonly #admission: Admission;
+  readonly #admission: LearnerAdmission;
   readonly #sync: LearnerSync;
   #phase: LeaderPhase = 'discovery';
   #epoch = 0;
@@ -122,7 +122,7 @@ export class Leader {
     this.#nextTick = ctx.now + ctx.config.tickTime / 2;
     this.#confirmation = new LeadershipConfirmation(ctx, this.#handles);
     this.#informs = new InformBatches(ctx, this.#handles);
-    this.#admission = new Admission(ctx, this, {
+    this.#admission = new LearnerAdmission(ctx, this, {
       confirmers: (handle) => this.#confirmers(handle),
       leaderAcked: this.#leaderAcked,
       synchronise: (handle) => this.#startSync(handle),

@@ -15,7 +15,7 @@ import {
 import type { LinkToken, Outbox } from '../outbox.ts';
 import type { QuorumRules, VoterSet } from '../quorum.ts';
 import { PROGRESS } from '../sync/progress.ts';
-import { Backlog, sizeOf } from './backlog.ts';
+import { SyncBacklog, sizeOf } from './sync-backlog.ts';
 
 /**
  * A learner's progress. It only moves forward, one step at a time:
@@ -76,7 +76,7 @@ export class LearnerHandle {
   deadline: number;
   lastHeard: number;
   /** Messages queued after a snapshot, a DIFF or held COMMITs. Null: messages are sent immediately. */
-  #backlog: Backlog | null = null;
+  #backlog: SyncBacklog | null = null;
   /**
    * COMMITs between NEWLEADER and UPTODATE. They wait for UPTODATE, because a 3.8.0 follower fails
    * on them (ZOOKEEPER-4394).
@@ -208,8 +208,8 @@ export class LearnerHandle {
   }
 
   /** Queues all messages from now on. */
-  hold(): Backlog {
-    this.#backlog = new Backlog((message) => this.out.send(this.link, message));
+  hold(): SyncBacklog {
+    this.#backlog = new SyncBacklog((message) => this.out.send(this.link, message));
     return this.#backlog;
   }
 

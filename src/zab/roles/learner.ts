@@ -24,7 +24,7 @@ import { LoggedConfigs } from '../logged-configs.ts';
 import { type LearnerInfoMessage, MAX_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from '../messages.ts';
 import type { LinkToken } from '../outbox.ts';
 import { isProgressPing, PROGRESS, PROGRESS_REPLY } from '../sync/progress.ts';
-import { sizeOfEntry } from './backlog.ts';
+import { sizeOfEntry } from './sync-backlog.ts';
 
 /** Delay between attempts to reach a leader that might not have opened its port yet, in ms. */
 const DIAL_RETRY_DELAY = 20;

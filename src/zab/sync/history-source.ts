@@ -5,7 +5,7 @@ import type { Extension } from '../extension.ts';
 import { type LearnerInfoMessage, Packet, PROTOCOL_VERSION, type QuorumMessage } from '../messages.ts';
 import type { LinkToken } from '../outbox.ts';
 import { LearnerHandle } from '../roles/learner-handle.ts';
-import { learnerInfoFault, lostCommit } from './admission.ts';
+import { learnerInfoFault, lostCommit } from './learner-admission.ts';
 import { LearnerSync } from './learner-sync.ts';
 import { isProgressPing } from './progress.ts';
 import { planSync } from './sync-plan.ts';

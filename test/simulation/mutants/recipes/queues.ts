@@ -63,7 +63,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'queue: an element that is given back stays out of a watched backlog',
     why: 'the directories are not listed again',
     rule: 'watchedOrder',
-    file: 'src/recipes/queues/backlog.ts',
+    file: 'src/recipes/queues/element-backlog.ts',
     find: 'context.parents.taken, { added: update, removed: update }',
     replace: 'context.parents.taken, { added: update, removed: () => {} }',
     seeds: 5,

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Clock } from '../../../../src/seams/clock.ts';
 import type { ByteSocket } from '../../../../src/seams/sockets.ts';
+import { LoopTurn } from '../../../../src/server/client-port/loop-turn.ts';
 import { Output, OutputPool } from '../../../../src/server/client-port/output.ts';
 import { ConnectionStats, PortStats } from '../../../../src/server/client-port/stats.ts';
-import { Turn } from '../../../../src/server/client-port/turn.ts';
 
 test.each([
   [true, [0, 8]],
@@ -20,7 +20,7 @@ test.each([
   const socket = { isSecure, write } as unknown as ByteSocket;
   const output = new Output(
     new OutputPool(),
-    new Turn(clock, () => {}),
+    new LoopTurn(clock, () => {}),
     socket,
     new ConnectionStats(new PortStats(), 0),
     owner,

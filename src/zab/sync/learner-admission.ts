@@ -17,7 +17,7 @@ import type { VoterSet } from '../quorum.ts';
 import type { LearnerHandle } from '../roles/learner-handle.ts';
 import { planSync, type SyncPlan } from './sync-plan.ts';
 
-/** The parts of a leader that its {@link Admission} uses. */
+/** The parts of a leader that its {@link LearnerAdmission} uses. */
 interface AdmissionHost {
   /** The voters that have confirmed the leader since this learner started waiting. */
   confirmers(handle: LearnerHandle): VoterSet;
@@ -28,7 +28,7 @@ interface AdmissionHost {
 }
 
 /** Decides for a leader whether and when to synchronise a learner, which might be foreign, diverged or empty. */
-export class Admission {
+export class LearnerAdmission {
   constructor(
     readonly ctx: ZabContext,
     readonly leader: { readonly epoch: number; readonly serving: boolean },

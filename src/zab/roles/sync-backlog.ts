@@ -15,7 +15,7 @@ export const sizeOf = (message: QuorumMessage): number =>
  * Messages queued for a learner. There can be hundreds of thousands, so they are sent in slices: sending them all in
  * one turn would stall the leader, and with it every write in the ensemble.
  */
-export class Backlog {
+export class SyncBacklog {
   /** The size of the messages that were added and not yet sent. */
   bytes = 0;
   readonly #send: (message: QuorumMessage) => void;

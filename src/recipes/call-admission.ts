@@ -23,12 +23,12 @@ interface Waiter {
 }
 
 /** Those that have calls, by key. */
-const admissions = new WeakMap<object, Map<string, Admission>>();
+const admissions = new WeakMap<object, Map<string, CallAdmission>>();
 
 /** Runs `work` at once, unless the calls of `source` with this key are overloaded. */
 export async function admitted<T>(source: object, key: string, wait: Wait, work: () => Promise<T>): Promise<T> {
-  const all = getOrAdd(admissions, source, () => new Map<string, Admission>());
-  const admission = getOrAdd(all, key, () => new Admission());
+  const all = getOrAdd(admissions, source, () => new Map<string, CallAdmission>());
+  const admission = getOrAdd(all, key, () => new CallAdmission());
   admission.pending++;
   try {
     return await admission.run(wait, work);
@@ -37,7 +37,7 @@ export async function admitted<T>(source: object, key: string, wait: Wait, work:
   }
 }
 
-class Admission {
+class CallAdmission {
   pending = 0;
   #running = 0;
   /** How many calls can run at a time. */

@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest';
 import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
-import { Turn } from '../../../../src/server/client-port/turn.ts';
+import { LoopTurn } from '../../../../src/server/client-port/loop-turn.ts';
 
 function setUp() {
   const deferred = [];
   const clock = { now: vi.fn(() => 1), defer: (fn) => deferred.push(fn) };
-  return { deferred, clock, turn: new Turn(clock, () => {}), output: { flush: vi.fn() } };
+  return { deferred, clock, turn: new LoopTurn(clock, () => {}), output: { flush: vi.fn() } };
 }
 
 test('the replies to a batch are sent at its end, and the next batch has its own time', () => {

@@ -13,10 +13,10 @@ import type { Rejections } from './rejections.ts';
 const IDLE = 5 * 60_000;
 
 /** The backlogs that have watches, by the path of `entries`. All Queue objects of a session share them. */
-const watching = new WeakMap<Session, Map<string, Backlog>>();
+const watching = new WeakMap<Session, Map<string, ElementBacklog>>();
 
 /** One session's view of the available elements. */
-export class Backlog {
+export class ElementBacklog {
   readonly #context: QueueContext;
   readonly #free = new NamedHeap<ElementName>(byTurn);
   /** The available elements that the last caller skipped. They are not in `#free`, so that no search passes them again. */
@@ -47,11 +47,11 @@ export class Backlog {
   }
 
   /** The backlog that the session is watching, or else `previous` if it is of this session, or a new one. */
-  static of(context: QueueContext, previous: Backlog | undefined): Backlog {
+  static of(context: QueueContext, previous: ElementBacklog | undefined): ElementBacklog {
     const shared = watching.get(context.session)?.get(context.parents.entries);
     return (
       shared ??
-      (previous !== undefined && previous.#context.session === context.session ? previous : new Backlog(context))
+      (previous !== undefined && previous.#context.session === context.session ? previous : new ElementBacklog(context))
     );
   }
 

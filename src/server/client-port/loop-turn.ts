@@ -8,7 +8,7 @@ export interface Flushable {
 }
 
 /** One turn of the event loop. All replies of a turn are sent together, in one write per connection. */
-export class Turn {
+export class LoopTurn {
   readonly #clock: Clock;
   readonly #ended: () => void;
   readonly #endLater: () => void;

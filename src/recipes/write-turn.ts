@@ -21,7 +21,7 @@ const EXTENSION = 100;
 /** The most tickets that one transaction deletes. */
 const EVICTION_BATCH = 100;
 
-interface Ticket {
+interface TurnTicket {
   readonly name: string;
   /** How long its turn may last, in ms. */
   readonly duration: number;
@@ -32,8 +32,8 @@ interface Ticket {
 const forbidden = new WeakMap<Session, Set<string>>();
 
 /** The tickets among the children of a queue, oldest first. Sequence numbers wrap at 2^31. */
-function ticketsOf(names: readonly string[]): Ticket[] {
-  const tickets = names.flatMap((name): Ticket[] => {
+function ticketsOf(names: readonly string[]): TurnTicket[] {
+  const tickets = names.flatMap((name): TurnTicket[] => {
     const parts = /_(\d+)_(-?\d+)$/.exec(name);
     return parts ? [{ name, duration: Math.min(Number(parts[1]), LONGEST_TURN), sequence: Number(parts[2]) }] : [];
   });
@@ -41,7 +41,7 @@ function ticketsOf(names: readonly string[]): Ticket[] {
 }
 
 /** One session's place in a queue. Failed requests are not reported: the caller's next one meets the same cause. */
-export class Turn {
+export class WriteTurn {
   readonly #session: Session;
   readonly #queue: string;
   /** Whether the container existed when it was last read. */
@@ -152,7 +152,7 @@ export class Turn {
     }
   }
 
-  async #awaitDeletion({ name }: Ticket, timeout: number, signal?: AbortSignal): Promise<void> {
+  async #awaitDeletion({ name }: TurnTicket, timeout: number, signal?: AbortSignal): Promise<void> {
     try {
       await withWaitOptions({ clock: clockOf(this.#session) }, { signal, timeout }, (wait) =>
         whenDeleted(this.#session, childPath(this.#queue, name), wait.signal),
@@ -166,7 +166,7 @@ export class Turn {
    * Deletes the tickets behind the overdue one too, because the sessions of one process fail together and each would
    * cost another wait. A live session whose ticket is deleted proceeds at once.
    */
-  async #evict(tickets: readonly Ticket[], signal?: AbortSignal): Promise<void> {
+  async #evict(tickets: readonly TurnTicket[], signal?: AbortSignal): Promise<void> {
     const deletions = tickets.map(
       ({ name }): MultiOperation => ({ type: 'delete', path: childPath(this.#queue, name) }),
     );
