@@ -8,8 +8,20 @@ import { retried } from './retry.ts';
 import { clockOf, connected, isUnusable, onState, pause, sessionEndedError } from './waits.ts';
 
 /*
- * The client's side of the argument in docs/internals/protocol/sessions.md#holds. The constants are fractions of the
- * session's assured timeout.
+ * A *hold*, such as a lock or a claimed element, rests on an ephemeral znode, which disappears when the leader expires
+ * the session. The holder must give up before that, even if no message reaches it. Otherwise a partitioned process
+ * would keep working under a lock that another has acquired. This file is the client's side of the argument in
+ * docs/internals/protocol/sessions.md#holds.
+ *
+ * A *lease* is the period during which the leader definitely has not expired the session. A reply to a write or a sync
+ * *confirms* the session. The lease counts from when that request was sent, because the reply can be delayed for any
+ * time. A hold starts only under a valid lease (`mayHold`), syncs renew the lease while holds use it, and the holders
+ * are told if it *lapses* (`onDoubt`).
+ *
+ * A paused process cannot renew, so after a pause it gets one *grace* period, if the session is probably still alive.
+ * An *embargo* delays new holds after a restore or a forced membership, until the earlier holders have given up.
+ *
+ * The constants up to `GRACE` are fractions of the session's assured timeout.
  */
 
 /** How long after a request was sent its reply proves that the session is alive. The rest is for clock drift. */
@@ -27,7 +39,6 @@ const EMBARGO_POLL = 100;
 
 const timeoutOf = (session: Session): number => internalsOf(session).assuredTimeout?.() ?? session.timeout;
 
-/** The period during which the leader definitely has not expired a session. */
 class Lease {
   readonly #session: Session;
   readonly #clock: Clock;

@@ -41,6 +41,20 @@ import { Kernel } from './time/kernel.ts';
 import { Machine } from './time/machine.ts';
 import { FIRST_CLIENT, formatLine, Trace, whoIs } from './time/trace.ts';
 
+/*
+ * This file assembles the simulator, and gives a test its controls (docs/internals/architecture.md#the-simulator).
+ *
+ * The `Kernel` is the queue of events, and its position is the simulated time. A `Machine` is a process with its
+ * clocks, and killing it drops its events. Each server has a machine, a `SimDisk` and sockets on the `SimNetwork`, and
+ * runs the production code on top of them. A *program* is application code that lives and dies with a simulated
+ * process. *Probes* observe the servers, and the `Checks` among them end the run when an invariant is violated.
+ *
+ * A run must depend only on its seed and on the test's calls, or a failure could not be replayed. So nothing here uses
+ * the host's clock or randomness, and the network, each machine and the caller draw from separate forks of one
+ * `Chance`. With a single stream, one more random number in a test would change every later network delay, and the
+ * failure under investigation would disappear.
+ */
+
 export type {
   PartitionOptions,
   ProcessParts,

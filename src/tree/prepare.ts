@@ -51,6 +51,22 @@ import {
 } from './store/row.ts';
 import type { ZnodeTree } from './tree.ts';
 
+/*
+ * The leader's first step for a write: turning a request into a transaction. A *request* is conditional, such as "set
+ * /a if its version is 3". A *transaction* states the result, "/a has this data and version 4", so every server can
+ * apply it without checks, and can apply it again in a replay (docs/internals/protocol/transactions.md).
+ *
+ * The leader prepares a request without waiting for earlier ones to commit. Their changes are *outstanding*: prepared,
+ * but not yet in the tree. `Outstanding` lays them over the tree until `applied` is called, and rolls back the parts of
+ * a multi that fails. The preparer does not change the tree itself.
+ *
+ * Every request is checked (docs/internals/protocol/znodes.md#checks-of-a-request) against the tree as it will be when
+ * everything prepared earlier has been applied. Against the tree alone, two concurrent requests that both expect
+ * version 3 would both succeed, and one update would be lost.
+ *
+ * No request makes the preparer throw. A request that fails becomes a transaction with its error, and consumes a zxid.
+ */
+
 export interface PrepareOptions {
   /**
    * Whether znodes can have a TTL; otherwise -6.
@@ -109,12 +125,6 @@ const isMultiOp = (op: number): boolean =>
   op === Op.createContainer ||
   op === Op.createTtl;
 
-/**
- * The leader's first step: turns a request into an idempotent transaction. It checks the request
- * (docs/internals/protocol/znodes.md#checks-of-a-request) against the tree as it will be when everything prepared
- * earlier has been applied. No request makes it throw: one that fails becomes a transaction with its error
- * (docs/internals/protocol/transactions.md).
- */
 export class Preparer {
   readonly #tree: ZnodeTree;
   readonly #out: Outstanding;

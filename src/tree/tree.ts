@@ -31,6 +31,21 @@ import { ACL_KEY, CHILDREN, CRC, FIRST_CHILD, ZnodeTable } from './store/znode-t
 import { TreeComparison } from './tree-comparison.ts';
 import type { ZnodeData } from './znode-data.ts';
 
+/*
+ * The tree is the state machine that the protocol replicates. The leader validates a request and turns it into a
+ * transaction (prepare.ts), and every server applies the committed transactions here, in zxid order. A transaction
+ * carries its zxid, its time and the resulting versions, so applying it needs no clock and no check of permissions.
+ *
+ * A znode is a row of the `ZnodeTable`, and its *slot* is the number of that row. Slot 0 means that there is no such
+ * znode. The table is keyed by *inner* paths, in which the root is "" instead of "/". The *digest* is a running sum of
+ * the znodes' checksums, which reveals a tree that differs from the leader's.
+ *
+ * A snapshot is *fuzzy*: it is written while transactions continue, so it can contain parts of those after its zxid.
+ * Each change below must therefore reach the same result whether or not the tree already shows it. For example, a
+ * snapshot can contain /a from before the deletion of /a/b, and yet lack /a/b. If the replayed deletion stopped at the
+ * missing znode, the pzxid of /a would differ from that on the other servers.
+ */
+
 /**
  * Not part of the public API. The result of one part of a multi (docs/internals/protocol/client-port.md#multi). `type`
  * is `Op.error`, or one of `Op.create`, `create2`, `delete`, `setData` and `check`.

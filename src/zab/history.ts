@@ -15,22 +15,28 @@ import { fingerprintOf, type LogEntry } from './entry.ts';
 import type { EmptyMode } from './extension.ts';
 import { LoggedConfigs } from './logged-configs.ts';
 
-const MAX_EPOCH_CHANGES = 1000;
-
-/**
- * What this server's log holds, as the protocol sees it. Positions, always in this order:
+/*
+ * The history is this server's log and epochs, as the protocol sees them. It performs no I/O: a role that changes the
+ * history also requests the matching disk write from the outbox.
  *
- *     recent: newest committed entries | lastCommitted | tail: logged, maybe uncommitted |
- *     lastLogged
+ *     only on disk   |   recent   |   tail   |
+ *               oldestKnown  lastCommitted  lastLogged
  *
- * `tail` outlives a role. Entries that were logged but not committed when a role ended stay here
- * and in the log, unapplied, until the next synchronisation keeps or truncates them. If a server applied
- * them, it would show data that the ensemble may have dropped, and if it deleted them, it could
+ * *Recent* entries are applied, and are cached so that a learner that lags slightly is served from memory. The *tail*
+ * is logged, though perhaps not yet durable, and is not applied. Entries join the tail without gaps and are committed
+ * from its front. A recovery applies the whole log, so it leaves the tail empty.
+ *
+ * The tail outlives a role: its entries stay here and in the log until the next synchronisation keeps or truncates
+ * them. If a server applied them, it would show data that the ensemble may have dropped. If it deleted them, it could
  * lose a write that a client saw acknowledged (ZOOKEEPER-2845).
  *
- * The epochs change here only after the disk has them. Otherwise a restart could promise the same
- * epoch to a second leader (ZOOKEEPER-2307, ZOOKEEPER-4269).
+ * `acceptedEpoch` is this server's promise to follow no leader of an earlier epoch. `currentEpoch` is the epoch of the
+ * last leader whose history it has adopted. Both change here only after the disk has them. Otherwise a restart could
+ * promise the same epoch to a second leader (ZOOKEEPER-2307, ZOOKEEPER-4269).
  */
+
+const MAX_EPOCH_CHANGES = 1000;
+
 export class History {
   acceptedEpoch = 0;
   currentEpoch = 0;

@@ -3,6 +3,24 @@ import type { Request } from '../base/model/records.ts';
 import type { LogEntry } from './entry.ts';
 import type { ElectionMessage, QuorumMessage } from './messages.ts';
 
+/*
+ * The outbox collects the effects of protocol steps: disk writes, messages, committed entries and rarer *actions*.
+ * Roles only write here, and the driver (server/replica/replica.ts) executes the effects after the step. The protocol
+ * therefore performs no I/O, and a test can call a step and inspect its effects.
+ *
+ * The outbox also expresses the rule "durable before acknowledged". Every disk write gets the next *sequence number*,
+ * which is local to this server and unrelated to zxids. `sendDurable` ties a message to the numbers issued so far, and
+ * the driver holds the message until all those writes are durable:
+ *
+ *     out.append(entry)             write 7
+ *     out.sendDurable(link, ack)    leaves when writes 1 to 7 are durable
+ *     out.send(link, ping)          leaves at once, and can overtake the ACK
+ *
+ * A role must therefore request a write before the message that vouches for it. With the first two lines swapped, the
+ * ACK would wait only for write 6, and the leader could commit an entry that a power failure then erases from a
+ * majority of the disks.
+ */
+
 /** A quorum link as the protocol sees it: a token to use in effects, with its traffic if the transport counts it. */
 export interface LinkToken {
   readonly bytesSent?: number;
@@ -53,13 +71,6 @@ export interface DurableSend {
   readonly message: QuorumMessage;
 }
 
-/**
- * The effects of a protocol step. Roles only write here, and the driver executes the effects after the step.
- *
- * The rule "durable before acknowledged" is enforced here. Every disk write gets the next sequence number,
- * `sendDurable` ties a message to the numbers issued so far, and the driver reports which numbers are durable. If an
- * ACK were sent earlier, the leader could commit a write that a power failure then erases from a majority of the disks.
- */
 export class Outbox {
   /** Sequence number of the last requested disk write. */
   seq = 0;

@@ -33,6 +33,23 @@ import type { LearnerHandle } from './roles/learner-handle.ts';
 import { HistoryFetch } from './sync/history-fetch.ts';
 import { HistorySource, isTransferRequest } from './sync/history-source.ts';
 
+/*
+ * A `Peer` is one server in the protocol. It passes each input to its current role, changes roles, and holds what
+ * outlives a role: the history, the election round and the last vote.
+ *
+ *     looking --#startRole--> leading, following or observing --#settle--> looking
+ *
+ * A *looking* server runs an election. `#startRole` then creates a `Leader`, a `Follower` or an `Observer` with the
+ * factories in `Roles`. Followers and observers are *learners*. In a *handover* a reconfiguration has named the next
+ * leader, so the next role starts without an election. An *early link* comes from a learner that has decided before
+ * this server did, and its messages are buffered until this server leads.
+ *
+ * Each input is a *step*: it runs to completion without I/O, and leaves its effects in the outbox. A role is never
+ * replaced while one of its methods runs. `restartElection` only records a reason, and `#settle` ends the role
+ * afterwards. Otherwise a leader that resigns in a loop over its learners would go on to send LEADERINFO to the rest of
+ * them, after this server has voted in the next election.
+ */
+
 /**
  * Messages buffered for a link that arrived before this server knew that it leads. A learner sends fewer before it gets
  * a response.
@@ -57,10 +74,6 @@ export interface Roles {
 
 type PeerRole = { kind: 'looking'; election: Election } | { kind: 'stopped' } | Leader | Learner;
 
-/**
- * One server in the protocol: its current role, and the state that outlives a role (history, round, last vote). Every
- * method is a step: it runs to completion without I/O and leaves its effects in the outbox.
- */
 export class Peer implements ZabContext {
   now = 0;
   isGuided = false;

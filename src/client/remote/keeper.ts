@@ -15,6 +15,20 @@ import { QuorumSearch } from './quorum-search.ts';
 import { type ConnectionOwner, REQUIRES_SECRET, ServerConnection } from './server-connection.ts';
 import { type ServerEndpoint, ServerList } from './server-list.ts';
 
+/*
+ * Keeps one network session connected: picks a server from the list, detects when it fails, and resumes the session on
+ * another. Calls and watches belong to the `KeeperHost`.
+ *
+ * An *attempt* is one connection and its handshake, and the keeper makes one at a time. A *round* tries each server in
+ * the list. Attempts within a round follow each other at once, and a randomised backoff separates the rounds.
+ *
+ * The session never goes back in time. Each handshake carries `lastZxid`, and a server that is behind that zxid does
+ * not accept the session. Otherwise a client could write at one server, move to a lagging one, and read the old value.
+ *
+ * Without a connection, the session expires by the local clock, `expiryTime` after the last message from a server, so a
+ * partitioned client also learns of the expiry. It expires earlier if a server with a quorum rejects it.
+ */
+
 /** Receives the events of a {@link SessionKeeper}. */
 export interface KeeperHost {
   /** The session is established on a server. Its id, password, timeout and readOnly are set and might have changed. */
@@ -58,12 +72,6 @@ const LOOKUP_WAIT = 500;
 /** The shortest timeout that ZooKeeper grants with its default tick, in ms. */
 const USUAL_MINIMUM = 4000;
 
-/**
- * Keeps one session connected: picks a server from the list, detects when it fails, and resumes the session on another.
- *
- * Without a connection, the session expires by the local clock, {@link expiryTime} after the last message from a
- * server, so a partitioned client also learns of the expiry. It expires earlier if a server rejects it.
- */
 export class SessionKeeper implements ConnectionOwner {
   id: Long;
   password: Uint8Array;

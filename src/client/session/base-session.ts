@@ -52,6 +52,21 @@ import { createPath, deleteTree } from './subtrees.ts';
 import { INSPECT, sessionSummary } from './summary.ts';
 import { type WatchOwner, watchOf } from './watch-owner.ts';
 
+/*
+ * The facade that in-process sessions (`LocalSession`) and network sessions (`RemoteSession`) share, so that both
+ * accept the same arguments and fail with the same errors. It validates arguments, builds write requests and tracks the
+ * end of the session. A subclass delivers the requests and implements the reads. Recipes reach the session's clock,
+ * lease and other private parts through `INTERNALS`.
+ *
+ * A session is *suspended* while it has no server that serves it, *ending* while a `close` or `detach` is in progress,
+ * and *final* once it is closed or expired. `refusal` maps these states to the error of a new call. Its outcome is
+ * always `not-done`, because nothing has been sent.
+ *
+ * A session's requests take effect in the order of its calls. A `set` can need several requests, so later calls wait
+ * behind it in the `SetQueue`, including `close`. Otherwise a `set` of a missing znode, followed at once by `close`,
+ * could end the session before the znode is created. `createPath` and `deleteTree` hold back no later call.
+ */
+
 /** Why a session rejects calls while it is ending and after it has ended. */
 export interface EndReason {
   readonly code: 'SESSION_EXPIRED' | 'SESSION_MOVED' | 'AUTH_FAILED';
@@ -78,10 +93,6 @@ export interface BaseSessionOptions {
   readonly listenerFailed: ListenerErrors;
 }
 
-/**
- * The facade that in-process and network sessions share: it validates arguments, builds write requests and tracks
- * `close` and `detach`. A subclass delivers the requests and implements the reads.
- */
 export abstract class BaseSession extends GuardedEmitter<SessionEvents> implements Session {
   abstract readonly id: Long;
   abstract readonly password: Uint8Array;

@@ -37,6 +37,22 @@ import { StorageQueue } from './storage-queue.ts';
 import { type ConfigMark, checkEpochs, endingAt } from './watermark.ts';
 import { WatermarkWriter } from './watermark-writer.ts';
 
+/*
+ * An open data directory, from `open` until `close` or the first failed write. It holds the directory's locks, and
+ * orders the changes to the log, the snapshots, the epoch files and the configuration
+ * (docs/internals/protocol/files.md). Its operations are generators of `Steps` (steps.ts), which the `StorageQueue`
+ * runs in order with the appends of the `LogWriter`.
+ *
+ * The *watermark* is a file that records how far the log and the epochs have reached, so that a recovery can tell lost
+ * files from files that never existed. A *quarantine* sets a corrupt or diverged history aside, and leaves the store
+ * empty.
+ *
+ * A crash between any two steps must leave a directory that the next start can recover. In particular, the watermark
+ * never claims more than the other files hold: it is raised after a write (`raise`), and durably lowered before a
+ * removal (`store`). If `truncate` cut the log first and the power then failed, the next start would find a log that
+ * ends before its watermark, and would reject an intact directory as corrupt.
+ */
+
 export interface FileStoreSettings extends LogOptions {
   readonly dataDir: string;
   readonly dataLogDir: string;
@@ -45,7 +61,6 @@ export interface FileStoreSettings extends LogOptions {
   readonly gunzip: NewGunzip | undefined;
 }
 
-/** An open data directory, from `open` until `close` or the first failed write. */
 export class DataDirectory implements Store {
   readonly #settings: FileStoreSettings;
   readonly #options: StorageOptions;

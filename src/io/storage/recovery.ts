@@ -24,6 +24,23 @@ import { describeFault, findFault, loadSnapshot } from './snapshots.ts';
 import { Cancelled, type Steps } from './steps.ts';
 import { checkEnds, type WatermarkValues } from './watermark.ts';
 
+/*
+ * Reads, repairs and shortens the *history* on disk: the newest intact snapshot, called the *base*, and the log records
+ * after it. A recovery has two parts. `readHistory` loads and checks the history without changing a file, so a history
+ * that it rejects is left as it was. `repairHistory` then removes a *torn* write, which a crash has interrupted at the
+ * end of the log.
+ *
+ * A server votes with the history that it has recovered, so that history must be:
+ *
+ * - Complete. A corrupt snapshot is skipped only if older files can replace it, and the log must reach the watermark. A
+ *   server that silently started without its last log file could help to elect a leader that lacks committed writes.
+ * - Durable. After a process is killed, its last records can be readable although they are only in the page cache. If
+ *   the server acknowledged them to a new leader without writing them again, a power failure could still erase them.
+ *
+ * A *truncation* removes the newest part of the history, and a *purge* the oldest files. Both delete in an order that
+ * leaves a complete history after a crash at any point.
+ */
+
 interface RejectedSnapshot {
   readonly file: SnapshotFile;
   readonly fault: SnapshotError;

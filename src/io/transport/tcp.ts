@@ -16,6 +16,21 @@ import { authTo, type QuorumAuth } from './quorum-handshake.ts';
 import { ElectionManager } from './tcp-election.ts';
 import { TcpQuorumLink } from './tcp-quorum.ts';
 
+/*
+ * The transport between servers, in ZooKeeper's wire format. This file owns a server's two ports and the lifetime of
+ * their sockets. It uses only the `Sockets` seam, so the same code runs on Node.js and in the simulator.
+ *
+ * - The *election port* carries votes. The `ElectionManager` (tcp-election.ts) keeps one connection for each other
+ *   server, and reconnects by itself.
+ * - The *quorum port* carries everything between a leader and a learner. The learner dials, and each connection is a
+ *   *link* (tcp-quorum.ts). The transport never reconnects a link: messages might have been lost, so the learner must
+ *   synchronise again.
+ *
+ * Both ports stay open in every role, and move when a reconfiguration changes their numbers. `close` completes only
+ * when every socket and port is released, including a port that is still opening. Otherwise a node that is restarted in
+ * the same process could find its own port in use.
+ */
+
 /**
  * The largest packet that a learner accepts from its leader, bytes. A transaction can be far larger
  * than its request, for example when a session with a hundred thousand ephemeral znodes is closed.

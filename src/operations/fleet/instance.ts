@@ -40,6 +40,23 @@ import { Resolver } from './resolver.ts';
 import type { Seed } from './seed.ts';
 import { addressOf, type InstanceState, specOf } from './status.ts';
 
+/*
+ * A *fleet* is an ensemble of identical *instances*, which have no configured ids or members and find each other on a
+ * discovery port. This file is the life of one instance. `start` takes it through four stages:
+ *
+ * 1. `#claim` locks the data directory, reads or chooses the server id, and opens the discovery port. From then on
+ *    `#poll` queries the other instances in the background.
+ * 2. `#claimId` looks for a *twin*: a running instance with the same stored id, as after a directory was copied. The id
+ *    is *tentative* until then.
+ * 3. `#findEnsemble` finds the ensemble, or founds it by a ballot among the instances (bootstrap.ts). A *seed* is data
+ *    to found it from: that of a single server, or a restored backup.
+ * 4. `#serve` creates the node, and waits until it serves as a member. The leader decides its role (policy.ts).
+ *
+ * The *record* is what an instance remembers across restarts: its id, its promises in the ballot, and its ensemble.
+ * Other instances see a change of the record only once it is durable (`#store`). Otherwise an instance could accept one
+ * plan for the first members, crash, and accept another, and the fleet could found two ensembles.
+ */
+
 /** How often a start looks again without having been woken, in ms. */
 const START_PERIOD = 500;
 /** How long a member is without a leader before it looks for moved instances, in ms. Most elections are shorter. */
@@ -91,7 +108,6 @@ export function startInstance(fleet: ResolvedFleet, host: InstanceHost): Promise
   return new Instance(fleet, host).start();
 }
 
-/** The life of an instance: it claims its directory and port, founds or finds the ensemble, and then runs a node. */
 class Instance {
   readonly #fleet: ResolvedFleet;
   readonly #host: InstanceHost;

@@ -2,7 +2,23 @@ import type { ServerSpec } from '../../api/members.ts';
 import type { AutopilotOptions, Place } from '../../server/node/guidance.ts';
 import { Domains } from './domains.ts';
 
-/* The autopilot's decisions, as pure functions of what the leader knows. */
+/*
+ * The *autopilot* runs on a fleet's leader, and keeps the wanted number of voters as instances come and go. This file
+ * has its decisions, as pure functions of a `FleetView`: what the leader knows. health.ts remembers the instances'
+ * health, and autopilot.ts carries the decisions out.
+ *
+ * - A *spare* is an instance without a vote that is up and could be given one.
+ * - An instance is *flapping* if it keeps failing. A spare is *stable* after `stableAfter` ms, unless it is flapping.
+ * - A voter is *sound* if it is up, and neither flapping nor shutting down.
+ * - A member is *gone* if it is shutting down or has been down for too long.
+ * - The *strangers* of an instance are the voters that are up but cut off from it.
+ * - A *domain* is a machine or a zone, whose instances can fail together.
+ *
+ * `candidateChanges` lists the desirable changes by urgency, and `nextChange` takes the first that is safe: the
+ * connected followers must form a quorum of the new voters, and one of those voters must be able to lead. Once a
+ * reconfiguration is proposed, every write needs the new quorum too. So if a single voter promoted an observer, which
+ * acknowledges no proposals, neither that change nor any later write could commit.
+ */
 
 /** A voter without a replacement is removed only if this many remain. With fewer, a failure would stop the ensemble. */
 export const MIN_VOTERS = 3;

@@ -11,6 +11,19 @@ import { LAYOUTS, type Layout, type QueueLayout } from './layouts.ts';
 import { signedId } from './signature.ts';
 import { type Report, Ticket } from './ticket.ts';
 
+/*
+ * The wait queue of a lock is a znode with one ephemeral sequential child, an *entry*, for each contender. This file
+ * names the entries and lists the contenders. A `Ticket` (ticket.ts) is a call's own entry, and does the waiting.
+ *
+ * The *kind* of an entry, such as reader or writer, determines the *mark* in its name and the marks that it waits for.
+ * The *family* is all marks that may occur in one queue. The *layout* is the naming scheme, which lets the clients of
+ * Curator or kazoo contend for the same lock.
+ *
+ * A ticket has its *turn* when no entry that it waits for precedes it. New entries join at the end, so none can take a
+ * turn away. Each name also has an id that is unique to the call, by which the call finds its entry after a lost reply.
+ * Without the id it would create a second entry, and wait behind its first for as long as the session lives.
+ */
+
 /** Options of locks and semaphores. */
 export interface LockOptions {
   /** Identifies this client in `contenders()` and in the timeout errors of other clients. @default '' */
@@ -34,7 +47,6 @@ export function layoutOf(layout: Layout = 'curator'): QueueLayout {
   throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: the layout must be ${known}, not ${String(layout)}`);
 }
 
-/** The wait queue of a lock: joins it, and lists its contenders. */
 export class WaitQueue {
   readonly path: string;
   readonly #label: DataInput;

@@ -21,6 +21,21 @@ import { Attempt, type Outcome } from './attempt.ts';
 import type { MapParts } from './draft.ts';
 import { explained } from './errors.ts';
 
+/*
+ * The writer turns the calls that change a map into transactions. The `Batcher` groups the calls into rounds
+ * (writes/batcher.ts), and `#commit` makes one *attempt* for a round:
+ *
+ * 1. `#prepare` runs each call's function on the local copy of the map. A *draft* for each map involved records the
+ *    reads and writes, and yields the changes together with checks that fail if a read was outdated.
+ * 2. `#send` sends them as one multi. A failed check is a *conflict*: the copy catches up, and the functions run again.
+ * 3. The calls settle once the local copy shows the transaction, so a caller reads its own write.
+ *
+ * A function can run many times, but its write is applied at most once. The transaction also updates a *marker* znode,
+ * which shows after a lost reply whether it was applied (exactly-once.ts). Without the marker, an increment that is
+ * sent again would fail its own version check, pass for a conflict, and be added a second time. A transaction that
+ * completes a queue's element is sent by that queue, which gives the same guarantee.
+ */
+
 /** A transaction takes no further call beyond about this many bytes. */
 const SHARED_BYTES = 128 * 1024;
 
@@ -65,7 +80,6 @@ interface Prepared {
   readonly incarnation: Incarnation | undefined;
 }
 
-/** Applies writes exactly once. Each is prepared from the local state, with checks that fail if that is outdated. */
 export class Writer implements Target<MapCall> {
   readonly path: string;
   readonly clock: Clock;

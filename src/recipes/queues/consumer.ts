@@ -11,6 +11,22 @@ import type { Rejections } from './rejections.ts';
 import { retryInQueue } from './retry-in-queue.ts';
 import { type ClaimResults, claimElements } from './taker.ts';
 
+/*
+ * A consumer finds and claims elements for the calls of one Queue. A *claim* is an ephemeral znode in `taken` with the
+ * element's name. Only one session can create it, so an element has one holder at a time, and becomes available again
+ * when that session ends. The `ElementBacklog` is only this session's view of the available elements, so a claim can
+ * lose a *race* against another session.
+ *
+ * A *search* picks elements from the backlog, claims them in shared transactions, and divides the claims among the
+ * calls. Concurrent calls of a session share one search, even across Queue objects, so they do not race each other.
+ * After a lost race a search skips a random number of elements, up to the *spread*, so that sessions choose different
+ * ones. A call that finds nothing, or keeps losing, joins a wait queue in which only the first watches for elements.
+ *
+ * A search runs no application code, and every claim that it wins is either given to a call or released (`share`).
+ * Otherwise a call that is aborted while its claim is in flight would hide the element for as long as the session
+ * lives.
+ */
+
 /** How many races for elements a call can lose before it joins the wait queue. */
 const MAX_TRIES = 5;
 
@@ -35,10 +51,6 @@ interface TakeRequest {
 /** The consumers that are searching, by their label and queue. */
 const searching = new WeakMap<Session, Map<string, Consumer>>();
 
-/**
- * Claims elements for the calls of one Queue. Concurrent calls of a session share one search, even across Queue
- * objects, so they do not contend for the same elements. A search runs no application code.
- */
 export class Consumer {
   readonly #label: DataInput | undefined;
   readonly #rejections: Rejections;

@@ -12,6 +12,20 @@ import { awaitClaimCleanup, awaitOutcome, type Delivery, ElementDelivery, type S
 import { type Failure, failure } from './failures.ts';
 import { USAGES } from './usages.ts';
 
+/*
+ * A worker is the loop behind `Queue.work`. It claims as many elements as it has free *slots*, of which there are
+ * `concurrency`, and runs the handler for each. One run is an *attempt*. If the handler returns, the element is
+ * completed. If it throws or times out, the element returns to the queue after a backoff, or becomes a *dead letter*
+ * after its last attempt.
+ *
+ * An attempt is counted in the ensemble before the handler starts (`#process`). If only failures were counted, an
+ * element whose handler crashes the process would never use up its attempts, and would crash one worker after another.
+ *
+ * Two kinds of element get special treatment. A *suspect* has one attempt left, and its previous one ended without a
+ * result, so it might have caused a crash (`#schedule`). A *parked* element has failed but is too large to move, and
+ * stays claimed until the worker stops.
+ */
+
 /** Options of {@link Queue.work}. */
 export interface WorkOptions {
   /** Stops the worker gracefully: it takes no more elements, and ends when its running handlers have finished. */
@@ -57,7 +71,6 @@ export interface WorkerHost<T> {
 const NO_RESULT =
   'the last attempt ended without a result: its process crashed, its session ended, or it released the element';
 
-/** Runs a handler for each element, and retries those for which it fails. */
 export class Worker<T> {
   readonly #host: WorkerHost<T>;
   readonly #handler: Handler<T>;

@@ -15,6 +15,22 @@ import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove, uniqueId } from '../own-znode.ts';
 import { hasCode, retried } from '../retry.ts';
 
+/*
+ * The time that the processes of a schedule agree on. By its own clock alone, an elected process that is an hour ahead
+ * would run every job an hour early. The agreed time is right as long as only a minority of the clocks is wrong.
+ *
+ * A *poll* sets the data of a parent znode. Each process responds by writing its wall clock into an ephemeral child,
+ * whose mtime is the ensemble's time. The difference is the process's *vote*, and the median of the votes that arrive
+ * within 1 s wins. The ensemble's time breaks ties, and overrules a process that runs alone. The result is a
+ * *correction* to the local clock, which is zero if that clock is within 1 s of the agreed time.
+ *
+ * A poll costs one write per process, so its result is reused. The elected process polls again:
+ *
+ * - when its wall clock has been set, or a process has joined or left;
+ * - every 10 minutes while it waits, and before a job if the last poll is over a minute old (pacer.ts);
+ * - to confirm a new correction, once that is 3 s old.
+ */
+
 /** How long a poll waits for the votes of other processes, in ms. */
 const VOTE_TIMEOUT = 1000;
 const FIRST_PAUSE = 10;
@@ -31,11 +47,6 @@ interface Agreement {
   readonly pzxid: Stat['pzxid'];
 }
 
-/**
- * The time that the processes of a schedule agree on. A poll sets the data of a parent znode. Each process responds by
- * writing its wall clock into an ephemeral child, whose mtime is the time of the ensemble's leader. The difference is
- * its vote, and the median vote wins.
- */
 export class ClockPoll {
   readonly #source: Session | KeptSession;
   readonly #parent: string;

@@ -10,6 +10,28 @@ import { Latency } from './latency.ts';
 import { Lane, Round } from './round.ts';
 import type { Key, WriteCall } from './write-call.ts';
 
+/*
+ * Every write of a shared value or a map goes through a batcher. It decides which calls share a transaction and when
+ * that starts. Its `Target` builds and sends the transaction.
+ *
+ * - A *lane* holds the pending calls of one key, in order.
+ * - A *round* takes some lanes, and tries to apply their first calls in one transaction (round.ts). Calls that arrive
+ *   during that transaction share the next.
+ * - A call is *blind* if it depends on no read, like a plain `set`. Blind lanes and *reading* lanes get separate
+ *   rounds, so that an outdated read does not fail the blind calls of other keys.
+ * - An *optimistic* round can have many lanes. It makes one attempt, without waiting for other sessions.
+ * - A lane is *apart* if it needs a round of its own, which retries after a conflict and, if it reads, takes turns with
+ *   other sessions. That applies to a key with a recent conflict, so that it delays no other key, to a key that the
+ *   target cannot share, and to a lane whose first call is alone.
+ * - A call is *alone* if it shares its transaction with no other call, even of its key. When a shared transaction is
+ *   refused, each of its calls is tried alone, so that only the call at fault fails.
+ * - The *width* limits the lanes of a reading round. A conflict halves it, and it grows back slowly.
+ * - The *depth* limits the optimistic rounds in flight. It shrinks while their calls time out.
+ *
+ * A lane is in at most one round at a time, which keeps the calls of a key in order. If `set(k, 1)` and `set(k, 2)`
+ * were in concurrent rounds, the first could meet a conflict and be retried after the second, and `k` would end as 1.
+ */
+
 /** The limits on pending calls. They equal the defaults of a node. */
 const MAX_CALLS = 100_000;
 const MAX_BYTES = 512 * 1024 * 1024;
@@ -39,11 +61,6 @@ export interface Target<Call extends WriteCall> {
   idle?(): void;
 }
 
-/**
- * The one path of the writes of values and maps. It applies the calls of each key in order, and lets those that arrive
- * during a transaction share the next. Keys share one too, unless other sessions contend for them: such a key takes
- * turns with those sessions, and delays no other.
- */
 export class Batcher<Call extends WriteCall> {
   readonly #target: Target<Call>;
   readonly #pending = new Set<Call>();

@@ -22,6 +22,22 @@ import { PortReport, type ReportedPort } from './report.ts';
 import { RequestLimiter } from './request-limiter.ts';
 import { PortStats } from './stats.ts';
 
+/*
+ * The client port serves ZooKeeper clients, in plaintext, over TLS or both. This file accepts connections within the
+ * limits, closes silent ones in a periodic *sweep*, and owns what the connections share:
+ *
+ * - `ClientSessions` opens and resumes sessions, and passes their writes to the replica.
+ * - `ClientReads` answers reads from the local tree, and keeps the watches.
+ * - `RequestLimiter` stops reading from connections while too many requests are outstanding.
+ * - `LoopTurn` gathers the replies of one turn of the event loop into one write per connection.
+ *
+ * A connection is not a session. Closing a connection removes its watches, but the session and its ephemeral znodes
+ * remain until the client closes the session or the leader expires it.
+ *
+ * Only silence that is the client's own counts against it, not the time in which this server did not read. Otherwise an
+ * overloaded server would close the connections that it has paused, and their clients would all reconnect at once.
+ */
+
 /** How long a client has for its first frame, and how long it can then stay without an open session, in ms. */
 const HANDSHAKE_TIMEOUT = 10_000;
 /** How often all connections are checked for silence, ms. */
@@ -29,10 +45,6 @@ const SWEEP_INTERVAL = 1000;
 
 export type PortListener = (name: 'client' | 'secureClient', port: number) => void;
 
-/**
- * Serves ZooKeeper clients: accepts their connections within the limits and closes idle ones. {@link ClientSessions}
- * and {@link ClientReads} handle their requests.
- */
 export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly clock: Clock;
   readonly turn: LoopTurn;

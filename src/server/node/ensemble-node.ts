@@ -58,6 +58,24 @@ import { KeptNodeSession } from './sessions/node-session.ts';
 import { Sessions } from './sessions/sessions.ts';
 import { Shutdown } from './shutdown.ts';
 
+/*
+ * `LocalNode` is the `EnsembleNode` that an application holds. It puts sessions, watches, change streams and events on
+ * top of a replica, and starts and stops them together.
+ *
+ * The *engine* is the replica: a `Replica` in this thread, or a `RemoteReplica` that stands for one in another thread.
+ * Requests go down through `Engine.submit`, and results come back through `#hooks`. A *holder* is a part that has
+ * sessions: those of the application, of the client port, or of *guests*, which belong to an application in another
+ * thread. A *service*, such as the admin server or a fleet's instance, opens and closes with the node. After its start
+ * the node alternates between *serving* and *suspended*, as it finds and loses a leader.
+ *
+ * Two orders matter:
+ *
+ * - A transaction's watch events are delivered before its call settles (`#applied`). Otherwise an application could
+ *   await a write, and then read the old value from a cache that a watch keeps up to date.
+ * - Every stop and every failure ends in `#end`, which settles all pending calls before it releases the services, the
+ *   client port and the engine. Otherwise a hung disk, which delays the release, would leave the callers waiting too.
+ */
+
 /** Event loop stalls of at least this length are logged, in ms. */
 const LONG_STALL = 1000;
 
@@ -101,7 +119,6 @@ export interface NodeExtras {
   readonly memory?: MemoryMeter;
 }
 
-/** The public interface of a replica, with its sessions, watches and events. */
 export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNode {
   readonly id: number;
   readonly tree: TreeReader;

@@ -8,6 +8,20 @@ import type { Guidance, Verdict } from '../node/guidance.ts';
 import type { LogBatch, LogQuery } from '../replica/log-batches.ts';
 import type { ErrorRecord } from './error-record.ts';
 
+/*
+ * The messages between an application and its replica thread. The thread keeps the server in the ensemble while the
+ * application's event loop is blocked. The application's end is `RemoteReplica`, which keeps a copy of the tree for
+ * synchronous reads. The thread's end is `ReplicaHost`, which sends it a snapshot and then the committed transactions.
+ * Requests and transactions travel as encoded *packets*, and everything else as the plain objects below.
+ *
+ * A *generation* is one uninterrupted period in which the replica serves the application. The two threads learn of its
+ * end at different times, so packets carry their generation, and the replica drops requests from an earlier one.
+ * Otherwise a write could cross the message that reports it as lost, and be proposed to the next leader, although an
+ * earlier write of its session was really lost.
+ *
+ * The channel has no backpressure of its own, so the application acknowledges packets, log lines and metrics.
+ */
+
 /**
  * One end of the channel between an application and its replica thread. Messages arrive intact, in order and
  * asynchronously. A {@link Long} can arrive as a plain object with its fields.

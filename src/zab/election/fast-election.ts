@@ -7,6 +7,26 @@ import { notification } from './notification.ts';
 import { slowdownOf } from './reachability.ts';
 import { compareHistories, compareVotes, NO_VOTE, sameLeader, sameVote, type Vote, voteOf } from './vote.ts';
 
+/*
+ * Fast leader election (docs/internals/protocol/election.md#fast-election). A *vote* names a candidate with its epoch
+ * and last zxid, and a later history makes a better vote. Every looking server sends the best vote that it knows, its
+ * *proposal*, to all voters, in numbered *rounds*. It decides when a quorum in its round has the same vote (`#tally`),
+ * or when *settled* servers, which already lead or follow, name their leader (`#settledVote`).
+ *
+ * The winner must have every committed entry, so a voter does not propose a candidate whose history is behind its own.
+ * Suppose that servers 1 and 2 have committed an entry, and 1 fails. If 3 could lead, it would truncate that entry from
+ * the log of 2. A decision is not yet leadership: the winner compares the histories again (`Leader.#checkEpochAcks`).
+ *
+ * With a quorum, ZooKeeper still waits `finalizeWait` for a better vote. Here the wait ends as soon as every other
+ * voter has voted in this round or has no link, because no better vote can arrive. This eliminates most of the failover
+ * time.
+ *
+ * A voter that *abstains* (see VoteScreen) follows the election without announcing a vote, until enough others vouch
+ * for its proposal. A voter that cannot reach a quorum *stands down* (see Candidacy): it does not propose itself, and
+ * loses its votes. A server that *probes* checks which voters it reaches (see Reachability). Apache ZooKeeper does not,
+ * so votes that involve its servers follow ZooKeeper's rules.
+ */
+
 const MIN_RESEND_DELAY = 200;
 const MAX_RESEND_DELAY = 2000;
 
@@ -17,18 +37,6 @@ interface SettledVote extends Vote {
   readonly isEstablished: boolean;
 }
 
-/**
- * Fast leader election (docs/internals/protocol/election.md#fast-election). Every looking server sends the best vote
- * that it knows to all voters, in numbered rounds. It decides when a quorum in its round has the same vote, or when
- * settled servers name their leader.
- *
- * ZooKeeper then waits `finalizeWait` for a better vote. Here the wait ends as soon as every other voter has voted in
- * this round or has no link, because no better vote can arrive. This eliminates most of the failover time.
- *
- * A voter that abstains (see VoteScreen) follows the election without announcing a vote, until enough others vouch for
- * its proposal. A voter that cannot reach a quorum (see Candidacy) does not propose itself, and a candidate that stands
- * down loses its votes.
- */
 export class FastElection implements Election {
   proposal: Vote;
   round: number;

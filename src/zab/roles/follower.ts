@@ -5,11 +5,19 @@ import type { LogEntry } from '../entry.ts';
 import { Packet, type QuorumMessage } from '../messages.ts';
 import { Learner } from './learner.ts';
 
-/**
- * A voting learner. It acknowledges each proposal once it is durable and applies it at COMMIT. With `earlyCommit` it
- * applies the proposal as soon as both this server and the leader have it on disk and the leader has indicated that
- * they form a quorum. That saves local clients' writes a round trip to the leader.
+/*
+ * A follower is a learner that acknowledges proposals. `Learner.#propose` appends each proposal to the log, and
+ * `logged` below sends the ACK. The leader counts it in `Leader.#countAcks` (leader.ts), and sends COMMIT when a quorum
+ * has acknowledged. An ACK covers all earlier entries, so a leader of this library gets only the last of a batch.
+ *
+ * The ACK is a durable send: it leaves only when the entry is on this server's disk. Otherwise, among three servers,
+ * this follower could complete a quorum, lose power, and elect the third server, which never saw the committed write.
+ *
+ * With `earlyCommit`, ACKs also travel the other way. A leader that forms a quorum with this follower alone reports
+ * what is on its own disk (`leaderAcked`). The follower applies an entry as soon as both disks have it, without waiting
+ * for COMMIT, which saves local clients' writes a round trip to the leader.
  */
+
 export class Follower extends Learner {
   override readonly kind = 'following';
   protected override readonly infoPacket = Packet.FOLLOWERINFO;

@@ -37,6 +37,28 @@ import { InformBatches } from './inform-batches.ts';
 import { LeadershipConfirmation } from './leadership-confirmation.ts';
 import { type CommitMessage, LearnerHandle } from './learner-handle.ts';
 
+/*
+ * The leader orders the writes of one epoch, from its election until it steps down. It has a `LearnerHandle` for each
+ * connected learner, and passes through these phases (docs/internals/protocol/quorum-port.md#joining):
+ *
+ * - discovery: waits for a quorum of FOLLOWERINFO, then chooses the new epoch;
+ * - epochAck: waits for a quorum of ACKEPOCH, and resigns if one of those voters has a longer history;
+ * - synchronisation: brings each learner up to the leader's history, and waits for a quorum of ACKs to NEWLEADER;
+ * - broadcast: the leader is *established* and serves. Learners may join at any time;
+ * - over: a reconfiguration has designated another leader, and this one commits nothing more.
+ *
+ * A write takes four steps, and is *outstanding* between the first and the last:
+ *
+ * 1. `#propose` gives the request the next zxid, logs the entry, and sends PROPOSAL to the followers.
+ * 2. Each follower acknowledges the proposal once it is durable (`Follower.logged` in follower.ts).
+ * 3. `#ack` receives the ACK, and `#countAcks` counts it. `persisted` counts the leader's own disk.
+ * 4. `#commitReady` commits the oldest proposals that have a quorum. Followers get COMMIT, and observers INFORM.
+ *
+ * An entry is committed only after all earlier ones, and only when a quorum of voters has it on disk. The leader's own
+ * vote is no exception. If a leader of three counted itself on proposing, one ACK would commit an entry that is on one
+ * disk. After a power failure, the leader and the other follower could form a quorum without that entry.
+ */
+
 /** Limit on connections that have not sent FOLLOWERINFO or OBSERVERINFO. */
 const MAX_UNIDENTIFIED = 256;
 
@@ -63,15 +85,6 @@ interface PendingConfig {
   readonly text: string;
 }
 
-/**
- * The leader, from its election until it steps down. Its phases (docs/internals/protocol/quorum-port.md#joining):
- * - discovery: waits for a quorum of FOLLOWERINFO, then chooses the new epoch;
- * - epochAck: waits for a quorum of ACKEPOCH, and resigns if one of them has a longer history;
- * - synchronisation: brings each learner up to the leader's history, and waits for a quorum of ACKs to
- *   NEWLEADER;
- * - broadcast: proposes, counts ACKs, commits in order. Learners may join at any time;
- * - over: a reconfiguration has designated another leader, and this one commits nothing more.
- */
 export class Leader {
   readonly kind = 'leading';
   readonly #ctx: ZabContext;

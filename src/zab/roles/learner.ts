@@ -26,6 +26,24 @@ import type { LinkToken } from '../outbox.ts';
 import { isProgressPing, PROGRESS, PROGRESS_REPLY } from '../sync/progress.ts';
 import { sizeOfEntry } from './sync-backlog.ts';
 
+/*
+ * A *learner* is a server that takes its history from a leader. This class is what `Follower` and `Observer` share,
+ * from the election to the loss of the leader: it joins the leader, logs and applies entries, and forwards local
+ * requests. Each phase begins with a packet from the leader (docs/internals/protocol/quorum-port.md#joining):
+ *
+ *     connecting -> discovery -> synchronisation -> newLeader -> active
+ *        (link)    LEADERINFO   DIFF/TRUNC/SNAP     NEWLEADER    UPTODATE
+ *
+ * `#propose` logs proposals in order and without gaps. From NEWLEADER on it also calls `logged`, where a follower
+ * acknowledges the proposal (follower.ts). A snapshot and the entries after it stay in memory until NEWLEADER, and only
+ * then replace the local history. `fail` answers a violation of the protocol with a new election.
+ *
+ * The *commit point* is the last zxid that the leader has reported as committed. Entries up to it are applied, but not
+ * before UPTODATE: until then a quorum might not have adopted this leader's history, and clients could read data that
+ * the next leader does not have (ZOOKEEPER-3023). Many entries can be waiting by then, so they are applied in slices,
+ * and the learner serves after the last slice.
+ */
+
 /** Delay between attempts to reach a leader that might not have opened its port yet, in ms. */
 const DIAL_RETRY_DELAY = 20;
 /** How long a live leader can refuse connections before a new election starts, in ms. */
@@ -68,18 +86,6 @@ function describeHistory({ history, identity }: ZabContext): Extension {
   };
 }
 
-/**
- * A learner, from the election to the loss of its leader. Its phases
- * (docs/internals/protocol/quorum-port.md#joining):
- *
- *     connecting -> discovery -> synchronisation -> newLeader -> active
- *        (link)    LEADERINFO   DIFF/TRUNC/SNAP     NEWLEADER    UPTODATE
- *
- * PROPOSAL, COMMIT and INFORM follow one rule in every phase. Proposals are logged immediately, in
- * order and without gaps. Committed entries are applied, but not before UPTODATE: until then no
- * quorum has adopted this leader's history, and clients could read data that the next leader does
- * not have (ZOOKEEPER-3023). There can be many by then, so they are applied in slices.
- */
 export abstract class Learner {
   abstract readonly kind: 'following' | 'observing';
   protected readonly ctx: ZabContext;

@@ -9,6 +9,20 @@ import { Packet, type QuorumMessage } from '../messages.ts';
 import type { LearnerHandle } from '../roles/learner-handle.ts';
 import type { SyncPlan } from './sync-plan.ts';
 
+/*
+ * The leader's side of a synchronisation, which makes a learner's history equal to the leader's
+ * (docs/internals/protocol/quorum-port.md#joining). It executes a *plan* from sync-plan.ts: DIFF sends the entries that
+ * the learner lacks, TRUNC removes those that only the learner has, and SNAP sends the whole tree. NEWLEADER ends the
+ * transfer, and UPTODATE lets the learner serve. This class only sends; the leader counts the ACKs.
+ *
+ * An established leader keeps committing during a transfer. While a snapshot is streamed or the log is read, the
+ * learner's handle *holds* new proposals and commits in a *backlog*, which is then sent in slices.
+ *
+ * The learner must receive every entry after its starting point, in order. A follower therefore also gets the proposals
+ * that were outstanding when the transfer began. If entry 8 is committed and 9 is outstanding, a DIFF ends at 8 and the
+ * broadcast continues with 10. Without `#forwardOutstanding` the follower would see a gap, and reject the leader.
+ */
+
 /** The parts of a leader that its {@link LearnerSync} uses. */
 interface LearnerSyncHost {
   /** Uncommitted proposals, in order. */
@@ -35,10 +49,6 @@ function* asCommitted(after: Long, ...parts: Iterable<LogEntry>[]): Generator<Qu
   }
 }
 
-/**
- * The leader's side of learner synchronisation: DIFF, TRUNC or SNAP, then NEWLEADER, then UPTODATE
- * (docs/internals/protocol/quorum-port.md#joining). It only sends; the leader counts the ACKs.
- */
 export class LearnerSync {
   readonly #ctx: ZabContext;
   readonly #leader: LeaderState;
