@@ -26,7 +26,7 @@ export async function configureServer(command: ServerCommand, log: Logger): Prom
   const { file } = command;
   const read = command.members === undefined ? configFromZooCfg : readZooCfgOrDirectory;
   const { options, warnings } = await read(file).catch((error: unknown) => {
-    // These errors already name the file.
+    // Keep the message of a ZabError, which already names the file.
     throw error instanceof ZabError ? new ConfigurationError(error.message) : error;
   });
   try {

@@ -17,7 +17,7 @@ export interface SubcommandArguments<Options extends OptionTable> {
 /** A command that does one task and exits. `run` resolves to the exit code. */
 export interface Subcommand<Options extends OptionTable = OptionTable> {
   readonly usage: string;
-  /** Its options besides `--json` and `--help`. */
+  /** The command's options besides `--json` and `--help`. */
   readonly options: Options;
   /** The minimum and maximum number of positional arguments. */
   readonly words: readonly [min: number, max: number];

@@ -13,7 +13,10 @@ import type { Wait } from './waits.ts';
 /** A timeout among so many pending calls indicates overload. */
 const CROWD = 8;
 const SMALLEST_WINDOW = 2;
-/** So does a burst: calls with a timeout do not join more waiters than this before the first of them succeed. */
+/**
+ * A burst indicates overload too: calls with a timeout do not join more waiters than this before the first of them
+ * succeed.
+ */
 const BURST = 100;
 
 interface Waiter {
@@ -22,7 +25,7 @@ interface Waiter {
   isAdmitted: boolean;
 }
 
-/** Those that have calls, by key. */
+/** The admissions that have pending calls, by source and key. */
 const admissions = new WeakMap<object, Map<string, CallAdmission>>();
 
 /** Runs `work` at once, unless the calls of `source` with this key are overloaded. */

@@ -14,7 +14,7 @@ export interface CompareAndSet<Found, Result> {
   /** The container in which contending sessions wait. It exists only while they do. */
   readonly queue: string;
   readonly signal?: AbortSignal;
-  /** Its result can be discarded without a write. */
+  /** Reads the current state. The result can be discarded without a write. */
   read(): Promise<Found>;
   write(found: Found): Promise<Result | typeof CONFLICT>;
 }
@@ -69,7 +69,7 @@ async function repeat<Found, Result>(
 ): Promise<Result> {
   const clock = clockOf(session);
   let begun = clock.now();
-  // Both reads share a round trip.
+  // The caller's read and the check for waiting sessions share a round trip.
   let [found, isContended] = await Promise.all([read(), !turn.hasTicket && turn.isContended(signal)]);
   for (let duration = SHORTEST_TURN; ; isContended = false) {
     if (!isContended) {

@@ -48,7 +48,7 @@ class Lease {
   #graceUntil = Number.NEGATIVE_INFINITY;
   /** The length of the pause for which a grace period was granted. */
   #pausedFor = 0;
-  /** Whether one was granted since the last reply. */
+  /** Whether a grace period was granted since the last reply. */
   #hadGrace = false;
   #renewal: Promise<void> | null = null;
   #timer: TimerHandle | null = null;
@@ -60,7 +60,7 @@ class Lease {
     onState(session, () => this.#timer !== null && this.#check());
   }
 
-  /** As a fraction of the timeout. */
+  /** The time since the last confirmed request was sent, as a fraction of the timeout. */
   get age(): number {
     return (this.#clock.now() - this.#confirmedAt) / timeoutOf(this.#session);
   }

@@ -3,9 +3,9 @@ import { getOrAdd } from '../base/util/get-or-add.ts';
 import { retried } from './retry.ts';
 
 interface Reads {
-  /** The last one. It never rejects. */
+  /** The end of the last read. It never rejects. */
   ended: Promise<unknown>;
-  /** The one that has not been sent yet. */
+  /** The read that has not been sent yet. */
   next?: Promise<readonly string[]> | undefined;
 }
 

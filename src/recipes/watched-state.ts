@@ -198,7 +198,10 @@ export interface WatchedStat {
   changed(): Promise<boolean>;
 }
 
-/** Both waits end with `signal`, and reject with SESSION_EXPIRED when the session ends. */
+/**
+ * Watches the Stat of a znode. This call and `changed` end with `signal`, and reject with SESSION_EXPIRED when the
+ * session ends.
+ */
 export async function watchStat(session: Session, path: string, signal: AbortSignal): Promise<WatchedStat> {
   const read = async (watch: Watcher) => ({ stat: await session.exists(path, { watch }) });
   const state = shared(cacheOf(session).stats, session, path, read);

@@ -23,7 +23,7 @@ const EVICTION_BATCH = 100;
 
 interface TurnTicket {
   readonly name: string;
-  /** How long its turn may last, in ms. */
+  /** How long the ticket's turn may last, in ms. */
   readonly duration: number;
   readonly sequence: number;
 }

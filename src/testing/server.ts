@@ -69,11 +69,11 @@ export abstract class SimServer {
   readonly setup: ServerSetup;
   readonly machine: Machine;
   readonly disk: SimDisk;
-  /** They run with each node, as soon as the application has it. */
+  /** The programs that run with each node, as soon as the application has the node. */
   readonly programs: ((program: Program) => void)[] = [];
   /** An instance of a fleet is `starting` until its application has the node. */
   state: 'down' | 'starting' | 'running' = 'down';
-  /** Whether its process has been told to shut down. */
+  /** Whether the server's process has been told to shut down. */
   isLeaving = false;
   /** The node of the running process; null while there is none. */
   node: EnsembleNode | null = null;

@@ -181,7 +181,7 @@ export class Simulation implements Disposable {
   #provision(server: SimulatedServer): SimServer {
     if (this.#servers.has(server.id)) throw new RangeError(`server ${server.id} already exists`);
     const spec = specOf(server);
-    // As an observer it cannot found an ensemble of its own.
+    // List the new server as an observer in its own options, so that it cannot found an ensemble.
     const added = this.#add(spec, [...this.specs.map((other) => ({ ...other })), { ...spec, role: 'observer' }]);
     (this.specs as ServerSpec[]).push(spec);
     return added;

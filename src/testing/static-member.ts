@@ -8,7 +8,7 @@ import type { Chance } from './time/chance.ts';
 
 /** A simulated server that has the members in its options. */
 export class StaticMember extends SimServer {
-  /** What its operator has written there. */
+  /** The membership that the operator has written into the server's options. */
   members: Pick<PortableNodeOptions, 'servers' | 'configVersion'>;
   #transport!: Transport;
 

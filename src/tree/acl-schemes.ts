@@ -19,7 +19,10 @@ export const PLAIN_RULES: AclRules = { superDigest: null, schemes: new Map() };
 /** The type of one part of a name, with `=`. */
 const TYPE =
   /\s*(?:CN|C|L|ST?|O|OU|T|IP|STREET|DC|DNQ|DNQUALIFIER|SURNAME|GIVENNAME|INITIALS|GENERATION|EMAIL|EMAILADDRESS|UID|SERIALNUMBER|(?:OID\.)?[0-2](?:\.\d+)+)\s*=\s*/iy;
-/** Its value: bytes, quoted, or with a backslash before special characters. Then a separator or the end. */
+/**
+ * The value of one part of a name: bytes, quoted, or with a backslash before special characters. Then a separator or
+ * the end.
+ */
 const VALUE =
   /(?:#(?:[\da-f]{2})+|"(?:[^"\\]|\\.)*"\s*|(?!#)(?:[^,+;<>"\\]|\\(?:[,=+<>#;"\\ ]|[\da-f]{2}))*)([,+;]|$)/isy;
 

@@ -61,9 +61,11 @@ export class Outstanding {
   #changes = new Map<string, PendingZnode>();
   /** The number of transactions that were applied since that map was created. */
   #mapAge = 0;
-  /** The same changes by parent path, maintained from the first query for children until everything is applied. */
+  /**
+   * The entries of `#changes` by parent path, maintained from the first query for children until everything is applied.
+   */
   #byParent: Map<string, Set<PendingZnode>> | null = null;
-  /** The same changes by `creator`, so that closing a session need not search all of them. */
+  /** The entries of `#changes` by `creator`, so that closing a session need not search all of them. */
   readonly #created = new LongMap<Set<PendingZnode>>();
   /**
    * Each znode that a transaction changed, in the order of the transactions, with its zxid. The
@@ -116,7 +118,7 @@ export class Outstanding {
     return this.#changes.get(path);
   }
 
-  /** The same for every such direct child of `path`. */
+  /** Like {@link changeOf}, for every changed direct child of `path`. */
   changesBelow(path: string): Iterable<PendingZnode> {
     if (this.#byParent === null) {
       this.#byParent = new Map();

@@ -16,7 +16,7 @@ export const isBelowRoot = (path: string): boolean => path.length > 1 && path.ch
 /** The znode that holds the ensemble's membership. */
 export const CONFIG_PATH = '/zookeeper/config';
 
-/** While it exists, no recipe starts a hold (docs/internals/protocol/sessions.md#the-embargo). */
+/** While this znode exists, no recipe starts a hold (docs/internals/protocol/sessions.md#the-embargo). */
 export const EMBARGO_PATH = '/zookeeper/embargo';
 
 /** The znodes that every tree has, besides the root. */

@@ -34,7 +34,7 @@ export interface ProcedureResponse {
   readonly result?: unknown;
   /** Why the procedure was not run or failed, as a clause about it. */
   readonly problem?: string;
-  /** It comes with a `problem`, for the clients of releases that do not know this field. */
+  /** A refusal always comes with a `problem`, for the clients of releases that do not know this field. */
   readonly refusal?: Refusal;
   /** The operation or the read that was refused. */
   readonly refused?: { readonly path: string; readonly isCreate: boolean; readonly isRead?: boolean };
@@ -76,7 +76,7 @@ export const shownPart = (part: MultiOp): MultiOp =>
 /** A response, as JSON, encoded as a part of a multi. */
 export const responsePart = (json: string): CheckRequest => ({ op: Op.check, path: CALL_PREFIX + json, version: 0 });
 
-/** The same as the first part of the call's transaction. */
+/** A response, as JSON, encoded as the first part of the call's transaction. */
 export const responseTxn = (json: string): CheckTxn => ({ type: Op.check, path: CALL_PREFIX + json, version: 0 });
 
 /** Whether the path of a part or of its result is a response. */

@@ -20,7 +20,7 @@ export class ProposedUsage {
   readonly #tree: ZnodeTree;
   /** In transaction order, including paths without a quota: a quota might be proposed too. */
   readonly #additions = new Fifo<UsageDelta>();
-  /** Their sums by the path of the quota, for the quotas of `#revision`. */
+  /** The sums of `#additions` by the path of the quota, for the quotas of `#revision`. */
   readonly #sums = new Map<string, { bytes: number; count: number }>();
   #revision = 0;
 

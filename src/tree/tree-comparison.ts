@@ -54,7 +54,7 @@ export class TreeComparison {
    * the new tree can also be the older one.
    */
   tell(emit: (type: EventTypeCode, path: string) => void): void {
-    // These may also change without a transaction.
+    // Always compare the root and the built-in znodes, which can change without a transaction.
     for (const path of ['', ...BUILT_IN]) this.look(path);
     for (const path of this.#gone()) emit(EventType.nodeDeleted, outer(path));
     const first = this.#lateWithAncestors();

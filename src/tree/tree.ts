@@ -520,7 +520,7 @@ export class ZnodeTree {
     if (this.digestOn) this.#redigest(slot, this.table.words(slot), 0);
   }
 
-  /** The same, given the stat words in `words` at `at`, and the path and data if they are known. */
+  /** Like {@link redigest}, given the stat words in `words` at `at`, and the path and data if they are known. */
   #redigest(slot: number, words: Int32Array, at: number, itsPath?: string, itsData?: Octets | null): void {
     if (!this.digestOn) return;
     const { table } = this;

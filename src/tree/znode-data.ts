@@ -51,7 +51,7 @@ export class ZnodeData {
     at: number,
     children: number,
   ) {
-    // Short, so that V8 can inline it.
+    // The constructor is short, so that V8 can inline it.
     const time = children === AS_CREATED ? at + 2 : at + CTIME;
     this.#czxidHigh = words[at];
     this.#czxidLow = words[at + 1];

@@ -85,7 +85,7 @@ export interface ZabContext {
   readonly out: Outbox;
   readonly app: StateMachine;
   now: number;
-  /** Whether it learns of new members outside elections too, as an instance of a fleet does. */
+  /** Whether this server learns of new members outside elections too, as an instance of a fleet does. */
   readonly isGuided?: boolean;
   /** Whether a server is known to be shutting down, so that another had better lead. */
   isLeaving?(id: number): boolean;

@@ -245,13 +245,13 @@ export class EnsembleConfig {
   restore(text: string): boolean {
     if (!this.canAdopt(text)) return false;
     this.learnsFromVotes = true;
-    // Its addresses replace those of the options.
+    // The addresses of the stored configuration replace those of the options.
     this.#reportedAddresses = new Map();
     this.adopt(text);
     return true;
   }
 
-  /** Whether it results from a reconfiguration. Otherwise it comes from the servers' files. */
+  /** Whether the configuration results from a reconfiguration. Otherwise it comes from the servers' files. */
   get isAgreed(): boolean {
     return counterOf(this.version) !== 0;
   }

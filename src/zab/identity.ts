@@ -85,7 +85,7 @@ export class Identity {
     if (this.#commitSeq !== undefined && seq >= this.#commitSeq) this.#commitSeq = undefined;
   }
 
-  /** Whether it is the identity that the options require, or the successor that the operator has forced. */
+  /** Whether this server has the identity that the options require, or the successor that the operator has forced. */
   get isExpected(): boolean {
     return (
       this.expected === undefined || this.expected === this.committed || this.expected === this.#record?.forced?.from

@@ -172,7 +172,7 @@ export class Outbox {
     this.actions.push({ kind: 'log', level, text });
   }
 
-  /** `level` is the log level of the message about it. */
+  /** `level` is the log level at which the closure is reported. */
   closeLink(link: LinkToken, reason: string, level: 'debug' | 'info' = 'info'): void {
     this.actions.push({ kind: 'closeLink', link, reason, level });
   }

@@ -55,13 +55,13 @@ import { HistorySource, isTransferRequest } from './sync/history-source.ts';
  * a response.
  */
 const MAX_EARLY_MESSAGES = 8;
-/** Limit on such links. Beyond it, the oldest is closed. */
+/** Limit on early links. Beyond it, the oldest is closed. */
 const MAX_EARLY_LINKS = 256;
 const NO_LEARNERS: ReadonlyMap<LinkToken, LearnerHandle> = new Map();
 
 interface EarlyLink {
   readonly messages: QuorumMessage[];
-  /** When it is closed, monotonic ms. A learner does not wait longer than initLimit either. */
+  /** When the link is closed, monotonic ms. A learner does not wait longer than initLimit either. */
   readonly until: number;
 }
 
@@ -94,7 +94,7 @@ export class Peer implements ZabContext {
   #leaveReason: string | null = null;
   /** The server that leads when the role has ended. Null: an election finds one. */
   #nextLeader: number | null = null;
-  /** In order of arrival. */
+  /** The early links, in order of arrival. */
   readonly #early = new Map<LinkToken, EarlyLink>();
   /**
    * Learners that this server led until it designated a successor, with the deadline for disconnecting them, monotonic
@@ -184,7 +184,7 @@ export class Peer implements ZabContext {
     if (leaderId === undefined) return this.restartElection('the membership has changed');
     const isSameLeader =
       designatedLeader === null ? isSameVoter(servers, ensemble.servers, leaderId) : designatedLeader === leaderId;
-    // It might have learned about its vote in this reconfiguration after the role started.
+    // Check the role too: this server might have learned only after the role started that it gains or loses its vote.
     const isSameRole = (this.#role.kind === 'observing') === ensemble.isObserver;
     // Learners that were kept in case this server was designated would otherwise wait for `initLimit`.
     if (isSameLeader && isSameRole) return this.#refuseLinks();
@@ -496,7 +496,8 @@ export class Peer implements ZabContext {
     const { ensemble } = this.config;
     this.#probeAt = this.now + probePeriodOf(this.config);
     const { previous, last } = this.#loggedConfigs;
-    // Its voters might have gone on without `last`, and no quorum of an earlier membership need include one of them.
+    // Adopt the last but one logged configuration. Its voters might have gone on without `last`, and no quorum of an
+    // earlier membership need include one of them.
     if (previous !== null && ensemble.canAdopt(previous)) this.#adoptConfig(previous, true);
     if (ensemble.setLogged(last)) {
       this.out.act({ kind: 'serversChanged' });
@@ -546,7 +547,7 @@ export class Peer implements ZabContext {
     this.#vote = vote;
     this.#role = leader;
     this.#detector.watch(leader);
-    // They might not reach each other, and so never see the quorum.
+    // Announce the victory to the voters that probe. They might not reach each other, and so never see the quorum.
     for (const voter of quorum.ids) if (this.reachability.probes(voter) === true) this.#sendVote(voter);
     leader.start();
     for (const [link, { messages }] of early) {
@@ -676,7 +677,7 @@ export class Peer implements ZabContext {
         this.out.act({ kind: 'serversChanged' });
       return true;
     }
-    // If it is this ensemble's, the leader sends it too.
+    // Do not adopt an untrusted configuration. If it is this ensemble's, the leader sends it too.
     if (!this.screen.trustsConfig(text, extension)) return what === 'newer';
     if (what === 'newer') this.#adoptConfig(text);
     if (what === 'newer') return true;
@@ -750,7 +751,8 @@ export class Peer implements ZabContext {
     if (role.kind === 'stopped' || role.kind === 'looking') return undefined;
     const vote = role.serving ? { ...this.#vote, peerEpoch: role.epoch } : this.#vote;
     const established = role.kind === 'leading' && role.serving;
-    // Otherwise a candidate that was passed over would stand again, and its better vote would end the new term.
+    // Keep declining a blocked candidate until this server serves. Otherwise that candidate would stand again, and its
+    // better vote would end the new term.
     const declines = !role.serving && to !== role.leaderId && this.reachability.isBlocked(to);
     return notification(this, to, state, vote, this.#round, {
       ...(established && { established }),

@@ -46,7 +46,7 @@ export class QuorumRules {
     return this.#bits.has(id);
   }
 
-  /** Whether it is a voter in the current configuration, and not only in the pending one. */
+  /** Whether server `id` is a voter in the current configuration, and not only in the pending one. */
   isCurrentVoter(id: number): boolean {
     return this.#rules[0].has(id);
   }

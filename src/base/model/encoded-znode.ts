@@ -15,7 +15,7 @@ const SLASH = 0x2f;
  */
 export class EncodedZnode {
   bytes: Uint8Array = new Uint8Array(0);
-  /** The same bytes, for faster word reads. */
+  /** A view of `bytes`, for faster word reads. */
   #view = new DataView(this.bytes.buffer);
   /** The offsets of the path and the data. */
   path = 0;

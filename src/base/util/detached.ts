@@ -41,7 +41,7 @@ function emptyResource(New: NewResource): AsyncResource {
   const resource = new New(TYPE, MANUAL);
   for (const key of Object.getOwnPropertySymbols(resource))
     if (CONTEXT_KEYS.includes(key.description)) Reflect.set(resource, key, undefined);
-  // It stays usable, and a test runner does not report it as an open handle.
+  // Mark the resource as destroyed, so that a test runner does not report it as an open handle. It stays usable.
   resource.emitDestroy();
   return resource;
 }

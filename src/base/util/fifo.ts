@@ -5,7 +5,7 @@ import { THRESHOLDS } from './thresholds.ts';
  * constant time. It keeps its slots when it runs empty, which most queues do after every request.
  */
 export class Fifo<T> {
-  /** Their number is zero or a power of two. Unused ones are undefined. */
+  /** The number of slots is zero or a power of two. Unused slots are undefined. */
   #slots: (T | undefined)[] = [];
   #head = 0;
   #length = 0;

@@ -20,7 +20,7 @@ export function hostProcess(): string | undefined {
         .slice(0, 63)}:${runtime.pid}`
     );
   } catch {
-    // Deno needs a permission for it.
+    // Deno needs a permission to read the host name.
     return undefined;
   }
 }

@@ -66,7 +66,7 @@ function checkShape(text: string, limits: JsonLimits): void {
       at = stringEnd;
     } else if (letter === ':' && maxKeys !== undefined) {
       if (keys.add(text.slice(stringStart, stringEnd)).size > maxKeys) throw new JsonLimitError(limits, 'keys', at);
-      // Otherwise a row of colons would look up one long string again and again.
+      // Forget the key, or a row of colons would look up one long string again and again.
       stringStart = stringEnd;
     }
   }

@@ -11,5 +11,5 @@ export const printable = (text: string, kept = ''): string =>
     kept.includes(c) ? c : (SHORT[c] ?? `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`),
   );
 
-/** The same for text that may have several lines and tabs. */
+/** Like {@link printable}, for text that may have several lines and tabs. */
 export const printableLines = (text: string): string => printable(text, '\n\t');

@@ -6,7 +6,7 @@ export type TextForm = 'plain' | 'UTF-8 with a byte-order mark' | 'UTF-16' | 'UT
 export interface TextFile {
   /** The text as it was typed. */
   readonly text: string;
-  /** The same lines with one character per byte, as Java reads properties. In UTF-16 and UTF-32 it equals `text`. */
+  /** The text with one character per byte, as Java reads properties. In UTF-16 and UTF-32 it equals `text`. */
   readonly latin1: string;
   readonly form: TextForm;
   readonly encoding: 'UTF-8' | 'UTF-16' | 'UTF-32' | 'Windows-1252';

@@ -26,7 +26,7 @@ export const THRESHOLDS = {
   changeMapTxns: 16_384,
   /** The cleaner examines this many znodes at a time, which takes a few ms. */
   cleanerSeen: 20_000,
-  /** It deletes this many at a time. */
+  /** The cleaner deletes this many znodes at a time. */
   cleanerDeleted: 500,
   /** From this length on the digest of a znode is faster with the host's CRC-32. */
   hostCrcBytes: 2048,
@@ -103,7 +103,7 @@ export const THRESHOLDS = {
    * is many times slower then.
    */
   linkPieceBytes: 16 * 1024,
-  /** The same after NEWLEADER, where each 20-byte COMMIT causes a transaction to be applied. */
+  /** Replaces `linkPieceBytes` after NEWLEADER, where each 20-byte COMMIT causes a transaction to be applied. */
   linkLatePieceBytes: 2 * 1024,
   /**
    * A link's input or output buffer that has grown beyond this is replaced. It can hold a few of the largest values.
@@ -118,7 +118,10 @@ export const THRESHOLDS = {
   proposalTurnMs: 10,
   /** A learner, or an application whose replica has its own thread, keeps this much of writes in flight. */
   requestWindowBytes: 8 << 20,
-  /** The same in writes. More would add little throughput, and every other write would wait for them. */
+  /**
+   * The request window as a number of writes. More would add little throughput, and every other write would wait for
+   * them.
+   */
   requestWindowWrites: 1500,
   /** A session's share of one round of queued requests. */
   fairShareBytes: 32 * 1024,
@@ -129,7 +132,7 @@ export const THRESHOLDS = {
 
   /** A stream keeps this much of the transactions that its consumer has not taken. It reads older ones from the log. */
   changeBufferBytes: 4 << 20,
-  /** It reads this much from the log at a time. */
+  /** A stream reads this much from the log at a time. */
   changeBatchBytes: 1 << 20,
   /** After this much it lets the event loop run: some hundred small transactions. */
   changeTurnBytes: 128 * 1024,

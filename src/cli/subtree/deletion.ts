@@ -11,9 +11,9 @@ export interface Deletion {
   lastZxid: Long;
   lastTime: number;
   count: number;
-  /** Whether it ended with the root of the subtree. */
+  /** Whether the deletion ended with the root of the subtree. */
   isComplete: boolean;
-  /** Set if its last transaction is not known to be committed. */
+  /** Set if the deletion's last transaction is not known to be committed. */
   unconfirmed?: true;
 }
 

@@ -24,7 +24,7 @@ export class Ensemble {
   readonly session: Session;
   /** Whether a server did not tell the mode of a znode, which then appears to be persistent. */
   hidesModes = false;
-  /** The same without a chroot, for the modes. */
+  /** A session without the chroot, for reading the modes of znodes. */
   readonly #rootSession: Session;
   readonly #chroot: string;
   readonly #options: ConnectOptions;

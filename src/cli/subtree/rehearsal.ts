@@ -63,7 +63,7 @@ async function rehearseBatch(
     if (!(error instanceof MultiError)) throw error;
     const at = error.results.findIndex((result) => result !== null);
     if (operations[at] === failing) return;
-    // Its children are deleted by an earlier batch.
+    // NOT_EMPTY is expected in a rehearsal: in the real run, an earlier batch has deleted the znode's children.
     if (error.code !== 'NOT_EMPTY') throw error.results[at];
     const rest = operations.slice(at + 1, -1);
     if (rest.length > 0) await rehearseBatch(session, rest, created);

@@ -79,7 +79,7 @@ export function subtreeOf(path: string, zxid: Long, stored: StoredZnode[]): Subt
   return { path, zxid, znodes };
 }
 
-/** The same znodes under another root. */
+/** The znodes of `subtree`, with `path` as their root. */
 export function movedTo(path: string, subtree: Subtree): Subtree {
   if (path === subtree.path) return subtree;
   const skipped = subtree.path === '/' ? 1 : subtree.path.length + 1;

@@ -101,7 +101,7 @@ export class SessionKeeper implements ConnectionOwner {
   #isStopped = false;
   /** Rounds in a row in which no server has accepted the session. */
   #failedRounds = 0;
-  /** Those of them since an attempt last waited for a silent server. They determine the backoff. */
+  /** The failed rounds since an attempt last waited for a silent server. They determine the backoff. */
   #refusedRounds = 0;
   #dialledAt = 0;
   /** Connections in a row that ended soon after they were accepted. */

@@ -106,8 +106,8 @@ export class RemoteWatches implements WatchRegistry {
   }
 
   /**
-   * Such a read has completed, and its watch, if any, has been added. `absent` is whether the znode is missing, or null
-   * if the read failed, which leaves earlier watches unchanged.
+   * A read that sets a one-shot watch has completed, and its watch, if any, has been added. `absent` is whether the
+   * znode is missing, or null if the read failed, which leaves earlier watches unchanged.
    */
   hasRead(path: string, absent: boolean | null): void {
     const left = (this.#reading.get(path) ?? 1) - 1;

@@ -25,11 +25,11 @@ export class Audit {
   readonly #server: string;
   /** Writes in flight, by session. */
   readonly #requests = new LongMap<Fifo<Request>>();
-  /** Those of these sessions that are in process. */
+  /** The in-process sessions among those in `#requests`. */
   readonly #inProcess = new LongMap<Long>();
   /**
-   * Their writes from before the leader was lost. If the replica reconnects to the same leader, these can still be
-   * committed.
+   * The writes of in-process sessions from before the leader was lost. If the replica reconnects to the same leader,
+   * these can still be committed.
    */
   readonly #inDoubt = new LongMap<Fifo<Request>>();
 

@@ -102,7 +102,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   readonly [INTERNALS]: SessionInternals;
   readonly lease = new LeaseTerms();
   protected readonly settler = new CallSettler();
-  /** A subclass passes a call to it if it {@link SetQueue.claimsCall | claims} that. */
+  /** A subclass passes a call to this queue if the queue {@link SetQueue.claimsCall | claims} the call. */
   protected readonly sets: SetQueue = new SetQueue(this, this.settler, {
     admit: (call, waiting) => this.admitWaiting(call, waiting),
     release: (call) => this.releaseWaiting(call),
@@ -117,7 +117,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected readsAtOnce = false;
   /** The `close` or `detach` in progress. */
   protected ending: Promise<void> | null = null;
-  /** Null if the state itself is the reason. */
+  /** Why the session rejects calls. Null if the state itself is the reason. */
   protected endReason: EndReason | null = null;
   protected abstract readonly watchOwner: WatchOwner;
   readonly #options: BaseSessionOptions;
@@ -200,7 +200,10 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     return inSteps(options, this.#options.clock, this, run);
   }
 
-  /** A shutdown waits for it. One that comes too late still runs, because it can be a step of an accepted write. */
+  /**
+   * Runs a write of several requests, for which a shutdown waits. A write that comes too late for that still runs,
+   * because it can be a step of an accepted write.
+   */
   #writeInSteps<Options extends CallOptions | undefined, T>(
     options: Options,
     run: (options: Options) => Promise<T>,
@@ -373,7 +376,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     return this.#inSteps(options, (steps) => {
       const isFirst = this.#queuedEnds === 0;
       const closing = this.#end(() => this.startClose());
-      // It waits for a `set`, but the recipes must learn of it now.
+      // If the close is queued behind a `set`, tell the recipes now that the session is closing.
       if (isFirst && this.#queuedEnds !== 0 && !this.isFinal && this.ending === null) this.closeCalled.abort(null);
       return untilAborted(closing, this.signalOf(steps));
     });

@@ -35,9 +35,9 @@ export class Call implements Abortable {
   settled = false;
   /** The operations of a multi, for the paths in its error. */
   ops: readonly MultiOp[] | null = null;
-  /** Its size, as counted towards `maxOutstandingBytes`. */
+  /** The call's size, as counted towards `maxOutstandingBytes`. */
   bytes = 0;
-  /** Its batch number in `OutstandingCalls`. */
+  /** The call's batch number in `OutstandingCalls`. */
   batch = 0;
   #signal: AbortSignal | null = null;
 
@@ -56,12 +56,12 @@ export class Call implements Abortable {
     readonly settler: CallSettler | null,
   ) {}
 
-  /** Whether its response is a transaction. */
+  /** Whether the call's response is a transaction. */
   get isWrite(): boolean {
     return this.kind < CallKind.sync;
   }
 
-  /** Its outcome if it ends without a response. */
+  /** The call's outcome if it ends without a response. */
   get outcome(): 'not-done' | 'unknown' {
     return this.kind === CallKind.read || this.cxid === 0 ? 'not-done' : 'unknown';
   }

@@ -15,7 +15,9 @@ export class Contact {
     this.#isAlone = isAlone;
   }
 
-  /** Whether it no longer hears from its leader, or as the leader from a quorum, although it has not given up. */
+  /**
+   * Whether the replica no longer hears from its leader, or as the leader from a quorum, although it has not given up.
+   */
   get isCutOff(): boolean {
     return this.#isCutOff;
   }

@@ -54,7 +54,7 @@ export class Drain {
     return this.#jobs.enter();
   }
 
-  /** The same for a write that takes several requests. Undefined if it comes too late. */
+  /** Like {@link enter}, for a write that takes several requests. Undefined if the write comes too late. */
   enterWrite(): (() => void) | undefined {
     if (this.#parent !== undefined) return this.#parent.enterWrite();
     return this.#isSealed ? undefined : this.#writes.enter();

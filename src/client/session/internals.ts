@@ -20,7 +20,7 @@ export interface SessionInternals {
   /** Ends the recipes on this session when its node shuts down. A network session has none. */
   readonly drain?: Drain;
   readonly lease: LeaseTerms;
-  /** That of its replica. A node has one too, and a network session has none. */
+  /** The contact of the session's replica with its leader. A node has one too, and a network session has none. */
   readonly contact?: Contact;
   /** The age of what the session reads and watches, in ms. */
   staleness(): number;

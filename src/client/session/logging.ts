@@ -32,7 +32,7 @@ function writerTo(target: ObjectLogger): Logger {
     if (wantsMessage(level))
       return Reflect.apply(target[level], target, fields === undefined ? [message] : [message, withStacks(fields)]);
     const first = withErr(fields ?? {});
-    // Its parameters might as well be a message and further values.
+    // An unknown logger might expect the message first, so make the fields print as the message.
     if (!isPinoLike)
       Object.defineProperty(first, 'toString', { value: () => message, configurable: true, writable: true });
     target[level](first, message);

@@ -21,7 +21,7 @@ export interface CallLimits {
 /** What a call does when its turn comes: a `set`, or a function that makes any other call. */
 type Task = SetOperation | (() => Promise<unknown>);
 
-/** Its `cxid` is 1 while it is part of a batch in flight. */
+/** A call in the queue. Its `cxid` is 1 while it is part of a batch in flight. */
 class QueuedCall extends Call {
   isCounted = false;
   /** Whether another call with the same signal does its work, and knows the outcome of an abort. */
@@ -66,7 +66,7 @@ export class SetQueue {
   readonly #steps: SetSteps;
   /** The calls whose turn has not come, in order. */
   readonly #waiting = new Set<QueuedCall>();
-  /** These and the calls that have started. A new call that bypassed the queue could settle before them. */
+  /** The waiting calls and those that have started. A new call that bypassed the queue could settle before them. */
   readonly #unsettled = new Set<QueuedCall>();
   #isBusy = false;
   /** Whether the session's next call comes from this queue. */

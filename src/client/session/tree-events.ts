@@ -2,7 +2,10 @@ import type { TreeListener, ZnodeTree } from '../../tree/tree.ts';
 
 /** A receiver of the tree's events. */
 export interface TreeWatcher {
-  /** Whether it currently needs events. {@link TreeEvents.changed} must be called whenever this might have changed. */
+  /**
+   * Whether the watcher currently needs events. {@link TreeEvents.changed} must be called whenever this might have
+   * changed.
+   */
   readonly isWatching: boolean;
   readonly onEvent: TreeListener;
 }

@@ -15,7 +15,7 @@ import type { TreeEvents, TreeWatcher } from './tree-events.ts';
 export interface EventSink {
   /** Other sinks get the same object, so the application must get a copy. */
   deliver(event: WatchEvent): void;
-  /** Whether it takes no more events. */
+  /** Whether the sink takes no more events. */
   readonly ended: boolean;
 }
 

@@ -103,7 +103,8 @@ export class DataDirectory implements Store {
         this.calls.pump();
       },
       reached: (ends) => this.#watermark.reached(ends),
-      // A log on a device of its own must not wait for the other one.
+      // Chain the watermark to the log's write only within one directory. A log on a device of its own must not wait
+      // for the watermark's device.
       writeAndReach: (file, batch, ends, done) =>
         this.#dirs.logs === this.#dirs.snapshots && this.#watermark.writeAfter(file, batch, ends, done),
       failed: (error) => this.#fatal(error),
@@ -295,7 +296,7 @@ export class DataDirectory implements Store {
 
   *quarantine(reason: 'corrupt' | 'diverged'): Steps<string> {
     yield* this.#leaveLog();
-    // The operator did not create this file with this data loss in mind.
+    // Remove the `initialize` file, which the operator did not create with this data loss in mind.
     yield* this.#disk.remove(initializePath(this.#dirs));
     const quarantine = yield* beginQuarantine(this.#disk, this.#dirs, reason);
     yield* reset(this.#disk, this.#dirs, this.#watermark, quarantine);

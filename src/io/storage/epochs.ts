@@ -47,7 +47,7 @@ interface EpochFile {
 
 export interface FoundEpochs {
   readonly epochs: Epochs;
-  /** The same, with 0 for a missing file. */
+  /** The epochs as their files have them, with 0 for a missing file. */
   readonly stored: Epochs;
   /** The files that must be rewritten: with a higher epoch, or with a checksum. */
   readonly outdated: readonly EpochName[];

@@ -16,7 +16,7 @@ const INSTALL = /^install\.([0-9a-f]{1,16})$/;
 /** Leftovers of interrupted writes in `version-2`: this library's, and ZooKeeper's for its epoch files. */
 const LEFTOVER =
   /^tmp\.(?:folder|(?:log\.|snapshot\.)?[0-9a-f]{1,16}(?:\.gz|\.snappy)?|(?:accepted|current)Epoch|zab-ensemble\..+)$|^(?:(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|log-copies|identity))\.tmp$/;
-/** The same in the parent directory, which the application might use too. */
+/** Leftovers in the parent of `version-2`, which the application might use too. */
 const PARENT_LEFTOVER = /^(?:myid|zab-ensemble\.(?:config|log-id|log-owner))\.tmp$/;
 
 /** The prefix of the lock files in `dataDir` and `dataLogDir`. */

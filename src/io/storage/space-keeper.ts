@@ -38,7 +38,7 @@ interface SpaceHost {
 export class SpaceKeeper {
   /** See Storage.maxSnapSizeLimitInKb. */
   logLimitInKb: number | undefined;
-  /** Whether it can measure the volume, and may delete files early. */
+  /** Whether the keeper can measure the volume, and may delete files early. */
   readonly isEnabled: boolean;
   readonly #host: SpaceHost;
   readonly #options: StorageOptions;
@@ -50,7 +50,7 @@ export class SpaceKeeper {
   #shedUpTo: string | undefined;
   /** How many operations are in progress that lead to free space, and do not depend on the log. */
   #freeing = 0;
-  /** Those that wait for {@link alone}; null while it is free. */
+  /** The operations that wait for {@link alone}; null while no operation runs in it. */
   #waiting: (() => void)[] | null = null;
 
   constructor(host: SpaceHost, options: StorageOptions) {

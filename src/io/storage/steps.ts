@@ -31,7 +31,7 @@ export function* step<T = void>(call: AsyncCall<T>): Steps<T> {
   return (yield { call: call as AsyncCall<unknown>, always: false }) as T;
 }
 
-/** The same for a call that closes or unlocks something. It runs even in a cancelled chain. */
+/** Makes a call that closes or unlocks something. The call runs even in a cancelled chain. */
 export function* release(call: AsyncCall<void>): Steps<void> {
   yield { call: call as AsyncCall<unknown>, always: true };
 }

@@ -44,11 +44,11 @@ interface StepsCall<T> {
 
 /** A queued call, which starts in order and runs alone unless it specifies otherwise. */
 interface QueuedCall<T> extends StepsCall<T> {
-  /** Whether it can run before the first recovery. */
+  /** Whether the call can run before the first recovery. */
   readonly isEarly?: boolean;
-  /** Whether it leaves the history and the epochs unchanged. It then blocks only calls that need its result. */
+  /** Whether the call leaves the history and the epochs unchanged. It then blocks only calls that need its result. */
   readonly isConcurrent?: boolean;
-  /** Whether it can run while a call that `isConcurrent` is in progress. */
+  /** Whether the call can run while a call that `isConcurrent` is in progress. */
   readonly overlaps?: boolean;
   /**
    * Set if the call reads, replaces or truncates the entire history, so that no job can run at the same time. Running

@@ -19,7 +19,7 @@ export const contextOptions = (options: TlsOptions, trust: Trust = new Trust(opt
     ecdhCurve: GROUPS,
     ...options,
     ...ownKey(options),
-    // Node.js would trust the CAs in it.
+    // Withhold `pfx` from Node.js, which would trust the CAs in it.
     pfx: undefined,
     ca: trust.ca,
     crl: options.crl && [options.crl].flat().flatMap(revocationLists),

@@ -243,7 +243,7 @@ function checkServerOptions({ ca, key, pfx }: TlsServerOptions, clientAuth: stri
   if (!['need', 'want', 'none'].includes(clientAuth)) throw bad("clientAuth must be 'need', 'want' or 'none'");
   if (key === undefined && pfx === undefined) throw bad('a server must have cert and key, or pfx');
   if (clientAuth === 'none') return;
-  // Without it, a certificate from any public CA would be accepted.
+  // Without `ca`, a certificate from any public CA would be accepted.
   if (trust.ca === undefined) throw bad("ca is required to verify clients, unless clientAuth is 'none'");
   // An empty list deliberately trusts no client.
   if (trust.ca.length === 0 && [ca].flat().length > 0) throw bad('ca contains no PEM certificate');

@@ -22,7 +22,7 @@ export class RelayedEndpoint {
   }
 
   begin(raw: Socket): void {
-    // Its `close` might have been emitted already.
+    // Ignore a destroyed socket, whose `close` event might have been emitted already.
     if (raw.destroyed) return;
     this.#relays.set(raw, null);
     raw.once('close', () => this.#release(raw));

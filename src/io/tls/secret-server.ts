@@ -51,7 +51,7 @@ export class SecretServer {
     const refuse = (socket: TLSSocket, reason: string): void => {
       const raw = endpoint.rawOf(socket);
       if (raw !== undefined) this.#results.failed(raw, reason);
-      // Behind a relay, it is a connection of its own.
+      // Behind a relay, the TLS socket is a connection of its own, and must be closed separately.
       if (raw === undefined || IS_RELAYED) setImmediate(() => socket.destroy());
     };
     const create = (): Server => {

@@ -159,7 +159,7 @@ export class AddressCache implements Sockets {
   #remember(name: string, addresses: readonly string[]): void {
     if (!this.#names.has(name)) return;
     const known = this.#known.get(name);
-    // The same addresses keep their rotation: with slow DNS, every attempt would otherwise dial the first one.
+    // Unchanged addresses keep their rotation: with slow DNS, every attempt would otherwise dial the first one.
     const isSame = known?.length === addresses.length && known.every((address) => addresses.includes(address));
     if (!isSame) this.#known.set(name, [...addresses]);
   }

@@ -103,7 +103,7 @@ export class FleetSockets {
       return this.#untracking(() => socket, accept(socket));
     }
     socket.destroy();
-    // While it probes, it is about to find an old instance by itself.
+    // Report nothing while this instance probes, because it is about to find an old instance by itself.
     if (this.#plaintext === 'refused')
       refused(`${hostOf(socket)}: it does not encrypt: it is not an instance, or is ${OLD_INSTANCE}`);
     return IGNORED;

@@ -77,7 +77,7 @@ export interface Dialer {
   readonly logins: QuorumAuth | null;
 }
 
-/** A property, so that a wrapper such as `{ ...transport, open }` keeps it. */
+/** The key of a transport's dialer. It is a property, so that a wrapper such as `{ ...transport, open }` keeps it. */
 const DIALER = Symbol('dialer');
 
 interface DialingTransport extends Transport {

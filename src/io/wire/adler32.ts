@@ -59,8 +59,8 @@ function ofBytes(bytes: Uint8Array, start: number, end: number, seed: number): n
 }
 
 /**
- * The same, but faster: reads four-byte words and adds two bytes at a time, each in its half of an integer. The loop
- * over eight words is unrolled by hand, because V8 does not unroll it.
+ * The fast path of the checksum: reads four-byte words and adds two bytes at a time, each in its half of an integer.
+ * The loop over eight words is unrolled by hand, because V8 does not unroll it.
  */
 function ofBlocks(view: DataView, start: number, end: number, seed: number): number {
   let a = seed & 0xffff;

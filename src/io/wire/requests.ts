@@ -109,7 +109,7 @@ export function decodeRequestBody(op: number, body: Uint8Array): LeaderRequest |
   return readRequestBody(op, new JuteReader(body));
 }
 
-/** The same for the remaining bytes of `r`. */
+/** Like {@link decodeRequestBody}, for the remaining bytes of `r`. */
 export function readRequestBody(code: number, r: JuteReader): LeaderRequest | SyncRequest {
   const op = code as (LeaderRequest | SyncRequest)['op'];
   switch (op) {

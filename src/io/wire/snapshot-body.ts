@@ -192,7 +192,7 @@ export class SnapshotBodyDecoder {
     if (sink.encoded === undefined || this.#skipEncoded-- > 0) return false;
     const end = this.#encoded.read(r.buf, r.pos, r.end);
     if (end === -1) return false;
-    // Deliver the earlier records first, because its parent might be among them.
+    // Deliver the earlier records first, because this znode's parent might be among them.
     this.#flush();
     if (sink.encoded(this.#encoded)) {
       this.#pause = 0;

@@ -67,7 +67,7 @@ export class WriteThread {
     this.#warn = warn;
   }
 
-  /** Whether it can take a chain that begins with `length` bytes, once that in flight has completed. */
+  /** Whether the thread can take a chain that begins with `length` bytes, once the chain in flight has completed. */
   takes(length: number): boolean {
     return this.#state === 'ready' && length <= MAX_FIRST_BYTES;
   }
@@ -116,7 +116,7 @@ export class WriteThread {
         writes: new Float64Array(new SharedArrayBuffer(48)),
         bytes: new Uint8Array(new SharedArrayBuffer(CAPACITY)),
       };
-      // It needs none of the application's loaders and preloads.
+      // Empty `execArgv` and `env` keep the application's loaders and preloads out of the thread.
       const worker = new Worker(PROGRAM, { eval: true, name: 'log writes', workerData: memory, execArgv: [], env: {} });
       worker.on('message', (message: 'ready' | WriteFailure) => {
         if (message !== 'ready') this.#failed(message);

@@ -7,7 +7,7 @@ const ALL_ADDRESSES = /^0*:[0:]+$/;
 export function listenOptions(host: string, port: number): ListenOptions {
   return {
     port,
-    // Otherwise the primary of `node:cluster` would own the port and share it between its workers.
+    // Bind in this process, or the primary of `node:cluster` would own the port and share it between its workers.
     exclusive: true,
     // Without a host, Node.js listens on all IPv4 and IPv6 addresses, or only on IPv4 if the kernel has no IPv6.
     ...(!ALL_ADDRESSES.test(host) && { host }),

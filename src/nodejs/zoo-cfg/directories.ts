@@ -32,7 +32,7 @@ export async function findDirectoryProblems(directories: readonly string[]): Pro
   return [...new Set(problems)];
 }
 
-/** The same check for a file that is created or appended to. */
+/** Why this process could not create `file` or append to it. Empty if it can. */
 export async function findFileProblems(file: string): Promise<string[]> {
   const reason = await accessProblem((await nearest(file)) === file ? file : dirname(file), W_OK);
   return reason === null ? [] : [`${file}: ${reason}`];

@@ -40,7 +40,7 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
   return file;
 }
 
-/** The same for a data directory, which has no file if it belongs to a fleet. */
+/** Reads a configuration file, or accepts a data directory in its place, because a fleet has no such file. */
 export async function readZooCfgOrDirectory(path: string): Promise<ZooCfgFile> {
   if (!(await stat(path).catch(() => undefined))?.isDirectory()) return readZooCfg(path);
   // In a properties file, a backslash begins an escape.

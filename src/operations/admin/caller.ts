@@ -30,7 +30,7 @@ export class Caller {
   readonly ids: readonly Id[];
   /** Whether a credential was rejected. The caller then has only the identities of its connection. */
   readonly isRejected: boolean;
-  /** Whether it has presented a credential or a certificate. */
+  /** Whether the caller has presented a credential or a certificate. */
   readonly hasCredentials: boolean;
   /** The position in `clientSecret` of the secret that it has presented. */
   readonly secretIndex: number | undefined;
@@ -64,7 +64,7 @@ export class Caller {
     return !this.#needsCertificate && this.#host.authentication.admits([], false);
   }
 
-  /** Whether it lacks the certificate that the client ports require. A super user needs none. */
+  /** Whether the caller lacks the certificate that the client ports require. A super user needs none. */
   get lacksCertificate(): boolean {
     return this.#needsCertificate && !this.isSuper && !hasScheme(this.ids, 'x509');
   }
@@ -90,12 +90,14 @@ export class Caller {
     return this.isAdmitted && this.#host.access.permits(path, perm, this.ids);
   }
 
-  /** Whether it bypasses every ACL, even an unknown one. */
+  /** Whether the caller bypasses every ACL, even an unknown one. */
   get bypassesAcls(): boolean {
     return this.permits(CLOSED_ACL, Perms.ALL);
   }
 
-  /** Whether it can read the znode, if that exists, and list every ancestor, because a name can be a secret too. */
+  /**
+   * Whether the caller can read the znode, if that exists, and list every ancestor, because a name can be a secret too.
+   */
   canSee(path: string): boolean {
     // The path of a watch is not validated.
     for (let at = path; at.lastIndexOf('/') >= 0; at = parentOf(at))

@@ -21,7 +21,7 @@ export interface AdminCommand {
   readonly word: string | null;
   /** Set for a command that names no znode and no session, and changes nothing. */
   readonly isMonitoring?: boolean;
-  /** Whether it also works while the server is not serving. */
+  /** Whether the command also works while the server is not serving. */
   readonly always?: boolean;
   answer(host: ServiceHost, caller: Caller): Fields | Promise<Fields>;
 }

@@ -36,7 +36,7 @@ export async function fleetOverview(host: ServiceHost, fleet: Surveyed, canMonit
   if (typeof health !== 'string') return { state: 'current', leaderId, ...health, decisions };
   const failuresTolerated = health === 'old leader' ? node.metrics().failuresTolerated : null;
   const { version, servers } = node.members;
-  // Until it has synchronised, a new instance has a placeholder for itself in version 0.
+  // Leave this instance out of a membership of version 0: until it has synchronised, its entry is only a placeholder.
   const instances = servers.filter(({ id }) => id !== node.id || !version.isZero()).map(undiagnosed);
   return { state: health, leaderId, targetVoters: null, failuresTolerated, instances, decisions };
 }

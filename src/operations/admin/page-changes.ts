@@ -106,7 +106,7 @@ async function applyChange(change: PageChange, session: Session, signal: AbortSi
       const settle = change.kind === 'retry' ? retryDeadLetter : discardDeadLetter;
       if (!(await settle(context, checkedId(change.id, path), signal)))
         throw new PageError(404, 'The dead letter no longer exists.');
-      // Its failure record is deleted in the background.
+      // Wait for the deletion of the dead letter's failure record, which runs in the background.
       await session.sync().catch(() => {});
       return path;
     }

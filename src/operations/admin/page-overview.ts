@@ -25,7 +25,7 @@ interface Member {
   readonly id: number;
   readonly host: string;
   readonly status: string;
-  /** Whether it takes part in the ensemble. */
+  /** Whether the member takes part in the ensemble. */
   readonly isUp: boolean | null;
   readonly zxid: string | null;
   readonly clients: number | null;

@@ -81,7 +81,7 @@ export class PageTree {
     const { host, caller, signal } = request;
     const query = { signal, applied: appliedBy(host) };
     const { total, changes, isHidden } = await visibleHistory(pathOf(request), this.#past().archive, caller, query);
-    // The id of a session is enough to close it.
+    // Show session ids only to operators, because an id is enough to close its session.
     const seesSessions = operators('dump')(caller, host) === undefined;
     const shown = changes.map(({ type, time, zxid, session, data, bytes, unconfirmed }) => ({
       type,

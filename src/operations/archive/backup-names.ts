@@ -12,7 +12,7 @@ const NAME =
 export interface BackupName {
   readonly name: string;
   readonly zxid: Long;
-  /** Both are set if a fleet has taken the backup by itself. */
+  /** `fleet` and `ensembleId` are set if a fleet has taken the backup by itself. */
   readonly fleet: string | undefined;
   readonly ensembleId: string | undefined;
 }
@@ -33,7 +33,7 @@ export function backupsAmong(names: readonly string[]): BackupName[] {
   return found.sort((a, b) => compareZxid(b.zxid, a.zxid) || (a.name < b.name ? 1 : -1));
 }
 
-/** The same without those that fleets of other names have taken. */
+/** Like {@link backupsAmong}, without the backups that fleets of other names have taken. */
 export const backupsOf = (fleet: string, names: readonly string[]): BackupName[] =>
   backupsAmong(names).filter((backup) => (backup.fleet ?? fleet) === fleet);
 

@@ -83,7 +83,7 @@ async function takeBackup({ store, fleet, keep }: BackupPlan, host: BackupHost, 
     throw new Error(`the store does not list ${name}, so it could not be restored`);
   await node.session.set(LAST_BACKUP_PATH, name, { signal });
   logger('info', `wrote the backup ${name} (${written.bytes} bytes)`, { server: node.id });
-  // Those of other ensembles stay, so that a fleet that has started empty cannot displace them.
+  // Remove only this ensemble's old backups, so that a fleet that has started empty cannot displace earlier ones.
   for (const old of all.filter(({ ensembleId }) => ensembleId === node.ensembleId).slice(keep))
     await store.remove(old.name);
   if (

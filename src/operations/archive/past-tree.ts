@@ -89,7 +89,7 @@ export interface PastState {
   readonly tree: ZnodeTree;
   readonly damage: string | undefined;
   readonly unconfirmedAfter: Long | undefined;
-  /** That of the last transaction, if it was replayed. */
+  /** The time of the last transaction, if it was replayed. */
   readonly time: Date | undefined;
 }
 
@@ -207,7 +207,7 @@ function* load(
     begin: (zxid, head) => loader.begin(zxid, head),
     nodes: (batch) => {
       for (const { path, mzxid, pzxid } of batch) {
-        // Its mzxid is the configuration version, which need not be a transaction.
+        // Skip the configuration znode: its mzxid is the configuration version, which need not be a transaction.
         if (path === CONFIG_PATH) continue;
         refuseLater(mzxid);
         refuseLater(pzxid);

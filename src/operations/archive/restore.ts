@@ -32,7 +32,7 @@ export function restore(source: string, dataDir: string, options: ArchiveOptions
 
 /** What the data directory of a server that has never run can contain. */
 const NO_DATA = /^(?:myid|initialize|lost\+found|version-2|zab-ensemble\.(?:lock.*|session)|.*\.cfg(?:\..*)?)$/;
-/** The same for its `version-2`, with what an interrupted restore leaves. */
+/** What the `version-2` of such a server can contain, including what an interrupted restore leaves. */
 const NO_HISTORY = /^(?:lost\+found|tmp\.[\da-f]+)$/;
 
 function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<Backup> {

@@ -8,7 +8,7 @@ import { TreeLoader } from '../../tree/tree-loader.ts';
 
 /** A snapshot file that is read without its name and without a log. */
 export interface StandaloneSnapshot extends SavedState {
-  /** Whether its digest matches its znodes; undefined if there is no digest to compare. */
+  /** Whether the snapshot's digest matches its znodes; undefined if there is no digest to compare. */
   readonly isExact: boolean | undefined;
   /** A znode whose ACL is not in the file, because it was set while the file was written. */
   readonly withoutAcl: string | undefined;

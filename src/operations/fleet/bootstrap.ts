@@ -20,7 +20,10 @@ const SETTLE_TIME = 1000;
  */
 const DISCOVERY_WAIT = 10_000;
 
-/** It has a counter, which marks the configuration as agreed, and it precedes every transaction. */
+/**
+ * The version of a fleet's first configuration. It has a counter, which marks the configuration as agreed, and it
+ * precedes every transaction.
+ */
 export const FIRST_VERSION: Long = makeZxid(0, 1);
 
 /** What an instance without an ensemble knows. */
@@ -35,7 +38,7 @@ export interface BootstrapView {
   readonly backup?: string | null;
   /** All instances that it has heard from. */
   readonly peers: readonly PeerInstance[];
-  /** Its last round. */
+  /** The instance's last round of queries. */
   readonly round: Round;
   /** The time since its start, in ms. */
   readonly waitedFor: number;

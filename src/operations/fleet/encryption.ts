@@ -18,7 +18,7 @@ export interface EncryptionView {
   /** The ids of the other members. */
   readonly members: readonly number[];
   readonly peers: readonly PeerInstance[];
-  /** Whether it serves, so that `members` is current. */
+  /** Whether the instance serves, so that `members` is current. */
   readonly isActive: boolean;
 }
 
@@ -64,7 +64,7 @@ export class Encryption {
     return this.#plaintext;
   }
 
-  /** Whether it has ended plaintext for good. */
+  /** Whether this instance has ended plaintext for good. */
   get isSealed(): boolean {
     return this.#plaintext === 'refused';
   }

@@ -139,7 +139,8 @@ export class Exchange implements SocketHandler {
 
   #reject(cause: string): void {
     this.isRejected = true;
-    // The same key has been proved, and only its derivation ignores white space.
+    // TLS has proved that both sides derive the same key from their secrets. That derivation ignores white space and
+    // the password does not, so white space is the only difference.
     if (secretIndexOf(this.#socket) !== undefined && /password/.test(cause))
       return this.close(`authentication failed: the secrets differ only in ${WHITE_SPACE}`);
     this.close(`authentication failed, so check the options name and secret, including ${WHITE_SPACE}: ${cause}`);

@@ -6,7 +6,7 @@ const KEPT_DECISIONS = 10;
 
 /** What the leader keeps for each learner that can read reports. */
 interface Reader {
-  /** Its inquiry, until that is answered. */
+  /** The learner's unanswered inquiry, if any. */
   inquiry?: number;
   decisions: readonly Decision[];
 }

@@ -7,9 +7,9 @@ import { FAILURE_MEMORY, type Progress, type Survey } from './survey.ts';
 const PROBATION = { step: 10_000, longest: 30_000 };
 
 interface Course {
-  /** Its progress while it is up; undefined while it is down. */
+  /** The instance's progress while it is up; undefined while it is down. */
   up: Progress | undefined;
-  /** When it came up or went down. */
+  /** When the instance came up or went down. */
   since: number;
   failures: number;
   hasHungDisk?: boolean;

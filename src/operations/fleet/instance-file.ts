@@ -17,7 +17,7 @@ export interface InstanceRecord extends BallotState {
   /** The ensemble that it has founded or found. */
   readonly ensemble?: EnsembleInfo;
   readonly hasServed?: boolean;
-  /** Whether it has seen every member encrypt, and therefore refuses plaintext. */
+  /** Whether the instance has seen every member encrypt, and therefore refuses plaintext. */
   readonly isSealed?: boolean;
 }
 
@@ -90,7 +90,7 @@ export class InstanceFile {
     const [disk, snapshots] = [this.#disk, `${this.#directory}/version-2`];
     const identity = yield* storedIdentity(disk, this.#directory);
     if (identity !== undefined && !identity.isAlone) return;
-    // Without this check, an empty tree would become the fleet's.
+    // Check that the seed still exists, or an empty tree would become the fleet's.
     if ((yield* this.#seed(notes)) === undefined)
       throw corrupt(`${snapshots} is empty, but had the data from which ensemble ${ensembleId} was founded`);
     yield* disk.remove(`${snapshots}/${IDENTITY_FILE}.tmp`);

@@ -130,7 +130,7 @@ class Instance {
   #discovery!: Discovery;
   /** Whether another running instance might have the stored id. */
   #isTentative = false;
-  /** Until it has an ensemble: the data in its directory, or its search for a backup. */
+  /** Until this instance has an ensemble: the data in its directory, or its search for a backup. */
   #seed: Seed | undefined;
   #backups: BackupSearch | undefined;
   #node: LocalNode | null = null;
@@ -256,7 +256,10 @@ class Instance {
     throw new ZabError('PORT_UNAVAILABLE', text, 'not-done', undefined, { cause });
   }
 
-  /** Debian maps the host name to 127.0.1.1, where no other machine would find this instance. */
+  /**
+   * Warns if the option `host` resolves to a loopback address. Debian maps the host name to 127.0.1.1, where no other
+   * machine would find this instance.
+   */
   async #checkHost(discovered: readonly Address[]): Promise<void> {
     const { host } = this.#slot;
     const remote = discovered.find((address) => !isLoopback(address.host));
@@ -310,7 +313,8 @@ class Instance {
   }
 
   /**
-   * Includes this instance only before it has a node, because another instance with its id might be at that address.
+   * The known members. Includes this instance only before it has a node, because another instance with its id might be
+   * at that address.
    */
   get #members(): readonly ServerSpec[] {
     const { id, ensemble } = this.#record;
@@ -365,7 +369,10 @@ class Instance {
     return role === 'lost' ? 'later' : 'gradually';
   }
 
-  /** The leader watches the observers. If every member did, the number of queries would be quadratic. */
+  /**
+   * The observers, which an ordinary member need not query because the leader watches them. If every member did, the
+   * number of queries would be quadratic.
+   */
   #exemptAmong(members: readonly ServerSpec[]): Address[] {
     return this.#encryption.watchesMembers ? [] : members.filter(({ role }) => role === 'observer').map(addressOf);
   }
@@ -469,7 +476,7 @@ class Instance {
     );
   }
 
-  /** Other instances see a record only once it is durable. */
+  /** Writes the record, and then makes it the one that other instances see. */
   async #store(changed: InstanceRecord): Promise<void> {
     const record = { ...changed, isSealed: this.#encryption.isSealed || undefined };
     this.#nextRecord = record;
@@ -514,7 +521,7 @@ class Instance {
       if (failure !== undefined) throw failure;
       // A forced membership changes the identity.
       const isRecorded = this.#record.hasServed && this.#record.ensemble?.id === membership.ensembleId;
-      // It might serve all the same, but a rollout must stop here.
+      // A mismatch of encryption holds back the start even if the node serves, so that a rollout stops here.
       const mismatch = this.#encryption.mismatchWith(this.#peers.round.peers);
       // The first writes of an instance that has founded the ensemble from its data would be on one disk.
       const isAlone =

@@ -18,7 +18,7 @@ export interface MembershipHost extends DepartureHost {
   readonly place?: Place;
   /** The ensemble that the instance has stored. */
   readonly ensemble: EnsembleInfo;
-  /** Whether it is one of the first voters and has never served. */
+  /** Whether this instance is one of the first voters and has never served. */
   readonly isNew: boolean;
   readonly client: Address | undefined;
   /** The address of this instance, or a guess while that is unknown. */

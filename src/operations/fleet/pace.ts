@@ -8,7 +8,7 @@ import type { Address } from '../../server/membership/instance-address.ts';
 const PERIODS = { proposing: 50, candidate: 250, lost: 500, leader: 5000, member: 20_000 };
 /** An instance queries one ordinary address per this time on average, until the period reaches that of a member. */
 const PER_ADDRESS = 500;
-/** The same for the proposer. Each query costs both sides a TLS handshake of a few ms. */
+/** Replaces `PER_ADDRESS` for the proposer. Each query costs both sides a TLS handshake of a few ms. */
 const PER_ADDRESS_OF_PROPOSER = 10;
 
 /** An instance that is not the proposer queries it less often in a larger fleet, because all the others do so too. */

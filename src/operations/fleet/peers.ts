@@ -69,7 +69,7 @@ export interface PeersHost {
 /** An address that is queried. Times are monotonic ms. */
 interface Entry {
   readonly address: Address;
-  /** When it was last discovered or reached. */
+  /** When the address was last discovered or reached. */
   seenAt: number;
   isInFlight: boolean;
   /** The last query that has ended. A string is the cause of a failure. */

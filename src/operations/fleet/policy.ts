@@ -28,28 +28,28 @@ const CONTACT_TIME = 5000;
 /** The state of a member, or of an instance that follows the leader without being one. */
 export interface InstanceHealth {
   readonly id: number;
-  /** Whether it is the leader or a synchronised learner, and acknowledges pings and writes in time. */
+  /** Whether the instance is the leader or a synchronised learner, and acknowledges pings and writes in time. */
   readonly isUp: boolean;
   /** How long `isUp` has had its value, in ms. */
   readonly duration: number;
-  /** Whether it acknowledges proposals: false for an observer. */
+  /** Whether the instance acknowledges proposals: false for an observer. */
   readonly isFollower: boolean;
-  /** Whether it has announced its shutdown. */
+  /** Whether the instance has announced its shutdown. */
   readonly isLeaving: boolean;
-  /** Whether it has failed repeatedly, and has not stayed up for long since. */
+  /** Whether the instance has failed repeatedly, and has not stayed up for long since. */
   readonly isFlapping: boolean;
-  /** Whether it has failed twice without a minute of health since. That lasts longer than `isFlapping`. */
+  /** Whether the instance has failed twice without a minute of health since. That lasts longer than `isFlapping`. */
   readonly hasRelapsed?: boolean;
-  /** Whether it has closed its connection, as a process does when it exits, and has not reconnected. */
+  /** Whether the instance has closed its connection, as a process does when it exits, and has not reconnected. */
   readonly hasDeparted: boolean;
-  /** Whether it is receiving the leader's history. It is not up before it has that. */
+  /** Whether the instance is receiving the leader's history. It is not up before it has that. */
   readonly isSynchronising: boolean;
-  /** Whether it went down because of a late disk write. */
+  /** Whether the instance went down because of a late disk write. */
   readonly hasHungDisk: boolean;
-  /** The voters that are up but cut off from it, and for how many ms there have been any. */
+  /** The voters that are up but cut off from the instance, and for how many ms there have been any. */
   readonly strangers: readonly number[];
   readonly estrangedFor: number;
-  /** Its current addresses, if known. */
+  /** The instance's current addresses, if known. */
   readonly spec?: ServerSpec;
   readonly place?: Place;
 }
@@ -129,7 +129,7 @@ function* candidateChanges(view: FleetView): Generator<Change> {
   yield* voterChanges(view, voters, spares, domains);
   yield { servers: members, reason: 'updating the addresses of members that have moved' };
   for (const instance of others) {
-    // Its removal would change its role, which restarts the synchronisation.
+    // Keep an observer that is synchronising: its removal would change its role, which restarts the synchronisation.
     if (instance.isSynchronising && !instance.isLeaving) continue;
     if (has(members, instance.id) && !instance.isUp && isGone(instance, view))
       yield {

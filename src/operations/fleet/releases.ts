@@ -6,7 +6,7 @@ import type { Survey } from './survey.ts';
 export class Releases {
   /** The instances that are shutting down, with the time at which the leader learned of it. */
   readonly #since = new Map<number, number>();
-  /** Those that were ever released with their votes. They count as gone, because they can exit at any moment. */
+  /** The instances that were ever released as voters. They count as gone, because they can exit at any moment. */
   readonly #voters = new Set<number>();
 
   get leaving(): number[] {

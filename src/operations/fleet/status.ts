@@ -44,9 +44,12 @@ export interface InstanceState extends BallotState {
   readonly isTentative?: boolean;
   readonly client?: Address;
   readonly place?: Place;
-  /** Until it has an ensemble: the name of the data in its directory. */
+  /** Until the instance has an ensemble: the name of the data in its directory. */
   readonly seed?: string;
-  /** Until then, if it is to restore a backup: the newest in its store, '' if there is none, or null if it cannot tell. */
+  /**
+   * Only for an instance that has no ensemble yet and is to restore a backup: the newest backup in its store, '' if
+   * there is none, or null if it cannot tell.
+   */
   readonly backup?: string | null;
   /** Absent on a connection in plaintext, and from an instance of release 0.3.0. */
   readonly encryption?: EncryptionState;

@@ -27,15 +27,15 @@ export interface Progress {
   readonly connection: number;
   /** False for an observer, whose acknowledgements commit nothing. */
   readonly isFollower: boolean;
-  /** Whether it answers pings and acknowledges writes in time. */
+  /** Whether the instance answers pings and acknowledges writes in time. */
   readonly isTimely: boolean;
   /** The cause, if it is not timely. */
   readonly lateBecause: Problem;
-  /** When it last answered a ping. Infinity for the leader. */
+  /** When the instance last answered a ping. Infinity for the leader. */
   readonly heardAt: number;
-  /** It has every write on disk that was made before this time. Infinity if it has them all. */
+  /** The instance has every write on disk that was made before this time. Infinity if it has them all. */
   readonly behindSince: number;
-  /** What it has said on its connection. Undefined for the leader, and for an instance of release 0.3.0. */
+  /** What the instance has said on its connection. Undefined for the leader, and for an instance of release 0.3.0. */
   readonly report?: LinkReport;
 }
 

@@ -4,7 +4,7 @@ import type { Peer } from '../../zab/peer.ts';
 /** A voter that has not answered. Times are monotonic ms. */
 interface Silence {
   readonly since: number;
-  /** When its election link was last replaced, or else `since`. */
+  /** When the voter's election link was last replaced, or else `since`. */
   linkSince: number;
 }
 
@@ -13,7 +13,7 @@ interface Silence {
  * two followers would otherwise stay hidden until then.
  */
 export class VoterContacts {
-  /** The same array as long as its content stays the same. */
+  /** The voters that this server does not reach. The array is replaced only when its content changes. */
   unreached: readonly number[] = [];
   readonly #peer: Peer;
   readonly #silences = new Map<number, Silence>();

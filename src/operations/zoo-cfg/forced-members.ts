@@ -15,7 +15,7 @@ export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers
   readonly logger: Logger;
   /** The storage takes no lock, and the directory has a lock file. */
   readonly mightBeRunning?: boolean;
-  /** Whether it belongs to a fleet, where an instance corrects its own address. */
+  /** Whether the server belongs to a fleet, where an instance corrects its own address. */
   readonly isInstance?: boolean;
 }
 

@@ -17,7 +17,7 @@ export function quorumSaslProblems({ jaasFile, quorum }: SaslSettings): string[]
   const problems: string[] = [];
   const needs = (key: string, other: string): void => void problems.push(`quorum.auth.${key}=true: requires ${other}`);
   if (learnerRequireSasl && !enableSasl) needs('learnerRequireSasl', 'quorum.auth.enableSasl=true');
-  // Otherwise a server would reject peers that have the same configuration.
+  // A server that requires SASL without offering it would reject peers that have the same configuration.
   if (serverRequireSasl && !learnerRequireSasl) needs('serverRequireSasl', 'quorum.auth.learnerRequireSasl=true');
   if (enableSasl && jaasFile === undefined)
     needs('enableSasl', 'java.security.auth.login.config=FILE, the file with the passwords');

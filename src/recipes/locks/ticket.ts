@@ -35,7 +35,7 @@ interface TicketWait {
 /** The nearest blocking entry. */
 interface Predecessor {
   readonly name: string;
-  /** Whether it is the only blocking entry. */
+  /** Whether the predecessor is the only blocking entry. */
   readonly isOnly: boolean;
 }
 
@@ -55,9 +55,9 @@ export class Ticket implements OwnZnode {
   #presence: Presence | undefined;
   #asNeighbour: Neighbour | undefined;
   #hasLeft = false;
-  /** Whether its transaction created the parent, so that nothing precedes it. */
+  /** Whether the ticket's transaction created the parent, so that nothing precedes it. */
   #isFirstChild = false;
-  /** Whether its turn proves that all predecessors are gone. A reader's turn does not. */
+  /** Whether the ticket's turn proves that all predecessors are gone. A reader's turn does not. */
   #isExclusive = false;
   /** Whether later waiters might have seen other entries ahead of this one, and so need the hand-over signal. */
   #mustSignal = false;

@@ -66,11 +66,11 @@ export function putOf<Input>(
 
 /** What the drafts of one attempt share. */
 export interface Journal {
-  /** Each takes back a write of the call that is running. */
+  /** Each function takes back a write of the call that is running. */
   undo: (() => void)[];
   /** The estimated size of all writes. */
   bytes: number;
-  /** Set if that call needs a version that an earlier one will only create, so that it must wait. */
+  /** Set if the running call needs a version that an earlier one will only create, so that it must wait. */
   isPremature: boolean;
 }
 
@@ -106,7 +106,10 @@ export class Draft<T, Input> {
     return [...this.#reads].every(([key, revision]) => isSame(this.parts.contents.revisions.get(key), revision));
   }
 
-  /** The state that the reads depend on is gone if the internal znodes have been recreated. */
+  /**
+   * Which `.map` znode the reads saw; undefined without reads or without that znode. If it is recreated, the versions
+   * below it start again and could pass the checks by accident, so the transaction must fail.
+   */
   get incarnation(): Incarnation | undefined {
     const { incarnation, zxid } = this.parts.contents;
     return this.#reads.size > 0 && incarnation !== undefined ? { czxid: incarnation, pzxid: zxid } : undefined;
@@ -128,7 +131,7 @@ export class Draft<T, Input> {
     return put === undefined ? this.#read(key) !== undefined : put !== null;
   }
 
-  /** Before the writes of the call that is running. */
+  /** The version of a key before the writes of the call that is running. */
   versionOf(key: string): string | undefined {
     const journal = this.#journal;
     journal.isPremature ||= (this.#writers.get(key) ?? journal.undo) !== journal.undo;
@@ -156,7 +159,7 @@ export class Draft<T, Input> {
     return entry.expiry.startsWith('+') ? Number(entry.expiry) : Math.ceil(Number(entry.expiry) - this.#now);
   }
 
-  /** With `keepsExpiry`, an existing key keeps its own. Otherwise it writes without reading. */
+  /** With `keepsExpiry`, an existing key keeps its expiry. Otherwise the key is written without being read. */
   set(key: string, put: Put, keepsExpiry = false): void {
     const entry = keepsExpiry ? this.entry(key) : undefined;
     this.#write(key, entry === undefined ? put : { data: put.data, expiry: entry.expiry });

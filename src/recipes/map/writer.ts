@@ -43,16 +43,16 @@ const SHARED_BYTES = 128 * 1024;
 export interface Write<Result> {
   /** Undefined for a transaction. */
   readonly key: Key;
-  /** Whether it normally reads nothing. */
+  /** Whether the call normally reads nothing. */
   readonly isBlind?: boolean;
   readonly bytes?: number;
-  /** Set if a shutdown need not wait for it. */
+  /** Set if a shutdown need not wait for the call. */
   readonly isBackground?: boolean;
   readonly body: (attempt: Attempt) => Result;
 }
 
 class MapCall extends WriteCall {
-  /** That of the current attempt. */
+  /** The value or the error that the call's function produced in the current attempt. */
   outcome: Outcome | undefined;
 
   constructor(
@@ -65,14 +65,15 @@ class MapCall extends WriteCall {
 
   settle(): void {
     const outcome = this.outcome as Outcome;
-    // What the function has thrown is no failure to show the write.
+    // Leave the stage `applied`, in which `reject` would turn a ZabError from the call's function into "the write was
+    // applied, but this map does not show it yet".
     if (this.stage === 'applied') this.stage = 'sent';
     if ('error' in outcome) this.reject(outcome.error);
     else this.resolve(outcome.value);
   }
 }
 
-/** An attempt with its calls, and the operations on its maps. None if it changes nothing. */
+/** An attempt with its calls, and the operations on its maps. `operations` is undefined if nothing changes. */
 interface Prepared {
   readonly attempt: Attempt;
   readonly calls: readonly MapCall[];
@@ -97,7 +98,7 @@ export class Writer implements Target<MapCall> {
     this.#tree = tree;
   }
 
-  /** Resolves when the map shows the write. Throws for invalid options, and if it is not accepted. */
+  /** Resolves when the map shows the write. Throws for invalid options, and if the write is not accepted. */
   submit<Result>(write: Write<Result>, options?: WriteOptions): Promise<Result> {
     const call = new MapCall(write, this.#subject, options);
     this.#parts.checkOpen();
@@ -146,7 +147,8 @@ export class Writer implements Target<MapCall> {
   async #writeOptimistically(session: Session, round: Round<MapCall>): Promise<void> {
     const { signal } = round;
     if (!round.isBlind) {
-      // Without this, a session that always wins would starve those that wait for their turn.
+      // Take the keys for which sessions are queueing out of this round, so that they queue too. Otherwise a session
+      // that always wins would starve the others.
       const queues = round.lanes.map(({ key }) => this.#queueOf(key));
       const tree = this.#tree;
       const exists = (queue: string) =>
@@ -178,19 +180,19 @@ export class Writer implements Target<MapCall> {
     const { signal } = round;
     let prepared = this.#prepare(session, round);
     if (prepared.calls.length === 0) return true;
-    // No transaction will verify what it has read.
+    // An attempt without changes sends no transaction that would verify its reads, so sync and compare them.
     if (prepared.operations === undefined) {
       await this.sync(session, signal, prepared.attempt);
       if (![...prepared.attempt.drafts.values()].every(({ isValid }) => isValid)) {
         prepared = this.#prepare(session, round);
-        // Copies of several maps are not at the same zxid.
+        // Report a conflict if the new reads span several maps, whose copies need not be at the same zxid.
         if (prepared.operations === undefined && prepared.attempt.drafts.size > 1) return false;
       }
     }
     if (prepared.operations !== undefined) {
       if (!(await this.#send(prepared, round))) {
         round.retract();
-        // The caller brings only this map up to date.
+        // Sync the other maps here, because the caller brings only this map up to date.
         if (prepared.attempt.drafts.size > 1) await this.sync(session, signal, prepared.attempt);
         return false;
       }
@@ -224,11 +226,12 @@ export class Writer implements Target<MapCall> {
     const { attempt, calls, operations = [], incarnation } = prepared;
     const { session, drafts, delivery } = attempt;
     const { signal } = round;
-    // A function can have aborted a call that precedes it.
+    // Prepare again if the function of one call has aborted an earlier call of this attempt.
     if (calls.some(({ isOver }) => isOver)) return false;
     const conditions = round.enlist(calls);
     const puts: PreparedPuts[] = [];
-    // This map's marker creates its own.
+    // Create the `.map` znode of each map that lacks one. For this map, creating the marker does that, but a
+    // transaction that completes a delivery does not use this map's marker.
     for (const { layout, contents } of drafts.keys())
       if (contents.incarnation === undefined && (layout !== this.#parts.layout || delivery !== undefined))
         await createParent(session, layout.internal, signal).catch(notDone);
@@ -258,14 +261,14 @@ export class Writer implements Target<MapCall> {
   }
 }
 
-/** The queue applies it exactly once, and keeps the element if it fails. */
+/** Completes a delivery together with `operations`, exactly once. The queue keeps the element if they fail. */
 async function complete(
   delivery: Delivery<unknown>,
   operations: readonly MultiOperation[],
   { fences = [], sending }: Conditions,
   signal: AbortSignal,
 ): Promise<void> {
-  // Its own claim is deleted first, which checks it too.
+  // The delivery's own fence needs no guard: the transaction begins by deleting its claim, which fails if that is gone.
   const guards = guardsOf(fences.filter((fence) => fence !== fenceOf(delivery)));
   signal.throwIfAborted();
   sending?.();

@@ -16,7 +16,9 @@ import type { TreeCopy } from './tree-copy.ts';
  * Without a `maxDelay`, how long single reads may take to reach a consistent state before a {@link Cut} does, in ms.
  */
 const CUT_DELAY = 20;
-/** The same after a cut has failed, in which case single reads must reduce the backlog or report the cause. */
+/**
+ * Replaces `CUT_DELAY` after a cut has failed, in which case single reads must reduce the backlog or report the cause.
+ */
 const CUT_RETRY_DELAY = 500;
 
 interface ReadReply {
@@ -64,7 +66,7 @@ export class SubtreeTracker {
   /** False before the first full scan and after `stop`, when events are ignored. */
   #isActive = false;
   readonly #outdated: ReadWindow<ReadReply>;
-  /** While it is set, it receives the events and no single reads are sent. */
+  /** The cut in progress, if any. It receives the events, and no single reads are sent meanwhile. */
   #cut: Cut | null = null;
   #timer: TimerHandle | null = null;
   #stopWatch = (): void => {};

@@ -66,7 +66,7 @@ export class Consumer {
   /** The consecutive searches that have lost every race. */
   #losses = 0;
 
-  /** `label` is the data of its claims. It skips the elements in `rejections`. */
+  /** `label` is the data of the claims. The consumer skips the elements in `rejections`. */
   constructor(label: DataInput | undefined, rejections: Rejections) {
     this.#label = label;
     this.#rejections = rejections;
@@ -162,7 +162,7 @@ export class Consumer {
     const peers = entries.findLastIndex(({ priority }) => priority === entries[0].priority) + 1;
     const from = Math.min(skipped, Math.max(0, peers - count));
     const chosen = entries.slice(from, from + count);
-    // One lost race fails a whole transaction, so they shrink until one succeeds.
+    // One lost race fails a whole transaction, so the transactions shrink until one succeeds.
     const width = Math.max(1, Math.min(chosen.length, MAX_WIDTH) >> Math.min(6, Math.max(0, this.#losses - 1)));
     const label = this.#label === undefined ? (internalsOf(context.session).processName ?? '') : this.#label;
     const claiming: Promise<ClaimResults>[] = [];

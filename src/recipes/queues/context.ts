@@ -9,7 +9,7 @@ export interface QueueContext {
   readonly session: Session;
   readonly parents: QueueParents;
   readonly clock: Clock;
-  /** That of the call, if it has one. */
+  /** The fence of the call, if it has one. */
   readonly fence?: Fence;
   /** The path of an element that the same transaction completes before its puts. */
   readonly leaving?: string;

@@ -102,7 +102,7 @@ export async function inspectId(
     const [stat, tag] = await Promise.all(paths.map((one) => statOf(context, one, signal)));
     if (element !== undefined && ownLink(found, stat?.czxid)) {
       if (element !== context.leaving) return { ...found, element };
-      // Its completion deletes the link.
+      // The same transaction completes the element that has this id, which deletes the link and frees the id.
       if (keep === 0) return { cleanup: [] };
     }
     // The element might have moved since the index was read.

@@ -50,9 +50,9 @@ export interface ElementName {
   readonly sequence: number;
   /** The number of attempts before the element got this name. Meaningless in `set-aside`. */
   readonly attempts: number;
-  /** When it is due by its producer's clock, in ms since the Unix epoch. 0 for an element in `entries`. */
+  /** When the element is due by its producer's clock, in ms since the Unix epoch. 0 for an element in `entries`. */
   readonly due: number;
-  /** Its delay, in ms. */
+  /** The element's delay, in ms. */
   readonly delay: number;
 }
 

@@ -170,7 +170,7 @@ export class Producer {
 
   #abort(put: Put, { reason }: AbortSignal): void {
     const isSent = this.#sent.has(put);
-    // Its transaction rejects with the true outcome.
+    // If only this put is in flight, abort its transaction, which then rejects with the true outcome.
     if (isSent && this.#sent.size === 1) return this.#step.abort(reason);
     // The next call might need less capacity. Otherwise it inherits the place in the wait queue.
     const [first, next] = this.#puts;
@@ -234,7 +234,7 @@ export class Producer {
     const first = this.#first;
     if (!this.#isFull || first === undefined) return true;
     if (first.id === undefined) return undefined;
-    // Its id might have been put while it waited.
+    // Look the id up again: another producer might have put it while this put waited for capacity.
     this.#lookUp(first);
     await this.#awaitLookups(signal);
     return this.#first === first ? undefined : true;

@@ -11,7 +11,7 @@ interface Rejection {
   /** Names repeat. */
   readonly czxid: Long;
   readonly attempts: number;
-  /** When it was first rejected, on the monotonic clock. */
+  /** When the element was first rejected, on the monotonic clock. */
   readonly at: number;
   readonly codecs: WeakSet<object>;
 }

@@ -17,11 +17,14 @@ const OPERATION_BYTES = 100;
 export interface ElementWrite {
   readonly operations: readonly MultiOperation[];
   readonly signal: AbortSignal | undefined;
-  /** Whether it is still wanted. */
+  /** Whether the write is still wanted. */
   isValid(): boolean;
   /** Makes the write in a transaction of its own, and deals with the reasons for which that can be refused. */
   alone(): Promise<void>;
-  /** It is in a shared transaction, which can be sent again until `settled` resolves, even if the call is aborted. */
+  /**
+   * Called when the write joins a shared transaction, which can be sent again until `settled` resolves, even if the
+   * call is aborted.
+   */
   shared(settled: Promise<unknown>): void;
 }
 
@@ -38,7 +41,7 @@ interface Flight {
   isSent: boolean;
 }
 
-/** Those that have writes, by the path of their generation. */
+/** The instances that have pending writes, by session and by the path of their generation. */
 const active = new WeakMap<Session, Map<string, SharedWrites>>();
 
 /**
@@ -62,7 +65,7 @@ export class SharedWrites {
     const all = getOrAdd(active, context.session, () => new Map<string, SharedWrites>());
     const writes = getOrAdd(all, generation, () => {
       const created = new SharedWrites(context, generation);
-      // It works for all callers, so it has the async context of none.
+      // The loop works for all callers, so it has the async context of none.
       detached(() => void created.#run(() => all.delete(generation)));
       return created;
     });

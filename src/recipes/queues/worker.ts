@@ -83,10 +83,12 @@ export class Worker<T> {
   readonly #parked = new Set<Claim>();
   /** The elements whose handler has not returned. The next ones are claimed while the others are being completed. */
   readonly #busy = new Set<Claim>();
-  /** Those among them whose handler is about to be called. */
+  /** The busy elements whose handler is about to be called. */
   readonly #starting = new Set<Claim>();
   #wake = (): void => {};
-  /** An attempt still starts only when an earlier element has left the worker. */
+  /**
+   * Limits the elements in progress. One that was claimed early starts only when an earlier one has left the worker.
+   */
   readonly #slots: PQueue;
   /** The tail of the chain of final attempts that run one at a time. */
   #suspects: Promise<unknown> = Promise.resolve();
@@ -178,7 +180,8 @@ export class Worker<T> {
       }
       await awaitOutcome(claim, stop, async (signal) => {
         await claim.countAttempt(signal).catch((error: unknown) => {
-          // A request with the element's data is slightly larger than the put was.
+          // Go on uncounted if the request is too large: it has the element's data, and is slightly larger than the
+          // put.
           if (!isTooLarge(error)) throw error;
         });
         await mayHold(claim.context.session, signal);
@@ -196,7 +199,8 @@ export class Worker<T> {
   async #attempt(claim: Claim, delivery: ElementDelivery<T>): Promise<void> {
     const attempt = claim.attempts + 1;
     this.#starting.delete(claim);
-    // By then the handlers that return at once have freed their slots.
+    // Wake the claiming loop only after this turn of the event loop. Handlers that return at once have then freed their
+    // slots, and one claim refills them all.
     if (this.#starting.size === 0) claim.context.clock.defer(() => this.#wake());
     try {
       await this.#call(claim, delivery, attempt);
@@ -227,7 +231,7 @@ export class Worker<T> {
     if (attempt >= this.#attempts) return delivery.handOn(() => this.#host.deadLetter(claim, failure(attempt, error)));
     const backoff = this.#backoff;
     const delay = checkedDelay(await backoff(attempt, error));
-    // Even without a delay it moves to the end, so that it cannot starve the others.
+    // Even without a delay the element moves to the end, so that it cannot starve the others.
     await delivery.ifHeld(() => delivery.handOn(() => claim.delay(delay, attempt)));
   }
 

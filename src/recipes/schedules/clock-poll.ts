@@ -38,7 +38,7 @@ const PREFIX = 'clock-';
 
 /** The result of a poll. */
 interface Agreement {
-  /** When it was taken, on the monotonic clock and on the wall clock. */
+  /** When the poll was taken, on the monotonic clock and on the wall clock. */
   readonly at: number;
   readonly wall: number;
   /** What must be added to the wall clock. */

@@ -174,7 +174,7 @@ export class Runner {
       this.#last = last;
     } catch (error) {
       if (!(error instanceof ZabError) || error.outcome !== 'unknown') throw error;
-      // If it was written, no other process will report it.
+      // Report the event all the same: if the change was written, no other process will report it.
       isCertain = false;
     }
     if (event !== undefined) this.#host.report(...event);

@@ -90,7 +90,7 @@ function* addedTo(input: unknown, output: unknown, parent: readonly string[]): I
   }
 }
 
-/** The same field of all elements of a list is tried at once. */
+/** Groups fields by depth and name, so that the same field of all elements of a list is tried at once. */
 function groupsOf(fields: Iterable<Added>): Added[][] {
   const groups = new Map<string, Added[]>();
   for (const field of fields) {

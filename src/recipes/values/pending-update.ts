@@ -22,7 +22,7 @@ export type UpdateOutcome = UpdateResult | { readonly later: Promise<UpdateResul
 export class PendingUpdate extends WriteCall {
   readonly znode: ValueZnode<unknown>;
   readonly change: Change<unknown, unknown>;
-  /** Whether its function has returned a promise that is pending. */
+  /** Whether the update's function has returned a promise that is pending. */
   isPending = false;
   /** The longest time that its function was pending, in ms. */
   took = 0;

@@ -30,12 +30,13 @@ import type { Key, WriteCall } from './write-call.ts';
  *
  * A lane is in at most one round at a time, which keeps the calls of a key in order. If `set(k, 1)` and `set(k, 2)`
  * were in concurrent rounds, the first could meet a conflict and be retried after the second, and `k` would end as 1.
+ * A call gives up its place only through `withdraw`.
  */
 
 /** The limits on pending calls. They equal the defaults of a node. */
 const MAX_CALLS = 100_000;
 const MAX_BYTES = 512 * 1024 * 1024;
-/** The most rounds at a time, and the most optimistic ones. More of those would only wait for a marker. */
+/** The most rounds at a time, and the most optimistic ones. More optimistic rounds would only wait for a marker. */
 const MAX_ROUNDS = 128;
 const MAX_OPTIMISTIC = 32;
 /** With this many optimistic rounds in flight, further calls wait until they fill one. */
@@ -67,7 +68,7 @@ export class Batcher<Call extends WriteCall> {
   readonly #lanes = new Map<Key, Lane<Call>>();
   /** The lanes that have calls and no round: those that need their own, the blind ones, and the rest. */
   readonly #ready = { apart: new Set<Lane<Call>>(), blind: new Set<Lane<Call>>(), reading: new Set<Lane<Call>>() };
-  /** Until when, by key, oldest first. */
+  /** Until when each key with a recent conflict stays apart, oldest first. */
   readonly #contended = new Map<Key, number>();
   readonly #latency = new Latency();
   #bytes = 0;
@@ -164,7 +165,9 @@ export class Batcher<Call extends WriteCall> {
     else this.#offer(lane);
   }
 
-  /** Calls that are made together share a round. It works for all of them, so it has the async context of none. */
+  /**
+   * Calls that are made together share a round. The round works for all of them, so it has the async context of none.
+   */
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -174,7 +177,7 @@ export class Batcher<Call extends WriteCall> {
   #dispatch(): void {
     this.#isScheduled = false;
     const { apart, blind, reading } = this.#ready;
-    // In rotation, so that no kind starves the others.
+    // Start rounds of the three kinds in rotation, so that no kind starves the others.
     for (let before = -1; before !== this.#rounds && this.#rounds < MAX_ROUNDS; ) {
       before = this.#rounds;
       this.#begin(apart, 1, false);
@@ -189,7 +192,7 @@ export class Batcher<Call extends WriteCall> {
     if (ready.size === 0 || (isOptimistic && this.#optimisticRounds >= this.#depth)) return;
     const now = this.#target.clock.now();
     for (const lane of ready) {
-      // It would leave a gap in the transaction.
+      // Withdraw a lane's only call if it is about to time out. The round would skip the call, and waste its place.
       if (lane.calls.size === 1 && this.#latency.isTooLate(lane.first!, now) && this.withdraw(lane.first!)) continue;
       bytes += lane.first!.bytes;
       if (lanes.length === width || (lanes.length > 0 && bytes > SHARED_BYTES)) break;

@@ -14,7 +14,7 @@ const MAX_CALLS = 4096;
 /** The pending calls of one key, in order. */
 export class Lane<Call extends WriteCall> {
   readonly calls = new Set<Call>();
-  /** The one that it takes part in. */
+  /** The round that currently has this lane, if any. */
   round: Round<Call> | undefined;
 
   constructor(readonly key: Key) {}
@@ -26,7 +26,7 @@ export class Lane<Call extends WriteCall> {
 
 /** The attempts to apply the first calls of some lanes in one transaction. */
 export class Round<Call extends WriteCall> {
-  /** Whether it takes only calls that depend on no read. */
+  /** Whether the round takes only calls that depend on no read. */
   readonly isBlind: boolean;
   /** The calls in the transaction of the current attempt. */
   members: readonly Call[] = [];
@@ -42,7 +42,7 @@ export class Round<Call extends WriteCall> {
   #liveMembers = 0;
   #enlisted = new Set<Call>();
 
-  /** `isOptimistic` says that it makes one attempt, without waiting for a turn. */
+  /** `isOptimistic` says that the round makes one attempt, without waiting for a turn. */
   constructor(
     public lanes: readonly Lane<Call>[],
     readonly isOptimistic: boolean,
@@ -54,7 +54,7 @@ export class Round<Call extends WriteCall> {
     this.#latency = latency;
   }
 
-  /** Aborted when no call is left that would need it. */
+  /** Aborted when no call is left that would need the round. */
   get signal(): AbortSignal {
     return this.#abort.signal;
   }
@@ -108,7 +108,7 @@ export class Round<Call extends WriteCall> {
     if (!this.#hasCalls) this.#giveUp();
   }
 
-  /** The same, and its attempt is over. */
+  /** Like {@link unsent}, and also ends the attempt, so that the round has no members. */
   retract(): void {
     this.unsent();
     this.enlist([]);

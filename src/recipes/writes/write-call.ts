@@ -12,13 +12,13 @@ export type Key = string | number | undefined;
 export class WriteCall<Result = unknown> implements Abortable {
   readonly result: Promise<Result>;
   readonly fence: Fence | undefined;
-  /** By the monotonic clock. Without a timeout the first is Infinity, and the second is not set. */
+  /** By the monotonic clock. Without a timeout `deadline` is Infinity, and `startedAt` is not set. */
   deadline = Number.POSITIVE_INFINITY;
   startedAt = 0;
   /** `applied` is a write that its recipe does not show yet. */
   stage: 'waiting' | 'sent' | 'applied' | 'over' = 'waiting';
   hasTimedOut = false;
-  /** Whether it needs a transaction of its own. */
+  /** Whether the call needs a transaction of its own. */
   isAlone = false;
   readonly #subject: WaitSubject;
   readonly #signal: AbortSignal | undefined;
@@ -28,7 +28,9 @@ export class WriteCall<Result = unknown> implements Abortable {
   #reject!: (error: unknown) => void;
   #settled: (wasCancelled: boolean) => void = () => {};
 
-  /** `isBlind` says that it depends on no read. `bytes` is the size of its value, if known. Throws BAD_ARGUMENTS. */
+  /**
+   * `isBlind` says that the call depends on no read. `bytes` is the size of its value, if known. Throws BAD_ARGUMENTS.
+   */
   constructor(
     subject: WaitSubject,
     options: WriteOptions | undefined,
@@ -55,7 +57,7 @@ export class WriteCall<Result = unknown> implements Abortable {
     return this.stage === 'over';
   }
 
-  /** What it is waiting for, for the error of a timeout. */
+  /** What the call is waiting for, for the error of a timeout. */
   protected cause(): unknown {
     return undefined;
   }
@@ -111,7 +113,7 @@ export class WriteCall<Result = unknown> implements Abortable {
 
 const NO_OPTIONS: WriteOptions = Object.freeze({});
 
-/** `not-done` would invite a retry. */
+/** The error of a call that fails after its write was applied. The outcome `not-done` would invite a retry. */
 const notShownError = (cause: ZabError, path: string | undefined): ZabError =>
   new ZabError(
     cause.code,

@@ -19,7 +19,7 @@ export interface LatencySummary {
 export interface ConnectionView {
   /** Address and port. */
   readonly remote: string;
-  /** Whether it is encrypted by TLS. */
+  /** Whether the connection is encrypted by TLS. */
   readonly isSecure: boolean;
   /** The socket as bits: 1 while it is read from, 4 while bytes wait to be sent. */
   readonly interest: number;

@@ -5,7 +5,7 @@ export interface ServerLine {
   readonly server: ServerSpec;
   /** Where clients connect to this server; null if the line does not specify it. */
   readonly client: { readonly host: string; readonly port: number } | null;
-  /** The same for clients that connect over TLS. */
+  /** Like `client`, for clients that connect over TLS. */
   readonly secure: ServerLine['client'];
 }
 

@@ -267,7 +267,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   get session(): NodeSession {
     const { stopped, drain } = this.#sessions;
     const isEnding = stopped !== null || drain.signal.aborted;
-    // If the application has closed it, the next use gets a new one.
+    // If the application has closed the node's session, the next use gets a new one.
     if (this.#session === null || (this.#session.isClosed && !isEnding)) {
       this.#session = new KeptNodeSession(this.#sessions, this.#abandoned);
       if (stopped !== null) void this.#session.end(stoppedError('not-done', stopped.cause));
@@ -369,7 +369,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   stop(): Promise<void> {
-    // The process goes on without the lock, so the next one cannot conclude that it has ended.
+    // Keep the next owner of the directory from closing the node's session as abandoned: this process goes on without
+    // the lock, so a free lock does not prove that it has ended.
     if (this.#session !== null && !this.isStopping) this.#abandoned?.spare(this.#session.id);
     if (!this.#life.hasEnded && this.#leadsOthers) this.#handOver();
     else this.#end(null);
@@ -411,7 +412,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   #fail(error: Error): void {
     if (this.#life.hasEnded) return;
-    // Until then the error rejects the start.
+    // Raise the alarm only if the node has served. Before that, the error rejects `start()`.
     const hasStarted = this.#life.isRunning;
     this.#end(error);
     if (!this.emit('fatal', error) && hasStarted) this.alarms?.failed(error);
@@ -452,7 +453,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const done = this.#guests === null ? this.#withStopTimeout(released) : released;
     const stopEngine = () => this.#engine.stop(done);
     const closePort = () => this.#port.close(stopEngine);
-    // The application might have called this from a callback, in the middle of the replica's turn.
+    // Defer the release: the application might have stopped the node from a callback, in the middle of the replica's
+    // turn.
     this.#options.clock.defer(() => {
       if (this.#services.length === 0) closePort();
       else Promise.all(this.#services.map((service) => service.close())).then(closePort);

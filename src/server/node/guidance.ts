@@ -18,9 +18,9 @@ export interface Place {
 
 /** What an instance of a fleet says about itself. */
 export interface InstanceReport {
-  /** Its current addresses; undefined until it knows them. */
+  /** The instance's current addresses; undefined until it knows them. */
   readonly spec?: ServerSpec;
-  /** Whether it is shutting down. */
+  /** Whether the instance is shutting down. */
   readonly isLeaving: boolean;
   /** Undefined for a release before 0.5.0. */
   readonly place?: Place;

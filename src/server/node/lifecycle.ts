@@ -25,7 +25,7 @@ export class NodeLifecycle extends Lifecycle<NodeStatus> {
     super(TRANSITIONS, 'created');
   }
 
-  /** Whether it has served and has not ended. */
+  /** Whether the node has served and has not ended. */
   get isRunning(): boolean {
     return this.state === 'serving' || this.state === 'suspended';
   }

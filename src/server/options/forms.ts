@@ -4,7 +4,7 @@ type Defaults = Pick<PortableNodeOptions, 'releaseTimeout' | 'leaderTimeout' | '
 
 /** What distinguishes one way to start a node from the others. */
 interface FormTraits {
-  /** These replace the defaults of `settings.ts`. */
+  /** The form's own defaults, which replace those of `settings.ts`. */
   readonly defaults: Defaults;
   /** The default of the session option. */
   readonly transparentFailover: boolean;

@@ -7,7 +7,7 @@ export interface Setting<Value> {
   readonly default: Value | undefined;
   /** The bounds of an integer. */
   readonly range?: { readonly min: number; readonly max: number };
-  /** Its key in `zoo.cfg`. */
+  /** The setting's key in `zoo.cfg`. */
   readonly key?: string;
   /** Returns a valid value. Throws BAD_OPTIONS for any other. */
   check(name: string, value: unknown): Value;

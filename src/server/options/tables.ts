@@ -89,7 +89,7 @@ const clientSideTls: OptionRule = tlsFields<TlsClientOptions>(TLS_CLIENT);
 const serverSideTls: OptionRule = tlsFields<TlsServerOptions>(TLS_SERVER);
 
 const secretText: OptionRule = typed('a string or a list of strings', (value) => typeof value === 'string');
-/** An entry is undefined when its variable is unset. */
+/** A list of secrets. It accepts undefined entries, so that it can name environment variables that are not set. */
 const secretList: OptionRule = listOf((value, name, warn) => (value === undefined ? value : string(value, name, warn)));
 const secrets: OptionRule = (value, name, warn) => (Array.isArray(value) ? secretList : secretText)(value, name, warn);
 

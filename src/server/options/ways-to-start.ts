@@ -43,7 +43,10 @@ const NOT_WITH_DISCOVER: Readonly<Partial<Record<keyof AnyOptions, string>>> = {
 const UNSET_DISCOVER =
   'option discover is undefined, so this process starts a single server that shares no data or locks with any other. Set its variable, or omit the option if that is intended';
 
-/** If one of these is present but undefined, a variable is probably unset, and a single server would split the data. */
+/**
+ * If one of these options is present but undefined, a variable is probably unset, and a single server would split the
+ * data.
+ */
 const NAMING_AN_ENSEMBLE = ['join', 'servers', 'id', 'self', 'transport'] as const;
 
 /** Tells from the options which overload the caller means. Throws BAD_OPTIONS if that is unclear. */

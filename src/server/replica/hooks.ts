@@ -104,14 +104,14 @@ export interface LearnerReport {
   readonly id: number | null;
   readonly remote: string;
   readonly isParticipant: boolean;
-  /** Whether it is up to date. */
+  /** Whether the learner is up to date. */
   readonly isActive: boolean;
   /** The last transaction that a follower has acknowledged, or that was sent to an observer. */
   readonly lastZxid: Long;
   /** Bytes queued for it. */
   readonly waiting: number;
   readonly waitingPackets: number;
-  /** When it connected, by the wall clock in ms. */
+  /** When the learner connected, by the wall clock in ms. */
   readonly established: number;
   /** Packets to and from it, and the requests that it has forwarded, since it connected or `resetCounters`. */
   readonly sent: number;
@@ -122,7 +122,10 @@ export interface LearnerReport {
 
 export interface WrittenSnapshot {
   readonly zxid: Long;
-  /** When it was written, by the wall clock in ms. Undefined if it was loaded from a storage that does not know. */
+  /**
+   * When the snapshot was written, by the wall clock in ms. Undefined if it was loaded from a storage that does not
+   * know.
+   */
   readonly time: number | undefined;
 }
 
@@ -133,9 +136,9 @@ export interface ReplicaControl {
   readonly epoch: number;
   readonly serving: boolean;
   readonly contact?: Contact;
-  /** While it serves: whether the leader is known to keep its promise to a session. */
+  /** While the replica serves: whether the leader is known to keep its promise to a session. */
   readonly hasLeases?: boolean;
-  /** Whether it already rejects requests, although `servingChanged` or `fatal` has yet to report that. */
+  /** Whether the replica already rejects requests, although `servingChanged` or `fatal` has yet to report that. */
   readonly isWithdrawing?: boolean;
   /** Whether `tree` is still the initial empty tree, although the ensemble has data. */
   readonly awaitsTree?: boolean;

@@ -29,7 +29,7 @@ class PingTimes {
   confirmedAt = Number.NEGATIVE_INFINITY;
   /** When the leader last asked for the clock. At a learner: when that arrived, or when it introduced itself. */
   askedAt = Number.NEGATIVE_INFINITY;
-  /** Whether that question is unanswered. */
+  /** Whether the last request for the clock is unanswered. */
   isAsked = false;
   /** At a leader: whether the next question should not wait. */
   isDue = false;

@@ -31,7 +31,7 @@ export class ProcedureTransaction extends BoundedTree implements Transaction {
   readonly ops: MultiOp[] = [];
   /** Whether the leader has rejected the last write. That decides the call, even if the procedure catches the error. */
   isRejected = false;
-  /** The same holds for a refusal. */
+  /** The procedure's refusal, if any. Like a rejected write, it decides the call even if it is caught. */
   refusal: Refusal | null = null;
   readonly #tree: PendingTree;
   readonly #writer: Writer;

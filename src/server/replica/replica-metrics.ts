@@ -82,7 +82,7 @@ export class ReplicaMetrics {
     this.#metrics.proposalLatency.add(age(entries, this.#options.clock.wall()), entries.length);
   }
 
-  /** They are on disk, so they can be acknowledged. */
+  /** Records the latency of entries that have reached the disk, and so can be acknowledged. */
   acknowledged(entries: readonly LogEntry[]): void {
     if (this.#isLive && entries.length > 0)
       this.#metrics.ackCreationLatency.add(age(entries, this.#options.clock.wall()), entries.length);

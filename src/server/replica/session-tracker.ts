@@ -9,7 +9,7 @@ interface TrackedSession {
   granted: number;
   /** The timeout of the last touch. */
   timeout: number;
-  /** It must not expire earlier, whatever later touches say. */
+  /** The session must not expire before this time, whatever later touches say. */
   promised: number;
   /** The deadline of the bucket that it is in. */
   deadline: number;
@@ -125,7 +125,8 @@ export class SessionTracker {
   setOwner(id: Long, owner: object): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
-    // That server has closed the earlier handle, so a shorter timeout applies at once, as in ZooKeeper.
+    // A server that resumes its own session has closed the earlier handle, so a shorter timeout applies at once, as in
+    // ZooKeeper.
     if (session.owner === owner && session.timeout < session.granted) session.promised = 0;
     session.owner = owner;
     session.granted = session.timeout;

@@ -10,7 +10,7 @@ export class SizeRange implements Sizes {
   last = -1;
   min = -1;
   max = -1;
-  /** Their number, which `reset` does not change. */
+  /** The number of sizes added, which `reset` does not change. */
   count = 0;
 
   add(bytes: number): void {

@@ -89,7 +89,8 @@ function faultOf(
     return new DataError('FOREIGN', `ensemble ${expected} has other members, but the options list none. ${advice}`);
   }
   if (hasFiles || currentEpoch === 0) return null;
-  // Its epoch could win it an election, and the other servers would then drop their data too.
+  // Refuse to start: the epoch could win this empty server an election, and the other servers would then drop their
+  // data too.
   return new DataError(
     'CORRUPT',
     `the data directory is at epoch ${currentEpoch} but has no log and no snapshot: its data has been lost`,

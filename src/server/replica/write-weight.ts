@@ -5,7 +5,7 @@ import { decodeRequestBody } from '../../io/wire/requests.ts';
 
 /* How many ordinary writes something counts as in the windows of backpressure. */
 
-/** So many parts of a multi take about as long as one write. */
+/** This many parts of a multi take about as long as one write. */
 const PARTS_PER_WRITE = 4;
 
 const weightOfParts = ({ length }: readonly unknown[]): number => Math.max(1, Math.ceil(length / PARTS_PER_WRITE));

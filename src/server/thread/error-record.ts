@@ -7,7 +7,7 @@ export interface ErrorRecord {
   readonly name: string;
   readonly message: string;
   readonly stack: string | undefined;
-  /** Its own primitive properties, such as the `code` of a system error. */
+  /** The error's own primitive properties, such as the `code` of a system error. */
   readonly fields: Readonly<Record<string, string | number | boolean>>;
   readonly cause: ErrorRecord | null;
 }

@@ -125,7 +125,7 @@ export class GuestSessions implements SessionHolder {
   }
 
   taken(sessionId: Long): void {
-    // Only its new holder keeps it alive, even if the application reads this message late.
+    // Only the session's new holder keeps it alive, even if the application reads this message late.
     const wasHeld = this.#held.delete(sessionId);
     if (this.#opening.delete(sessionId) || wasHeld) this.#feed.notify({ kind: 'taken', sessionId });
   }

@@ -19,7 +19,7 @@ interface Link {
   readonly questions: ForwardedRequest[];
   /** Whether the learner announced that order matters only within a session. */
   sessionOrder: boolean;
-  /** Whether it announced that a COMMIT may stand for all from `firstUncommitted` on. */
+  /** Whether the learner announced that a COMMIT may stand for all from `firstUncommitted` on. */
   cumulativeCommits?: boolean;
   firstUncommitted?: Long;
 }

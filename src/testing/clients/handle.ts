@@ -139,7 +139,7 @@ export class Handle {
   /** When the session was last connected and last suspended, simulated ms. */
   connectedAt: number;
   suspendedAt = Number.NEGATIVE_INFINITY;
-  /** When it began to look for its last connection, simulated ms. */
+  /** When the session began to look for its last connection, simulated ms. */
   soughtAt = Number.NEGATIVE_INFINITY;
   /**
    * Over the wire: since when there has been no connection, and how long the process had been
@@ -150,7 +150,7 @@ export class Handle {
   heldUntil = Number.POSITIVE_INFINITY;
   /** Whether a leader that was already replaced may have given it the session. */
   isDoubtful = false;
-  /** Whether it was opened with `transparentFailover`. */
+  /** Whether the session was opened with `transparentFailover`. */
   isTransparent = false;
   state: SessionState;
   /**

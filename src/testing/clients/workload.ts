@@ -316,11 +316,11 @@ export class Workload {
       if (!handle.isHeld || this.#isOver(life)) continue;
       if (leaves && early === calls) this.#leave(handle);
       if (leaves) {
-        // Otherwise the process keeps the session alive until another client takes it.
+        // Detach half of the time. Without a detach, the process keeps the session alive until another client takes it.
         if (chance.chance(0.5)) await handle.detach();
         continue;
       }
-      // These calls must be done before the session ends.
+      // Sometimes leave calls in flight, which must complete before the close ends the session.
       if (chance.chance(0.3)) for (let i = chance.between(1, 3); i > 0; i--) void actions.one();
       await handle.close();
     }
@@ -368,7 +368,7 @@ export class Workload {
     if (session === null) {
       if (left === null) return null;
       if (call.code === 'SESSION_EXPIRED') this.#sessions.saidExpired(call);
-      // Another client may try to resume it.
+      // Another client may try to resume the session.
       else this.#left.push(left);
       return null;
     }

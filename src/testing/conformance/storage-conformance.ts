@@ -323,7 +323,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     const source = new SampleSource(z(1, 10), 2000);
     const saved = bench.calls.saveSnapshot(source);
     const second = new SampleSource(z(1, 10), 2000);
-    // A store can reject it, or save it too.
+    // A store can reject a second, concurrent snapshot, or save it too.
     await settled(bench.calls.saveSnapshot(second));
     const meanwhile = sampleEntries(1, 11, 40).map((entry) => bench.calls.append(entry));
     await Promise.all([saved, ...meanwhile]);
@@ -447,7 +447,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   },
 };
 
-/** Whether it succeeded. */
+/** Whether the promise succeeded. */
 const settled = (promise: Promise<unknown>): Promise<boolean> =>
   promise.then(
     () => true,

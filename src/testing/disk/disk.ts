@@ -36,10 +36,10 @@ type Callback<T> = (error: Error | null, value?: T) => void;
 
 /** A change, as one step. */
 interface Step {
-  /** Such as `write /data/version-2/log.100000001`. */
+  /** The description of the step, such as `write /data/version-2/log.100000001`. */
   readonly line: string;
   readonly detail?: number;
-  /** Whether it fails on a full disk. */
+  /** Whether the step fails on a full disk. */
   readonly needsSpace?: boolean;
   /** The error of a change that is impossible. Then it does not count as a step. */
   check?(): Error | null;

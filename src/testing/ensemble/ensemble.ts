@@ -213,7 +213,8 @@ export class MemoryEnsemble implements TestEnsemble {
       if (quorum === null || !(await Promise.race([areSynced(quorum), changed]))) await changed;
       else if (!hasChanged && lifecycle === this.#lifecycle) {
         this.#isUnchanged = true;
-        // A test should not have to wait for half a session timeout.
+        // End the holds of the members outside the quorum now, so that a test need not wait half a session timeout for
+        // their leases to lapse.
         for (const member of this.#members) if (!quorum.includes(member)) member.withdrawLeases();
         return quorum;
       }

@@ -5,7 +5,7 @@ import type { FaultKind } from './faults.ts';
 
 /** How often a fault looks for its target, in ms. */
 export const AIM_PERIOD = 5;
-/** How long it waits for the preferred kind of holder, for any, and for the next run of a schedule, in ms. */
+/** How long a fault waits for the preferred kind of holder, for any, and for the next run of a schedule, in ms. */
 const PATIENCE = { preferred: 3000, any: 4000, run: 15_000 };
 
 /**

@@ -86,7 +86,7 @@ export class ExplorationFailed extends Error {
   }
 }
 setErrorName(ExplorationFailed, 'ExplorationFailed');
-// Without this, Vitest prints every property, including those of getters.
+// Without `toJSON`, Vitest prints every property, including those of getters.
 Object.defineProperty(ExplorationFailed.prototype, 'toJSON', {
   value(this: Error): object {
     const { name, message, stack, cause } = this;
@@ -186,7 +186,7 @@ export async function shrink(failing: RunResult, options: RunOptions, maxRuns = 
       const { faults } = least;
       if (!(await fails([...faults.slice(0, from), ...faults.slice(from + size)]))) from += size;
     }
-    // Without one fault another one may have become unneeded.
+    // Halve the size. At size 1, repeat while faults are removed, because each removal can make another unneeded.
     if (size > 1) size = Math.ceil(size / 2);
     else if (least.faults.length === before) size = 0;
   }

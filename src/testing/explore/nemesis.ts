@@ -47,7 +47,7 @@ export class Nemesis {
   readonly #down = new Set<number>();
   /** The server whose disk loses data, until it is healthy again; null if there is none. */
   #losingData: number | null = null;
-  /** Whether that disk has already lost the data. */
+  /** Whether the disk of `#losingData` has already lost the data. */
   #hasLostData = false;
   /** Whether the plan includes reconfigurations. No disk loses data then, because a new quorum might depend on it. */
   #changesMembers = false;

@@ -101,7 +101,7 @@ export interface RunResult {
 
 /** What `explore` needs to know of a run besides its result. */
 interface Observations extends Pick<Journal, 'shortestHolderTimeout' | 'hasExpiredHolder'> {
-  /** Those of an explicit plan. */
+  /** The fleet faults of an explicit plan that were skipped. Empty for a generated plan. */
   readonly skipped: readonly WholeFault[];
   readonly isFleet: boolean;
   /** A failure of the application, in its own terms. */

@@ -52,7 +52,7 @@ export class SimInstance extends SimServer {
   successor: SimInstance | undefined;
   /** What the HTTP ports of its process would see. */
   host: ServiceHost | undefined;
-  /** Whether its last shutdown has logged a problem. */
+  /** Whether the instance's last shutdown has logged a problem. */
   hasShutdownWarning = false;
   readonly #owner: InstanceOwner;
   #logger: Logger | undefined;
@@ -66,7 +66,7 @@ export class SimInstance extends SimServer {
     this.#owner = owner;
   }
 
-  /** Whether its start has resolved. */
+  /** Whether the instance's start has resolved. */
   get isReady(): boolean {
     return this.state === 'running';
   }

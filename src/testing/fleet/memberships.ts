@@ -30,7 +30,7 @@ export class Memberships {
     node.on('serving', update).on('config', update);
   }
 
-  /** The one that is in effect, and those that have been requested to replace it. */
+  /** The membership that is in effect, and those that have been requested to replace it. */
   get possible(): Servers[] {
     return this.#agreed === undefined ? [] : [this.#agreed.servers, ...this.#proposedSince(this.#agreed.version)];
   }

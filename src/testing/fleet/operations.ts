@@ -107,7 +107,7 @@ export class Operations {
     }
   }
 
-  /** The same, but a replacement starts only afterwards, as when a pod with a temporary volume is evicted. */
+  /** Shuts an instance down and only then starts its replacement, as when a pod with a temporary volume is evicted. */
   async #replace(instance: SimInstance, ms: number): Promise<void> {
     const isReplaced = this.#canGo(instance, await this.#shutDown(instance)) && this.#lose([instance], false, ms);
     if (!isReplaced) this.#supervisor.restartAfter(instance.id, ms);

@@ -81,12 +81,9 @@ export class Pipe {
   #pending = 0;
   /** Bytes that the network has taken and that the sender does not know to be read. */
   #unread = 0;
-  /**
-   * Those of `unread` that were read, but whose acknowledgement is held up by a cut of the way
-   * back.
-   */
+  /** The bytes of `unread` that were read, but whose acknowledgement is held up by a cut of the way back. */
   #unheard = 0;
-  /** Those of `unread` that were read and whose acknowledgement is on its way. */
+  /** The bytes of `unread` that were read and whose acknowledgement is on its way. */
   #heard = 0;
   /** Arrival time of the last segment. */
   #last = 0;

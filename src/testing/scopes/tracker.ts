@@ -164,7 +164,10 @@ export class Tracker {
     return true;
   };
 
-  /** It would end the test's process, possibly with the status of a success. */
+  /**
+   * Intercepts an exit in a simulated process. A real exit would end the test's process, possibly with the status of a
+   * success.
+   */
   readonly #exit = (exit: () => unknown): unknown => {
     const scope = this.#current();
     if (scope === undefined || scope.kind === 'scenario') return exit();

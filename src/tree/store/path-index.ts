@@ -177,7 +177,7 @@ class PagedPaths {
     this.#counts[page]--;
     // Shift back the entries that probed past this position.
     for (let at = after(gap); words[first + at + 1] !== 0; at = after(at)) {
-      // Whether its home position lies after the gap, cyclically.
+      // Leave an entry in place if its home position lies after the gap, cyclically.
       if (distance(homePosition(words[first + at]), at) < distance(gap, at)) continue;
       words[first + gap] = words[first + at];
       words[first + gap + 1] = words[first + at + 1];

@@ -177,7 +177,7 @@ export function statOf(w: Int32Array, at: number, dataLength: number, numChildre
   };
 }
 
-/** The same for an unchanged znode. */
+/** Like {@link statOf}, for a znode that has not changed since its creation. */
 export const createdStat = (zxid: Long, time: number, dataLength: number): Stat => ({
   czxid: zxid,
   mzxid: zxid,

@@ -114,12 +114,12 @@ export class Slabs {
     return this.#slabs[block >>> SLAB_BITS].bytes;
   }
 
-  /** The same memory as words. */
+  /** The slab that holds `block`, as words. */
   words(block: number): Int32Array {
     return this.#slabs[block >>> SLAB_BITS].words;
   }
 
-  /** The same memory, for unaligned words. */
+  /** The slab that holds `block`, as a view for unaligned words. */
   view(block: number): DataView {
     return this.#slabs[block >>> SLAB_BITS].view;
   }

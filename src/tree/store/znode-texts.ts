@@ -77,7 +77,7 @@ export class ZnodeTexts {
     return record;
   }
 
-  /** The same for a znode in a slot without strings. Returns 0 if this cannot be a record. */
+  /** Stores an encoded znode as a record, for a slot without strings. Returns 0 if it cannot be a record. */
   addEncoded({ bytes, path, pathLength, data, dataLength }: EncodedZnode): number {
     const end = data + Math.max(0, dataLength);
     const size = HEAD + pathLength + end - data;

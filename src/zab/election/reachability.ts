@@ -34,9 +34,9 @@ interface ReachabilityHost {
 
 /** What is known about one other server. */
 interface Contact {
-  /** Its last notification, including heartbeats. */
+  /** The server's last notification, including heartbeats. */
   last?: Notification;
-  /** Its last notification other than a heartbeat. */
+  /** The server's last notification other than a heartbeat. */
   lastVote?: Notification;
   /** The probes since its last message, and those of them that were sent on the current link. */
   unanswered: number;

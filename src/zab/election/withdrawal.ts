@@ -63,7 +63,10 @@ export class SlowLeadership {
   durableSeq = 0;
   /** A write that a follower was seen to have on disk at this time, monotonic ms. */
   #atFollower = { seq: 0, since: 0 };
-  /** It has stepped down before it was established, and has not served since: the others might be just as slow. */
+  /**
+   * Whether this server has stepped down before it was established, and has not served since: the others might be just
+   * as slow.
+   */
   #hasSteppedDown = false;
   /** The oldest uncommitted proposal, and when it was first seen, monotonic ms. */
   #stall: { readonly zxid: Long; readonly since: number } | null = null;

@@ -62,7 +62,7 @@ import { type CommitMessage, LearnerHandle } from './learner-handle.ts';
 /** Limit on connections that have not sent FOLLOWERINFO or OBSERVERINFO. */
 const MAX_UNIDENTIFIED = 256;
 
-/** In their only legal order. */
+/** The leader's phases, in their only legal order. */
 const PHASES = ['discovery', 'epochAck', 'synchronisation', 'broadcast', 'over'] as const;
 type LeaderPhase = (typeof PHASES)[number];
 
@@ -74,7 +74,7 @@ class Proposal {
     readonly entry: LogEntry,
     /** Sequence number of the leader's own disk write. */
     readonly seq: number,
-    /** The link of the learner that waits for it. */
+    /** The link of the learner that forwarded the request; null for a local request. */
     readonly from: LinkToken | null,
   ) {}
 }
@@ -107,9 +107,9 @@ export class Leader {
    * The promise holds even if the link is lost later.
    */
   #promised: VoterSet;
-  /** The subset that cannot have lost a write that they once acknowledged. */
+  /** The voters in `#promised` that cannot have lost a write that they once acknowledged. */
   #vouching: VoterSet;
-  /** What each of them knew about the ensemble's identity. */
+  /** What each voter in `#promised` knew about the ensemble's identity. */
   readonly #identities = new Map<VoterSet, Extension>();
   /**
    * Sequence number of the currentEpoch write. The leader's own ACK of NEWLEADER counts once this write and all earlier

@@ -45,11 +45,11 @@ export class LearnerHandle {
   phase: LearnerPhase = 'connected';
   /** Null until the learner has identified itself. */
   serverId: number | null = null;
-  /** Whether it acknowledges proposals, with or without a vote. */
+  /** Whether the learner acknowledges proposals, with or without a vote. */
   isParticipant = false;
   /**
-   * Its bit in voter sets. Observers have 0, so they never count: a quorum with an observer could lack a voter that has
-   * the data (ZOOKEEPER-2959). A follower that is not (yet) a member also has 0.
+   * The learner's bit in voter sets. Observers have 0, so they never count: a quorum with an observer could lack a
+   * voter that has the data (ZOOKEEPER-2959). A follower that is not (yet) a member also has 0.
    */
   bit: VoterSet = 0;
   acceptedEpoch = 0;
@@ -70,9 +70,9 @@ export class LearnerHandle {
   counted = 0;
   /** While the log is being read for it: the end of its synchronisation, and the part that comes from memory. */
   logSync: { readonly upTo: Long; readonly memoryFrom: Long; readonly memory: readonly LogEntry[] } | null = null;
-  /** When its synchronisation began, monotonic ms. */
+  /** When the learner's synchronisation began, monotonic ms. */
   syncingSince = Number.POSITIVE_INFINITY;
-  /** Until it is active: the deadline for its next progress. Monotonic ms. */
+  /** Until the learner is active: the deadline for its next progress. Monotonic ms. */
   deadline: number;
   lastHeard: number;
   /** Messages queued after a snapshot, a DIFF or held COMMITs. Null: messages are sent immediately. */
@@ -120,7 +120,7 @@ export class LearnerHandle {
     this.bit = this.isParticipant ? quorum.bit(this.serverId as number) : 0;
   }
 
-  /** Whether it receives proposals and commits: true from the start of its synchronisation. */
+  /** Whether the learner receives proposals and commits: true from the start of its synchronisation. */
   get forwarding(): boolean {
     return (
       this.phase === 'syncing' ||
@@ -130,12 +130,15 @@ export class LearnerHandle {
     );
   }
 
-  /** Whether it waits for the other voters or for the leader's disk, before or after its own transfer. */
+  /** Whether the learner waits for the other voters or for the leader's disk, before or after its own transfer. */
   get isWaiting(): boolean {
     return this.phase === 'known' || this.phase === 'epochAcked' || this.phase === 'newLeaderAcked';
   }
 
-  /** What it waits for has advanced. Must not be called during a snapshot stream, which no packet can interrupt. */
+  /**
+   * Extends the deadline, because what the learner waits for has advanced. Must not be called during a snapshot stream,
+   * which no packet can interrupt.
+   */
   keepWaiting(deadline: number): void {
     this.deadline = deadline;
     if (this.extension?.progress === true) this.out.send(this.link, PROGRESS);
@@ -172,7 +175,7 @@ export class LearnerHandle {
     } else this.forward(message);
   }
 
-  /** Whether it is waiting for a SYNC response. */
+  /** Whether the learner is waiting for a SYNC response. */
   get awaitsSync(): boolean {
     return this.#syncs.length > 0;
   }

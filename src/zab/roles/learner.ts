@@ -54,7 +54,7 @@ const HOW_TO_CHOOSE =
   'To continue with its history, stop all servers, run `zab-ensemble members DATA_DIR --force` on this one, and empty the directories of the others. ' +
   'To continue with theirs, move its data directory away and restart it (docs/operations/failures.md#divergence)';
 
-/** In their only legal order. */
+/** The learner's phases, in their only legal order. */
 const PHASES = ['connecting', 'discovery', 'synchronisation', 'newLeader', 'active'] as const;
 type JoinPhase = (typeof PHASES)[number];
 
@@ -113,7 +113,7 @@ export abstract class Learner {
   /** Until when a live leader can refuse connections, monotonic ms. */
   readonly #dialUntil: number;
   #lastHeard: number;
-  /** From NEWLEADER. It takes effect when the leader is established. */
+  /** The configuration from NEWLEADER. It takes effect when the leader is established. */
   #config: string | null = null;
   /** The last extension that the leader has sent. Undefined for Apache ZooKeeper and earlier releases. */
   #extension: Extension | undefined;
@@ -122,7 +122,7 @@ export abstract class Learner {
   hasLeases = false;
   /** A number that grows with the input, as of the last check during the transfer. */
   #checkedInput: number | undefined;
-  /** From SNAP. */
+  /** The fingerprint of the snapshot's last entry, from SNAP. */
   #snapshotFingerprint: string | undefined;
   readonly #syncs = new Fifo<Request>();
 
@@ -139,7 +139,7 @@ export abstract class Learner {
 
   /** FOLLOWERINFO or OBSERVERINFO. */
   protected abstract readonly infoPacket: LearnerInfoMessage['type'];
-  /** Whether it asks the leader for ACKs, which let it commit before COMMIT arrives. */
+  /** Whether this learner asks the leader for ACKs, which let it commit before COMMIT arrives. */
   protected abstract readonly takesLeaderAcks: boolean;
   /** Called when an uncommitted entry has been logged. */
   protected abstract logged(entry: LogEntry): void;
@@ -397,7 +397,7 @@ export abstract class Learner {
       screen.exclude(this.leaderId, 'foreign');
       this.fail('it belongs to another ensemble');
     } else if (extension.diverged !== undefined) {
-      // It has followed this very leader, which therefore has its commits. Only the tree is wrong.
+      // After a digest mismatch in this epoch, the leader has all of this server's commits. Only the tree is wrong.
       const isMismatch = m.type === Packet.LEADERINFO && epochOf(m.zxid) === history.mismatchEpoch;
       this.#diverge(extension.diverged, isMismatch);
     } else if (this.acknowledging) identity.learn({ ensemble: extension.ensemble });
@@ -412,7 +412,9 @@ export abstract class Learner {
     return false;
   }
 
-  /** Whether it has no writes to lose: it has none or only a backup, or the operator has accepted their loss. */
+  /**
+   * Whether this server has no writes to lose: it has none or only a backup, or the operator has accepted their loss.
+   */
   get #isDispensable(): boolean {
     const { history, identity } = this.ctx;
     const { lastLogged, empty } = history;

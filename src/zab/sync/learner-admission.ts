@@ -62,7 +62,7 @@ export class LearnerAdmission {
     if (handle.phase !== 'epochAcked') return;
     if (screen.refusesForeign(handle.serverId as number, handle.extension)) return this.host.refuse(handle);
     const { ensemble, proposed = ensemble } = identity.announcement;
-    // It is foreign if the proposal is committed.
+    // A learner with another identity than the proposed one must wait: it is foreign if the proposal is committed.
     if (!this.leader.serving && proposed !== undefined && (handle.extension?.ensemble ?? proposed) !== proposed) return;
     if (isEmptyVoter(this.ctx, handle) && !this.#mayResyncEmpty(handle)) return;
     const lost = lostCommit(this.ctx, handle);

@@ -183,7 +183,7 @@ export class LearnerSync {
       ...this.#host.extend(handle),
     });
     handle.activate();
-    // It had nothing to say while it waited for the other voters.
+    // Restart the learner's timeout, because it had nothing to send while it waited for the other voters.
     handle.lastHeard = this.#ctx.now;
     this.sendSlice(handle);
   }

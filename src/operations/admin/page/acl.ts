@@ -52,7 +52,7 @@ export class AclField {
     const options = schemes.map((one) => h('option', { selected: one === scheme }, one));
     const who = h('input', { value: id, 'aria-label': 'Id', autocapitalize: 'off', autocomplete: 'off' });
     const kind = h('select', { 'aria-label': 'Scheme', onchange: () => settle() }, ...options);
-    // These have one id each.
+    // The schemes `world` and `auth` have one id each, so fill it in and disable the field.
     const settle = (): void => {
       const only = { world: 'anyone', auth: '' }[kind.value];
       who.disabled = only !== undefined;

@@ -162,7 +162,7 @@ export interface SessionView {
 
 /** The storage key for a credential such as `digest user:password`. The value is discarded with the tab. */
 const CREDENTIALS = 'authorization';
-/** That for the client secret, which a user needs in addition. */
+/** The storage key for the client secret, which a user needs in addition. */
 const SECRET = 'secret';
 
 export const credentials = {

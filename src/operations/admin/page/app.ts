@@ -29,9 +29,9 @@ const STATUS_TIMEOUT = 5000;
 const view = {
   /** Cancels the requests of the view. */
   controller: new AbortController(),
-  /** Whether it polls for its content. */
+  /** Whether the view polls for its content. */
   isLive: false,
-  /** Whether it shows that the server was unreachable. */
+  /** Whether the view shows that the server was unreachable. */
   isUnreachable: false,
   /** The server's condition at the last poll. */
   condition: 'serving' as Condition,

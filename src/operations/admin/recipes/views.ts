@@ -52,7 +52,7 @@ export interface ElementView {
   readonly callerId: string | null;
   readonly data: Excerpt | null;
   readonly attempts: number | null;
-  /** When it became available, was claimed, or became a dead letter. */
+  /** When the element became available, was claimed, or became a dead letter. */
   readonly since: number | null;
   readonly consumer?: string;
   readonly error?: string | null;

@@ -199,7 +199,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
   async #begin(since: Position | null): Promise<ChangeSet | undefined> {
     const { node, replica } = this.#host;
     const isAhead = (): boolean => since !== null && compareZxid(since.zxid, replica.tree.lastZxid) > 0;
-    // Another member can be ahead of this one.
+    // Sync once if `since` is ahead of this replica, because the position can come from another member.
     for (let isSynced = false; !this.#isOver && (!node.serving || (isAhead() && !isSynced)); ) {
       if (node.serving) isSynced = await this.#sync();
       else await this.#wait();

@@ -39,7 +39,7 @@ export interface StoredMembership {
   readonly proposedId?: number;
   /** Undefined if the server has never seen a reconfiguration. */
   readonly members?: Members;
-  /** Whether it has run as the only member of its ensemble. */
+  /** Whether the server has run as the only member of its ensemble. */
   readonly isAlone?: boolean;
 }
 
@@ -150,7 +150,8 @@ function chooseId({ id, self, random }: JoiningNodeOptions, stored: StoredMember
       'BAD_OPTIONS',
       `option id: ${id} is already used by the member at ${member.host}:${member.electionPort}`,
     );
-  // It would vote with a history that lacks what this member has acknowledged.
+  // Refuse a member's id with another server's data: this server would vote with a history that lacks what the member
+  // has acknowledged.
   if (stored.id !== undefined && !storedIds.includes(id))
     throw badOption('id', `must be ${stored.id}, the server that dataDir belongs to`, id);
   return id;

@@ -19,7 +19,7 @@ const CACHE_TIME = 1000;
 export interface BudgetHost {
   readonly control: ReplicaControl;
   readonly access: Access;
-  /** Without it, only the option `memoryBudget` sets a budget. */
+  /** Without a meter, only the option `memoryBudget` sets a budget. */
   readonly meter: MemoryMeter | undefined;
   warn(text: string): void;
 }

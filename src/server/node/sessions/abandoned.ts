@@ -18,7 +18,10 @@ export interface SessionRecord {
 export class AbandonedSessions {
   readonly #record: SessionRecord;
   readonly #sessions: Sessions;
-  /** They stay in the record until they have ended, in case this process is killed too. */
+  /**
+   * The ids of the abandoned sessions. They stay in the record until they have ended, in case this process is killed
+   * too.
+   */
   #ids: readonly Long[] = [];
 
   constructor(record: SessionRecord, sessions: Sessions) {
@@ -29,7 +32,7 @@ export class AbandonedSessions {
   /** Called when the node first serves. */
   close(): void {
     this.#ids = this.#record.read().filter((id) => this.#sessions.control.tree.sessions.has(id));
-    // It fails only if the session has ended or the node has stopped.
+    // Ignore errors: a close fails only if the session has ended or the node has stopped.
     for (const id of this.#ids) this.#close(id).catch(() => {});
   }
 

@@ -236,7 +236,7 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
   #sendWaiting(session: Session): void {
     for (const send of this.#waiting) {
       this.#waiting.delete(send);
-      // The call belongs to another caller than the current one.
+      // Send outside the current async context, which belongs to another caller.
       detached(() => send(session));
     }
   }

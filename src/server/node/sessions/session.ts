@@ -541,7 +541,7 @@ export class LocalSession extends BaseSession {
     this.currentState = 'connected';
     this.lease.isAssured = this.#host.control.hasLeases === true;
     this.#failover?.resume();
-    // Otherwise the node would keep a session alive forever if its `close()` was lost.
+    // Repeat a `close()` that might have been lost, or the node would keep the session alive forever.
     if (this.closeCalled.signal.aborted) this.close().catch(() => {});
     this.watchOwner.release();
     this.#host.stateChanged(this, 'connected');
