@@ -30,7 +30,7 @@ import type { Key, WriteCall } from './write-call.ts';
  *
  * A lane is in at most one round at a time, which keeps the calls of a key in order. If `set(k, 1)` and `set(k, 2)`
  * were in concurrent rounds, the first could meet a conflict and be retried after the second, and `k` would end as 1.
- * A call gives up its place only through `withdraw`.
+ * The exception is an update whose async function is slow: its target lets later calls pass it (`withdraw`).
  */
 
 /** The limits on pending calls. They equal the defaults of a node. */
