@@ -34,8 +34,8 @@ const BACKUP_STORE = typed('a directory, or an object with list, write, read, re
 );
 
 /*
- * Every option of the public functions, with the rule for its type. A table without `satisfies` belongs
- * to a type of a higher layer, and the compiler compares the two where `checkedOptions` is called.
+ * Every option of the public functions, with the rule for its type. The compiler compares a table with its type of
+ * options: by `satisfies`, or else where `checkedOptions` is called.
  */
 
 // ---- TLS and SASL ----
