@@ -1,8 +1,8 @@
 /**
  * The sizes at which the code takes a different path: it truncates, splits, waits or changes its representation. No
- * simulated run is large enough to reach them, so the exploration draws tiny values (test/simulation/sim/tiny-sizes.ts). Only
- * tests write here, and V8 treats a field that was never written as a constant. Read a field where it is used: a copy
- * in a module constant would not be updated.
+ * simulated run is large enough to reach them, so the exploration draws tiny values
+ * (test/simulation/sim/tiny-sizes.ts). Only tests write here, and V8 treats a field that was never written as a
+ * constant. Read a field where it is used: a copy in a module constant would not be updated.
  */
 export const THRESHOLDS = {
   // ---- tree ----

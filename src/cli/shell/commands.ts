@@ -13,8 +13,7 @@ import {
 } from '../../index.ts';
 import { readServerLine } from '../../server/membership/server-line.ts';
 import type { Arguments, CommandSyntax } from './arguments.ts';
-import type { Calls } from './calls.ts';
-import { unlessAborted } from './calls.ts';
+import { type Calls, unlessAborted } from './calls.ts';
 import { type DataSources, dataOf } from './data.ts';
 import type { CommandResult } from './output.ts';
 import { deleteQuota, type Limits, limitsText, quotaOf, setQuota } from './quotas.ts';

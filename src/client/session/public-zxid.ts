@@ -3,8 +3,8 @@ import * as unchecked from '../../base/model/zxid.ts';
 import { checkedLong } from './arguments.ts';
 
 /*
- * The exported zxid functions. Those in base/model/zxid.ts read the two halves of a Long without checking, so they would
- * treat a stored string or bigint as zero, and any two fencing tokens as equal.
+ * The exported zxid functions. Those in base/model/zxid.ts read the two halves of a Long without checking, so they
+ * would treat a stored string or bigint as zero, and any two fencing tokens as equal.
  */
 
 /**

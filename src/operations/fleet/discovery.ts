@@ -2,8 +2,7 @@ import { asError } from '../../base/util/assert.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
-import type { DiscoverySource } from '../../server/membership/instance-address.ts';
-import { type Address, parseList } from '../../server/membership/instance-address.ts';
+import { type Address, type DiscoverySource, parseList } from '../../server/membership/instance-address.ts';
 import type { Resolver } from './resolver.ts';
 
 /** After this many ms, a result of `discover` is outdated, and a call in flight no longer prevents another one. */

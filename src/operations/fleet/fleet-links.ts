@@ -1,9 +1,9 @@
 import type Long from 'long';
 import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
-import type { Guided } from '../../server/node/guidance.ts';
 import {
   fleetMetrics,
   type Guidance,
+  type Guided,
   type InstanceReport,
   NO_VERDICT,
   type Verdict,
@@ -16,8 +16,7 @@ import { backupAge } from '../../tree/backup-age.ts';
 import { footprintOf } from '../../tree/footprint.ts';
 import { configText, serversIn } from '../../zab/ensemble-config.ts';
 import type { Extension } from '../../zab/extension.ts';
-import type { ElectionMessage } from '../../zab/messages.ts';
-import { Packet, type PingMessage } from '../../zab/messages.ts';
+import { type ElectionMessage, Packet, type PingMessage } from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Peer } from '../../zab/peer.ts';
 import type { LearnerHandle } from '../../zab/roles/learner-handle.ts';

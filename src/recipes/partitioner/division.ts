@@ -12,8 +12,7 @@ import { unlessUnknown } from '../retry.ts';
 import type { LiveValue } from '../values/live-value.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { divide, type Plan } from './divide.ts';
-import type { Work } from './item-works.ts';
-import { ItemWorks } from './item-works.ts';
+import { ItemWorks, type Work } from './item-works.ts';
 
 /** A participating process. */
 export interface Participant {

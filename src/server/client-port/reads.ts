@@ -13,8 +13,12 @@ import {
   writeNames,
   writeStat,
 } from '../../io/wire/client-replies.ts';
-import type { MultiReadRequest, ReadRequest, WatchingReadRequest } from '../../io/wire/client-requests.ts';
-import { WatchMode } from '../../io/wire/client-requests.ts';
+import {
+  type MultiReadRequest,
+  type ReadRequest,
+  type WatchingReadRequest,
+  WatchMode,
+} from '../../io/wire/client-requests.ts';
 import type { JuteWriter } from '../../io/wire/jute.ts';
 import { MODE_PATH, modeOf } from '../../tree/create-mode.ts';
 import { inner } from '../../tree/paths.ts';

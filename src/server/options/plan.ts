@@ -4,16 +4,13 @@ import type { JoinOptions } from '../../api/join-options.ts';
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import type { Warn } from '../../base/validation/rules.ts';
-import { checkedOptions } from '../../base/validation/rules.ts';
+import { checkedOptions, type Warn } from '../../base/validation/rules.ts';
 import { badOption } from '../../base/validation/values.ts';
-import type { ClientAddress } from '../../client/remote/address.ts';
-import { parseConnectString } from '../../client/remote/address.ts';
+import { type ClientAddress, parseConnectString } from '../../client/remote/address.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { Hash } from '../../tree/digest-id.ts';
 import { MIN_RANDOM_ID, resolveServer } from '../membership/resolve-servers.ts';
-import type { ResolvedBackups } from './backups.ts';
-import { resolveBackups } from './backups.ts';
+import { type ResolvedBackups, resolveBackups } from './backups.ts';
 import {
   checkClientAccess,
   checkClientTls,
@@ -22,19 +19,13 @@ import {
   warnIfSecretHasNoPort,
   warnOfCombinations,
 } from './combinations.ts';
-import type { ResolvedFleet } from './fleet.ts';
-import { resolveFleet } from './fleet.ts';
-import type { Form } from './forms.ts';
-import { FORMS, withFleetDefaults, withThreadDefaults } from './forms.ts';
-import type { ResolvedAdmin, ResolvedPrometheus } from './http.ts';
-import { resolveAdmin, resolvePrometheus } from './http.ts';
-import type { ResolvedOptions } from './resolve.ts';
-import { resolveOptions } from './resolve.ts';
+import { type ResolvedFleet, resolveFleet } from './fleet.ts';
+import { FORMS, type Form, withFleetDefaults, withThreadDefaults } from './forms.ts';
+import { type ResolvedAdmin, type ResolvedPrometheus, resolveAdmin, resolvePrometheus } from './http.ts';
+import { type ResolvedOptions, resolveOptions } from './resolve.ts';
 import { ENSEMBLE_NODE_RULES, NODE_RULES } from './tables.ts';
-import type { ResolvedThread, UrlOf } from './thread.ts';
-import { resolveThread, withoutModuleParts } from './thread.ts';
-import type { AnyOptions } from './ways-to-start.ts';
-import { ownOptions } from './ways-to-start.ts';
+import { type ResolvedThread, resolveThread, type UrlOf, withoutModuleParts } from './thread.ts';
+import { type AnyOptions, ownOptions } from './ways-to-start.ts';
 
 /*
  * Where the options of a node are checked and get their defaults. Each way to start has one function here, which turns

@@ -20,11 +20,9 @@ import type { Sockets } from '../../seams/sockets.ts';
 import type { Storage } from '../../seams/storage.ts';
 import type { Transport } from '../../seams/transport.ts';
 import { isEnsembleId } from '../../zab/identity.ts';
-import type { ResolvedServer } from '../membership/resolve-servers.ts';
-import { resolveServers } from '../membership/resolve-servers.ts';
+import { type ResolvedServer, resolveServers } from '../membership/resolve-servers.ts';
 import { type ResolvedAuth, resolveAuth } from './auth.ts';
-import type { Form } from './forms.ts';
-import { FORMS } from './forms.ts';
+import { FORMS, type Form } from './forms.ts';
 import { type ValuesOf, valuesOf } from './setting.ts';
 import { CLIENT_PORT_SETTINGS, DEFAULTS, derivedDefaults, REPLICA_SETTINGS } from './settings.ts';
 

@@ -1,6 +1,5 @@
 import type { PortableNodeOptions } from '../../api/node-options.ts';
-import type { Derived, ValuesOf } from './setting.ts';
-import { integer, oneOf, type Setting, toggle } from './setting.ts';
+import { type Derived, integer, oneOf, type Setting, toggle, type ValuesOf } from './setting.ts';
 
 /*
  * The type, default, range and `zoo.cfg` key of every simple option. Validation, the resolved options and the parser of

@@ -2,8 +2,7 @@ import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
 import type { FleetOptions } from '../../api/fleet-options.ts';
 import type { JoinSettings } from '../../api/join-options.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import type { Warn } from '../../base/validation/rules.ts';
-import { warnIneffective } from '../../base/validation/rules.ts';
+import { type Warn, warnIneffective } from '../../base/validation/rules.ts';
 import { badOption } from '../../base/validation/values.ts';
 import type { Form } from './forms.ts';
 

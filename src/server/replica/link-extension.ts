@@ -1,7 +1,12 @@
 import type { Clock } from '../../seams/clock.ts';
 import type { Extension } from '../../zab/extension.ts';
-import type { ElectionMessage, LearnerInfoMessage, PingMessage, QuorumMessage } from '../../zab/messages.ts';
-import { Packet } from '../../zab/messages.ts';
+import {
+  type ElectionMessage,
+  type LearnerInfoMessage,
+  Packet,
+  type PingMessage,
+  type QuorumMessage,
+} from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Peer } from '../../zab/peer.ts';
 import { isProgressPing } from '../../zab/sync/progress.ts';

@@ -28,8 +28,7 @@ import type { ExtensionMetrics, ReplicaControl, ReplicaHooks, ReplicaReport } fr
 import { Integrity } from './integrity.ts';
 import { LearnerMetrics } from './learner-metrics.ts';
 import { ReplicaLifecycle } from './lifecycle.ts';
-import type { Carrier, ExtensionHost, LinkEnd, LinkExtension } from './link-extension.ts';
-import { isCarrier } from './link-extension.ts';
+import { type Carrier, type ExtensionHost, isCarrier, type LinkEnd, type LinkExtension } from './link-extension.ts';
 import { LinkHandler, type LinkOwner } from './link-handler.ts';
 import { LinkPacer, type Slicing } from './link-pacer.ts';
 import { Links } from './links.ts';

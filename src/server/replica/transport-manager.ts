@@ -1,5 +1,4 @@
-import type { FleetLogin, Plaintext } from '../../io/transport/fleet-sockets.ts';
-import { FleetSockets } from '../../io/transport/fleet-sockets.ts';
+import { type FleetLogin, FleetSockets, type Plaintext } from '../../io/transport/fleet-sockets.ts';
 import { addressedAuth } from '../../io/transport/quorum-handshake.ts';
 import type { TcpOpenOptions } from '../../io/transport/tcp.ts';
 import type { OpenTransport, ServerAddress, TransportHandler } from '../../seams/transport.ts';

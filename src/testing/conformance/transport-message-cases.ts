@@ -1,5 +1,4 @@
-import type { QuorumMessage } from '../../zab/messages.ts';
-import { Packet } from '../../zab/messages.ts';
+import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { same } from './conformance.ts';
 import { sampleEntry } from './storage-kit.ts';
 import type { TransportBench, TransportCases } from './transport-bench.ts';

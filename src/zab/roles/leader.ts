@@ -19,15 +19,18 @@ import type { ZabContext } from '../context.ts';
 import { configText, isSameVoter, serversIn } from '../ensemble-config.ts';
 import type { LogEntry, LogRange } from '../entry.ts';
 import type { Extension } from '../extension.ts';
-import type {
-  AckEpochMessage,
-  LearnerInfoMessage,
-  PingMessage,
-  QuorumMessage,
-  RequestMessage,
-  RevalidateMessage,
+import {
+  type AckEpochMessage,
+  type LearnerInfoMessage,
+  MAX_EPOCH,
+  MAX_EPOCH_JUMP,
+  Packet,
+  type PingMessage,
+  PROTOCOL_VERSION,
+  type QuorumMessage,
+  type RequestMessage,
+  type RevalidateMessage,
 } from '../messages.ts';
-import { MAX_EPOCH, MAX_EPOCH_JUMP, Packet, PROTOCOL_VERSION } from '../messages.ts';
 import type { LinkToken } from '../outbox.ts';
 import { QuorumRules, type VoterSet } from '../quorum.ts';
 import { isEmptyVoter, LearnerAdmission, learnerInfoFault } from '../sync/learner-admission.ts';

@@ -17,8 +17,7 @@ import {
   checkOptions,
 } from '../../../client/session/arguments.ts';
 import type { Audit } from '../../../client/session/audit.ts';
-import type { Authentication } from '../../../client/session/authentication.ts';
-import { namesOf } from '../../../client/session/authentication.ts';
+import { type Authentication, namesOf } from '../../../client/session/authentication.ts';
 import { BaseSession, DETACHED, TAKEN_OVER } from '../../../client/session/base-session.ts';
 import {
   Call,
