@@ -19,10 +19,12 @@ export default defineConfig({
   test: {
     // By default a machine with two cores gets one worker.
     maxWorkers: Math.max(2, availableParallelism() - 1),
-    // Generous, for busy machines. Most waits have a shorter timeout with a description (test/system/ensemble/client.ts).
+    // Generous, for busy machines. Most waits have a shorter timeout with a description (test/support/waiting.ts).
     testTimeout: 150_000,
     hookTimeout: 150_000,
+    // Only the tests of the examples use `expect.poll`, because they ship without test/support.
     expect: { poll: { timeout: 60_000 } },
+    setupFiles: ['test/support/setup.ts'],
     reporters: ['default', new SkipReporter()],
     sequence: { sequencer: SlowFirst },
     projects: [

@@ -21,6 +21,7 @@ export default defineConfig(({ mode }) => ({
   test: {
     include: mode === 'stable' ? STABLE_INTEROP : ['test/compatibility/interop/**/*.test.ts'],
     globalSetup: 'test/compatibility/interop/build.ts',
+    setupFiles: ['test/support/setup.ts'],
     testTimeout: 400_000,
     hookTimeout: 400_000,
     pool: 'forks',
