@@ -1,11 +1,13 @@
-import { link, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { link, mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServerSpec } from 'zab-ensemble';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
 import { yellow } from '../../examples/support/print.ts';
-import { Child, sharedNow } from '../../examples/support/processes.ts';
+import { sharedNow } from '../../examples/support/processes.ts';
 import { type ApacheServer, apacheServer, ask, requirePackages } from '../compatibility/interop/apache.ts';
+import { RpcChild } from '../support/children.ts';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
+import { eventually } from '../support/waiting.ts';
 import { processorTime } from './processor-time.ts';
 import type { BenchHandlers } from './replica.ts';
 import { type Result, type Row, tenths, whole } from './report.ts';
@@ -23,7 +25,7 @@ export const big: Row = {
     'Apache ZooKeeper starts on the same files, in turns. Times are from the fork of a process until it serves; CPU: the CPU time of all its threads till then. The longest turn is that of the ' +
     'event loop, in CPU time. It is measured in a run of its own.',
   run: async ({ folder, quick, znodes = quick ? 100_000 : 1_000_000 }) => {
-    const bench = new BigTree(await mkdtemp(join(folder, 'zab-bench-big-')), await loopbackServers(2), znodes);
+    const bench = new BigTree(temporaryDirectory('bench-big', { parent: folder }), await loopbackServers(2), znodes);
     try {
       await bench.run();
       return bench.results;
@@ -44,7 +46,7 @@ interface SoloStart {
 }
 
 interface Started extends SoloStart {
-  readonly replica: Child<BenchHandlers>;
+  readonly replica: RpcChild<BenchHandlers>;
 }
 
 class BigTree {
@@ -52,7 +54,7 @@ class BigTree {
   readonly #folder: string;
   readonly #servers: readonly ServerSpec[];
   readonly #znodes: number;
-  readonly #replicas = new Set<Child<BenchHandlers>>();
+  readonly #replicas = new Set<RpcChild<BenchHandlers>>();
   readonly #hasApache = hasApache();
   #server: SoloServer | undefined;
 
@@ -143,7 +145,7 @@ class BigTree {
     return start;
   }
 
-  async #checkSize(replica: Child<BenchHandlers>): Promise<void> {
+  async #checkSize(replica: RpcChild<BenchHandlers>): Promise<void> {
     const { nodeCount } = await replica.call('status', undefined);
     if (nodeCount < this.#znodes) throw new Error(`a replica serves with ${nodeCount} znodes`);
   }
@@ -154,7 +156,7 @@ class BigTree {
     await replica.call('longestTurn', undefined);
     const begin = sharedNow();
     await replica.call('fill', { parent: '/snapshot', znodes: 1 });
-    while (!(await this.#hasSnapshot())) await sleep(5);
+    await eventually('a snapshot', () => this.#hasSnapshot(), { timeout: Infinity, interval: 5 });
     this.#add('writing a snapshot', 'ms', [sharedNow() - begin]);
     this.#add('  its longest turn', 'ms', [await replica.call('longestTurn', undefined)]);
     await this.#stop(replica);
@@ -180,7 +182,9 @@ class BigTree {
   /** Starts a replica and waits until it serves. It writes no snapshot unless `snapCount` is given. */
   async #start(id: number, { snapCount = NEVER, isMeasured = false } = {}): Promise<Started> {
     const begin = sharedNow();
-    const replica = new Child<BenchHandlers>(`replica ${id}`, new URL('replica.ts', import.meta.url), ['--expose-gc']);
+    const replica = new RpcChild<BenchHandlers>(`replica ${id}`, new URL('replica.ts', import.meta.url), [
+      '--expose-gc',
+    ]);
     this.#replicas.add(replica);
     if (isMeasured) await this.#warmUp(replica);
     const options = { snapCount, snapSizeLimitInKb: 0, initLimit: 1000 };
@@ -189,7 +193,7 @@ class BigTree {
   }
 
   /** Lets code run for the first time, which is slow, and begins to measure turns. */
-  async #warmUp(replica: Child<BenchHandlers>): Promise<void> {
+  async #warmUp(replica: RpcChild<BenchHandlers>): Promise<void> {
     const dataDir = join(this.#folder, 'warm');
     await replica.call('start', { id: 1, servers: this.#servers.slice(0, 1), dataDir, options: { standalone: true } });
     await replica.call('fill', { parent: '/warm', znodes: 10_000, lanes: LANES });
@@ -198,7 +202,7 @@ class BigTree {
     await replica.call('longestTurn', undefined);
   }
 
-  async #stop(replica: Child<BenchHandlers>): Promise<void> {
+  async #stop(replica: RpcChild<BenchHandlers>): Promise<void> {
     await replica.call('stop', undefined);
     await replica.kill();
     this.#replicas.delete(replica);
@@ -207,7 +211,7 @@ class BigTree {
   async close(): Promise<void> {
     await Promise.all([...this.#replicas].map((replica) => replica.kill()));
     await this.#server?.stop();
-    await rm(this.#folder, { recursive: true, force: true });
+    removeDirectory(this.#folder);
   }
 }
 

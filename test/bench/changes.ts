@@ -1,7 +1,6 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { createEnsembleNode, type EnsembleNode, type Zxid } from 'zab-ensemble';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import { Load, prepareZnodes } from './load.ts';
 import { type Result, type Row, tenths, whole } from './report.ts';
 import { spread } from './stats.ts';
@@ -18,7 +17,7 @@ export const changes: Row = {
 };
 
 async function measure(folder: string, runs: number, thread: boolean): Promise<Result[]> {
-  const dataDir = await mkdtemp(join(folder, 'zab-bench-changes-'));
+  const dataDir = temporaryDirectory('bench-changes', { parent: folder });
   const node = await createEnsembleNode({ dataDir, thread, snapRetainCount: Number.POSITIVE_INFINITY });
   try {
     await prepareZnodes(node);
@@ -36,7 +35,7 @@ async function measure(folder: string, runs: number, thread: boolean): Promise<R
     ];
   } finally {
     await node.stop();
-    await rm(dataDir, { recursive: true, force: true });
+    removeDirectory(dataDir);
   }
 }
 

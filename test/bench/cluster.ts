@@ -1,12 +1,13 @@
-import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ServerSpec } from 'zab-ensemble';
 import { loopbackServers } from '../../examples/support/ports.ts';
-import { Child, until } from '../../examples/support/processes.ts';
 import type { StartOptions } from '../../examples/support/replica.ts';
+import { RpcChild } from '../support/children.ts';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
+import { eventually } from '../support/waiting.ts';
 import type { BenchHandlers } from './replica.ts';
 
-export type Replica = Child<BenchHandlers>;
+export type Replica = RpcChild<BenchHandlers>;
 
 /** Resolves with a port that leads to the given one. */
 export type Route = (port: number) => Promise<number>;
@@ -36,7 +37,7 @@ export class Cluster {
     nodeOptions: readonly string[] = [],
     options: (id: number) => StartOptions['options'] = () => ({}),
   ): Promise<Cluster> {
-    return new Cluster(await loopbackServers(servers), await mkdtemp(join(parent, 'zab-bench-')), nodeOptions, options);
+    return new Cluster(await loopbackServers(servers), temporaryDirectory('bench', { parent }), nodeOptions, options);
   }
 
   get ids(): number[] {
@@ -58,7 +59,11 @@ export class Cluster {
   async start(...ids: number[]): Promise<void> {
     await Promise.all(
       ids.map((id) => {
-        const replica: Replica = new Child(`replica ${id}`, new URL('replica.ts', import.meta.url), this.nodeOptions);
+        const replica: Replica = new RpcChild(
+          `replica ${id}`,
+          new URL('replica.ts', import.meta.url),
+          this.nodeOptions,
+        );
         this.#replicas.set(id, replica);
         const servers = this.#routed?.[id - 1] ?? this.servers;
         return replica.call('start', { id, servers, dataDir: this.#dataDir(id), options: this.options(id) });
@@ -67,15 +72,19 @@ export class Cluster {
   }
 
   leader(): Promise<number> {
-    return until('a leader', async () => {
-      const roles = await Promise.all(
-        [...this.#replicas].map(async ([id, replica]) => ({
-          id,
-          role: (await replica.call('status', undefined)).role,
-        })),
-      );
-      return roles.find(({ role }) => role === 'leading')?.id;
-    });
+    return eventually(
+      'a leader',
+      async () => {
+        const roles = await Promise.all(
+          [...this.#replicas].map(async ([id, replica]) => ({
+            id,
+            role: (await replica.call('status', undefined)).role,
+          })),
+        );
+        return roles.find(({ role }) => role === 'leading')?.id;
+      },
+      { interval: 5 },
+    );
   }
 
   /** Stops every process in an orderly way, keeping the data. */
@@ -87,7 +96,7 @@ export class Cluster {
 
   async close(): Promise<void> {
     await Promise.all([...this.#replicas.values()].map((replica) => replica.kill()));
-    await rm(this.folder, { recursive: true, force: true });
+    removeDirectory(this.folder);
   }
 
   #dataDir(id: number): string {

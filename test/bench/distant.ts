@@ -1,5 +1,5 @@
 import { freePorts } from '../../examples/support/ports.ts';
-import { Child } from '../../examples/support/processes.ts';
+import { RpcChild } from '../support/children.ts';
 import { Cluster, type Route } from './cluster.ts';
 import type { DelayHandlers } from './delay-process.ts';
 import type { FloorHandlers } from './floor.ts';
@@ -18,9 +18,9 @@ export const distant: Row = {
     `As the row "single" with the client at a follower, but a process between the servers delays their bytes by ${DELAY} ms each way, as between the zones of a region. ` +
     'The floor is one round trip through that process and one sync.',
   run: async ({ folder, quick, isAlone }) => {
-    const network = new Child<DelayHandlers>('network', new URL('delay-process.ts', import.meta.url));
+    const network = new RpcChild<DelayHandlers>('network', new URL('delay-process.ts', import.meta.url));
     const [echo, probe] = ['echo', 'probe'].map(
-      (name) => new Child<FloorHandlers>(name, new URL('floor.ts', import.meta.url)),
+      (name) => new RpcChild<FloorHandlers>(name, new URL('floor.ts', import.meta.url)),
     );
     const route: Route = (port) => network.call('open', { port, delay: DELAY });
     const clusters: Cluster[] = [];

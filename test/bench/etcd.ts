@@ -1,16 +1,15 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePorts } from '../../examples/support/ports.ts';
-import { until } from '../../examples/support/processes.ts';
+import { RunningChild, runChildSync } from '../support/children.ts';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
+import { eventually } from '../support/waiting.ts';
 
 /** The version of the `etcd` on the PATH; undefined if there is none. */
 export const etcdVersion = (): string | undefined =>
-  /Version: (\S+)/.exec(spawnSync('etcd', ['--version']).stdout?.toString() ?? '')?.[1];
+  /Version: (\S+)/.exec(runChildSync('etcd', ['--version'], { mayFail: true }).stdout)?.[1];
 
 export interface EtcdMember {
-  readonly process: ChildProcess;
+  readonly process: RunningChild;
   readonly url: string;
 }
 
@@ -42,7 +41,7 @@ export class EtcdCluster {
   ) {}
 
   static async start(parent: string): Promise<EtcdCluster> {
-    const folder = await mkdtemp(join(parent, 'etcd-bench-'));
+    const folder = temporaryDirectory('etcd-bench', { parent });
     const urls = (await freePorts(6)).map((port) => `http://127.0.0.1:${port}`);
     const peers = urls.slice(3);
     const members = peers.map((peer, i) => {
@@ -56,19 +55,25 @@ export class EtcdCluster {
         'initial-cluster': peers.map((url, k) => `m${k}=${url}`).join(),
       };
       const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-      return { process: spawn('etcd', args, { stdio: 'ignore' }), url: urls[i] };
+      return { process: new RunningChild('etcd', args, { stdio: 'ignore' }), url: urls[i] };
     });
     return new EtcdCluster(members, folder);
   }
 
   /** The leader on which all members agree. */
   leader(): Promise<EtcdMember> {
-    return until('a leader of etcd', async () => {
-      const all = await Promise.all(this.members.map((member) => call<Status>(member, 'maintenance/status', {}, 1000)));
-      return this.members.find((_, i) =>
-        all.every((status) => status?.leader !== undefined && status.leader === all[i]?.header.member_id),
-      );
-    });
+    return eventually(
+      'a leader of etcd',
+      async () => {
+        const all = await Promise.all(
+          this.members.map((member) => call<Status>(member, 'maintenance/status', {}, 1000)),
+        );
+        return this.members.find((_, i) =>
+          all.every((status) => status?.leader !== undefined && status.leader === all[i]?.header.member_id),
+        );
+      },
+      { interval: 5 },
+    );
   }
 
   /** Whether a write was acknowledged within `timeout` ms. */
@@ -77,8 +82,7 @@ export class EtcdCluster {
   }
 
   async close(): Promise<void> {
-    const running = this.members.filter(({ process }) => process.exitCode === null && process.signalCode === null);
-    await Promise.all(running.map(({ process }) => process.kill('SIGKILL') && once(process, 'exit')));
-    await rm(this.folder, { recursive: true, force: true });
+    await Promise.all(this.members.map(({ process }) => process.stop()));
+    removeDirectory(this.folder);
   }
 }

@@ -1,16 +1,16 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { freePortRanges } from '../../examples/support/ports.ts';
-import { Child } from '../../examples/support/processes.ts';
+import { RpcChild } from '../support/children.ts';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
+import { eventually } from '../support/waiting.ts';
 import type { EverydayHandlers, Turn } from './everyday-process.ts';
 import { processorTime } from './processor-time.ts';
 import { RedisServers, redisVersion } from './redis.ts';
 import { hundredths, type Result, type Row, whole } from './report.ts';
 import { spread } from './stats.ts';
 
-type Application = Child<EverydayHandlers>;
+type Application = RpcChild<EverydayHandlers>;
 
 interface Side {
   readonly name: string;
@@ -59,7 +59,7 @@ export const everyday: Row = {
   run: async ({ folder, quick, isAlone }) => {
     const time = quick ? QUICK : FULL;
     const version = isAlone ? undefined : redisVersion();
-    const root = await mkdtemp(join(folder, 'zab-everyday-'));
+    const root = temporaryDirectory('everyday', { parent: folder });
     const sides: Side[] = [];
     try {
       await startFleet(sides, 'fleet', root, false);
@@ -79,13 +79,13 @@ export const everyday: Row = {
     } finally {
       await Promise.all(sides.flatMap(({ applications }) => applications.map((application) => application.kill())));
       await Promise.all(sides.map(({ servers }) => servers?.close()));
-      await rm(root, { recursive: true, force: true });
+      removeDirectory(root);
     }
   },
 };
 
 const threeApplications = (name: string): Application[] =>
-  [1, 2, 3].map((i) => new Child(`${name} ${i}`, new URL('./everyday-process.ts', import.meta.url)));
+  [1, 2, 3].map((i) => new RpcChild(`${name} ${i}`, new URL('./everyday-process.ts', import.meta.url)));
 
 async function startFleet(sides: Side[], name: string, root: string, thread: boolean): Promise<void> {
   const discover = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`);
@@ -119,7 +119,8 @@ async function measure(side: Side, turn: Turn): Promise<Sample> {
   const [before, cpu] = [await totalsOf(side), await used()];
   const begin = performance.now();
   const count = sum(await Promise.all(side.applications.map((application) => application.call('perform', turn))));
-  while (turn.operation === 'job' && (await totalsOf(side)).jobsDone < before.jobsDone + count) await sleep(20);
+  const areDone = async () => (await totalsOf(side)).jobsDone >= before.jobsDone + count;
+  if (turn.operation === 'job') await eventually('all jobs are done', areDone, { timeout: Infinity, interval: 20 });
   return {
     rate: (1000 * count) / (performance.now() - begin),
     cpu: (1000 * ((await used()) - cpu)) / count,

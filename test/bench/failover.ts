@@ -1,4 +1,5 @@
-import { sharedNow, until } from '../../examples/support/processes.ts';
+import { sharedNow } from '../../examples/support/processes.ts';
+import { eventually } from '../support/waiting.ts';
 import { Cluster, type Replica } from './cluster.ts';
 import { type Row, tenths } from './report.ts';
 import { spread } from './stats.ts';
@@ -46,7 +47,9 @@ async function killLeader(cluster: Cluster): Promise<{ gap: number; leaderless: 
   const killed = sharedNow();
   await cluster.get(leader).kill();
   const before = await writer.call('written', undefined);
-  const successor = await until('a new leader', () => writer.call('newLeader', { old: leader, since: killed }));
+  const successor = await eventually('a new leader', () => writer.call('newLeader', { old: leader, since: killed }), {
+    interval: 5,
+  });
   await acknowledged(writer, before + 500);
   const gap = await writer.call('longestWait', undefined);
   await cluster.start(leader);
@@ -55,4 +58,6 @@ async function killLeader(cluster: Cluster): Promise<{ gap: number; leaderless: 
 }
 
 export const acknowledged = (writer: Replica, writes: number): Promise<true> =>
-  until(`${writes} acknowledged writes`, async () => (await writer.call('written', undefined)) >= writes);
+  eventually(`${writes} acknowledged writes`, async () => (await writer.call('written', undefined)) >= writes, {
+    interval: 5,
+  });

@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePortRanges } from '../../examples/support/ports.ts';
-import { Child, sharedNow } from '../../examples/support/processes.ts';
+import { sharedNow } from '../../examples/support/processes.ts';
+import { RpcChild } from '../support/children.ts';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import type { InstanceHandlers } from './fleet-instance.ts';
 import { type Result, type Row, TURN, tenths, whole } from './report.ts';
 import { Histogram, spread } from './stats.ts';
@@ -135,14 +137,14 @@ async function idle({ instances }: Fleet): Promise<Figure[]> {
 }
 
 async function startFleet(folder: string, size: number) {
-  const root = await mkdtemp(join(folder, 'zab-fleet-'));
+  const root = temporaryDirectory('fleet', { parent: folder });
   const discover = (await freePortRanges(size, 3)).map((port) => `127.0.0.1:${port}`);
   const instances = discover.map(
-    (name) => new Child<InstanceHandlers>(name, new URL('./fleet-instance.ts', import.meta.url)),
+    (name) => new RpcChild<InstanceHandlers>(name, new URL('./fleet-instance.ts', import.meta.url)),
   );
   const close = async (): Promise<void> => {
     await Promise.all(instances.map((instance) => instance.kill()));
-    await rm(root, { recursive: true, force: true });
+    removeDirectory(root);
   };
   try {
     await Promise.all(instances.map((instance) => instance.call('loaded', undefined)));

@@ -1,4 +1,4 @@
-import { until } from '../../examples/support/processes.ts';
+import { eventually } from '../support/waiting.ts';
 import { Cluster } from './cluster.ts';
 import type { LoadOptions } from './load.ts';
 import { type Result, type Row, tenths, whole } from './report.ts';
@@ -20,7 +20,7 @@ async function withEnsemble(folder: string, run: (cluster: Cluster) => Promise<R
     await cluster.get(1).call('prepare', undefined);
     await Promise.all(cluster.ids.map((id) => cluster.get(id).call('openClients', undefined)));
     // The metrics of a replica's thread are up to half a second old, and the first election counts too.
-    await until('current metrics', async () => (await elections(cluster)) >= cluster.ids.length);
+    await eventually('current metrics', async () => (await elections(cluster)) >= cluster.ids.length, { interval: 5 });
     const before = await elections(cluster);
     const results = await run(cluster);
     const value = spread([(await elections(cluster)) - before]);

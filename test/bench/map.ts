@@ -1,17 +1,16 @@
-import { execFile } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { build } from 'esbuild';
+import { runChild } from '../support/children.ts';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import type { MapFigures } from './map-process.ts';
 import { hundredths, type Result, type Row, whole } from './report.ts';
 import { spread } from './stats.ts';
 
 /** Runs in a fresh process, so that one size does not affect the heap or the optimised code of the next. */
 async function measure(program: string, folder: string, keys: number, source: string): Promise<MapFigures> {
-  const dataDir = await mkdtemp(join(folder, 'data-'));
-  const { stdout } = await promisify(execFile)(process.execPath, ['--expose-gc', program, dataDir, `${keys}`, source]);
+  const dataDir = temporaryDirectory('data', { parent: folder });
+  const { stdout } = await runChild(process.execPath, ['--expose-gc', program, dataDir, `${keys}`, source]);
   return JSON.parse(stdout) as MapFigures;
 }
 
@@ -42,7 +41,7 @@ export const map: Row = {
     'A SharedMap of small JSON objects in the process of a single server, on its node or on a session over loopback. get and Map.get take turns with the same keys. ' +
     'Memory is what open adds. The time of a set includes the server, with 32 calls in flight.',
   run: async ({ folder, quick }) => {
-    const root = await mkdtemp(join(folder, 'zab-map-'));
+    const root = temporaryDirectory('map', { parent: folder });
     try {
       const outfile = join(root, 'map.mjs');
       const entryPoints = [fileURLToPath(new URL('./map-process.ts', import.meta.url))];
@@ -57,7 +56,7 @@ export const map: Row = {
       }
       return results;
     } finally {
-      await rm(root, { recursive: true, force: true });
+      removeDirectory(root);
     }
   },
 };

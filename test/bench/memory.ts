@@ -1,12 +1,12 @@
 import { loopbackServers } from '../../examples/support/ports.ts';
-import { Child } from '../../examples/support/processes.ts';
+import { RpcChild } from '../support/children.ts';
 import { Cluster } from './cluster.ts';
 import { type Row, whole } from './report.ts';
 import type { SoloHandlers } from './solo.ts';
 import { spread } from './stats.ts';
 
-const solo = async (servers: number): Promise<Child<SoloHandlers>> => {
-  const child = new Child<SoloHandlers>('in-memory ensemble', new URL('solo.ts', import.meta.url));
+const solo = async (servers: number): Promise<RpcChild<SoloHandlers>> => {
+  const child = new RpcChild<SoloHandlers>('in-memory ensemble', new URL('solo.ts', import.meta.url));
   // The in-memory network binds no port; the addresses only have to be well-formed.
   await child.call('start', { servers: await loopbackServers(servers) });
   return child;

@@ -1,9 +1,8 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, createEnsembleNode, type Session } from 'zab-ensemble';
 import { Queue, text } from 'zab-ensemble/recipes';
 import { freePorts } from '../../examples/support/ports.ts';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import { hundredths, type Result, type Row, whole } from './report.ts';
 import { spread } from './stats.ts';
 
@@ -18,7 +17,7 @@ export const queue: Row = {
     'CPU time per operation of a Queue, by the number of its elements. One server with file storage and a client over loopback run in this process, and both count. ' +
     'The first take of a session lists the queue, and is shown apart.',
   run: async ({ folder, quick }) => {
-    const dataDir = await mkdtemp(join(folder, 'zab-bench-queue-'));
+    const dataDir = temporaryDirectory('bench-queue', { parent: folder });
     const [clientPort, quorumPort, electionPort] = await freePorts(3);
     const servers = [{ id: 1, host: '127.0.0.1', quorumPort, electionPort }];
     const node = createEnsembleNode({ id: 1, servers, dataDir, clientPort, clientHost: '127.0.0.1' });
@@ -39,7 +38,7 @@ export const queue: Row = {
       );
     } finally {
       await node.stop();
-      await rm(dataDir, { recursive: true, force: true });
+      removeDirectory(dataDir);
     }
   },
 };

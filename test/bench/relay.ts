@@ -1,14 +1,14 @@
-import { Child } from '../../examples/support/processes.ts';
+import { RpcChild } from '../support/children.ts';
 import type { RelayHandlers } from './relay-process.ts';
 
 /** What three servers in Node cannot do faster: see relay-process.ts. */
 export class Relay {
-  readonly #processes: readonly Child<RelayHandlers>[];
+  readonly #processes: readonly RpcChild<RelayHandlers>[];
   #ports: readonly number[] = [];
 
   constructor() {
     this.#processes = ['leader', 'follower', 'second follower', 'client'].map(
-      (name) => new Child<RelayHandlers>(`relaying ${name}`, new URL('relay-process.ts', import.meta.url)),
+      (name) => new RpcChild<RelayHandlers>(`relaying ${name}`, new URL('relay-process.ts', import.meta.url)),
     );
   }
 

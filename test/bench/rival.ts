@@ -1,8 +1,9 @@
-import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ServerSpec } from 'zab-ensemble';
 import { freePorts } from '../../examples/support/ports.ts';
 import { type ApacheServer, apacheServer, modeOf } from '../compatibility/interop/apache.ts';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
+import { eventually } from '../support/waiting.ts';
 import { type Route, routed } from './cluster.ts';
 
 /** Three servers of Apache ZooKeeper. */
@@ -24,7 +25,7 @@ export class Rival {
       return { id: i + 1, host: '127.0.0.1', quorumPort, electionPort, role: 'participant' };
     });
     const members = await routed(specs, route);
-    const folder = await mkdtemp(join(parent, 'zab-bench-apache-'));
+    const folder = temporaryDirectory('bench-apache', { parent });
     let servers: ApacheServer[] = [];
     try {
       servers = [1, 2, 3].map((id) =>
@@ -37,12 +38,12 @@ export class Rival {
         }),
       );
       await Promise.all(servers.map((server) => server.start()));
-      while ((await Promise.all(servers.map(modeOf))).some((mode) => mode === undefined))
-        await new Promise((resolve) => setTimeout(resolve, 50));
+      const allServe = async () => !(await Promise.all(servers.map(modeOf))).includes(undefined);
+      await eventually('all servers serve', allServe, { timeout: Infinity, interval: 50 });
       return new Rival(folder, servers);
     } catch (error) {
       await Promise.all(servers.map((server) => server.stop()));
-      await rm(folder, { recursive: true, force: true });
+      removeDirectory(folder);
       if (error instanceof Error && error.message.includes('CANNOT RUN')) return null;
       throw error;
     }
@@ -55,6 +56,6 @@ export class Rival {
 
   async stop(): Promise<void> {
     await Promise.all(this.servers.map((server) => server.stop()));
-    await rm(this.folder, { recursive: true, force: true });
+    removeDirectory(this.folder);
   }
 }

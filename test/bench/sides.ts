@@ -1,4 +1,4 @@
-import { Child } from '../../examples/support/processes.ts';
+import { RpcChild } from '../support/children.ts';
 import type { GeneratorHandlers, GeneratorLoad } from './generator.ts';
 import { Histogram, type Spread, spread } from './stats.ts';
 
@@ -30,12 +30,12 @@ export interface Run {
 export class Side {
   readonly runs: Run[][];
   readonly #configs: readonly Config[];
-  readonly #generator: Child<GeneratorHandlers>;
+  readonly #generator: RpcChild<GeneratorHandlers>;
 
   constructor(name: string, configs: readonly Config[]) {
     this.#configs = configs;
     this.runs = configs.map(() => []);
-    this.#generator = new Child(`${name} load`, new URL('generator.ts', import.meta.url));
+    this.#generator = new RpcChild(`${name} load`, new URL('generator.ts', import.meta.url));
   }
 
   async open(ports: readonly number[], warmUp: number, sessions = SESSIONS): Promise<void> {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../../examples/support/processes.ts';
+import { eventually } from '../support/waiting.ts';
 import { Cluster } from './cluster.ts';
 import { EtcdCluster, etcdVersion } from './etcd.ts';
 import { acknowledged } from './failover.ts';
@@ -59,9 +59,10 @@ async function ownGap(cluster: Cluster): Promise<number> {
     return writer.call('longestWait', undefined);
   });
   await writer.call('stopWriter', undefined);
-  await until(
+  await eventually(
     'the return of the old leader',
     async () => (await leader.call('status', undefined)).role === 'following',
+    { interval: 5 },
   );
   return gap;
 }
@@ -80,16 +81,20 @@ async function etcdGaps(folder: string, runs: number): Promise<number[]> {
 async function etcdGap(cluster: EtcdCluster): Promise<number> {
   const leader = await cluster.leader();
   const [writer] = cluster.members.filter((member) => member !== leader);
-  await until('a write to etcd', () => cluster.put(writer, 1000));
+  await eventually('a write to etcd', () => cluster.put(writer, 1000), { interval: 5 });
   return whileFrozen(leader.process.pid as number, async () => {
     const since = performance.now();
     let gap: number | undefined;
-    return until('a write to etcd without its leader', async () => {
-      cluster.put(writer, 500).then((isDone) => {
-        if (isDone) gap ??= performance.now() - since;
-      });
-      await sleep(ETCD_RETRY);
-      return gap;
-    });
+    return eventually(
+      'a write to etcd without its leader',
+      async () => {
+        cluster.put(writer, 500).then((isDone) => {
+          if (isDone) gap ??= performance.now() - since;
+        });
+        await sleep(ETCD_RETRY);
+        return gap;
+      },
+      { interval: 5 },
+    );
   });
 }

@@ -1,5 +1,5 @@
 import { freePorts } from '../../examples/support/ports.ts';
-import { Child } from '../../examples/support/processes.ts';
+import { RpcChild } from '../support/children.ts';
 import { Cluster } from './cluster.ts';
 import type { Floor, FloorHandlers } from './floor.ts';
 import { Relay } from './relay.ts';
@@ -29,7 +29,7 @@ export const single: Row = {
     }));
     const rival = isAlone ? null : await Rival.start(folder);
     const [echo, probe] = ['echo', 'probe'].map(
-      (name) => new Child<FloorHandlers>(name, new URL('floor.ts', import.meta.url)),
+      (name) => new RpcChild<FloorHandlers>(name, new URL('floor.ts', import.meta.url)),
     );
     const sides: Side[][] = [];
     const floors: Floor[] = [];

@@ -1,15 +1,14 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { ask, modeOf } from '../compatibility/interop/apache.ts';
+import { RunningChild } from '../support/children.ts';
+import { eventually } from '../support/waiting.ts';
 
 const PROGRAM = fileURLToPath(new URL('solo-program.mjs', import.meta.url));
 
 /** An application that hosts a standalone replica, in a process of its own. */
 export class SoloReplica {
-  #process: ChildProcess | undefined;
+  #process: RunningChild | undefined;
 
   /** `dir` has the data directory in `data`. */
   constructor(
@@ -24,23 +23,23 @@ export class SoloReplica {
   /** Resolves when it serves. */
   async start(): Promise<void> {
     const data = join(this.dir, 'data');
-    const child = spawn(process.execPath, [PROGRAM, data, String(this.clientPort)], {
+    const child = new RunningChild(process.execPath, [PROGRAM, data, String(this.clientPort)], {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     this.#process = child;
     const isUp = async (): Promise<boolean> =>
       (await modeOf({ fourLetter: (word) => ask(this.clientPort, word, 1000) })) !== undefined;
-    while (!(await isUp())) {
-      if (child.exitCode !== null || child.signalCode !== null) throw new Error('the server ended as it started');
-      await sleep(20);
-    }
+    await eventually(
+      'the server serves',
+      () => {
+        if (!child.isRunning) throw new Error('the server ended as it started');
+        return isUp();
+      },
+      { timeout: Infinity, interval: 20 },
+    );
   }
 
   async stop(): Promise<void> {
-    const child = this.#process;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    const gone = once(child, 'exit');
-    child.kill('SIGKILL');
-    await gone;
+    await this.#process?.stop();
   }
 }

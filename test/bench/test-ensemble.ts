@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { runChildSync } from '../support/children.ts';
 import { type Result, type Row, tenths } from './report.ts';
 import { spread } from './stats.ts';
 
@@ -27,7 +27,7 @@ export const testEnsemble: Row = {
   run: async ({ quick }) => {
     const cwd = new URL('../..', import.meta.url);
     const measure = (): number[] =>
-      JSON.parse(execFileSync(process.execPath, ['--input-type=module', '-e', PROGRAM], { cwd, encoding: 'utf8' }));
+      JSON.parse(runChildSync(process.execPath, ['--input-type=module', '-e', PROGRAM], { cwd }).stdout);
     const runs = Array.from({ length: quick ? 1 : 15 }, measure);
     return STEPS.map(
       (what, step): Result => ({

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePortRanges } from '../../examples/support/ports.ts';
-import { Child, until } from '../../examples/support/processes.ts';
+import { RpcChild } from '../support/children.ts';
+import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
+import { eventually } from '../support/waiting.ts';
 import { EtcdCluster, etcdVersion } from './etcd.ts';
 import { processorTime } from './processor-time.ts';
 import { hundredths, type Result, type Row, tenths, whole } from './report.ts';
@@ -10,7 +11,7 @@ import { spread } from './stats.ts';
 import type { VersusHandlers } from './versus-process.ts';
 import type { Work } from './versus-work.ts';
 
-type Application = Child<VersusHandlers>;
+type Application = RpcChild<VersusHandlers>;
 
 interface Side {
   readonly name: string;
@@ -51,7 +52,7 @@ export const versus: Row = {
   run: async ({ folder, quick, isAlone }) => {
     const time = quick ? QUICK : FULL;
     const version = isAlone ? undefined : etcdVersion();
-    await using stage = new Stage(await mkdtemp(join(folder, 'zab-versus-')));
+    await using stage = new Stage(temporaryDirectory('versus', { parent: folder }));
     const sides = [await stage.fleet('fleet', false), await stage.fleet('with thread', true)];
     if (version !== undefined) sides.push(...(await stage.etcd(version)));
     for (const kind of KINDS) for (const side of sides) await measure(side, { ...kind, seconds: time.warmUp });
@@ -125,10 +126,14 @@ class Stage implements AsyncDisposable {
         instance.call('startInstance', { ...options, dataDir: join(this.root, `${name} ${i}`) }),
       ),
     );
-    const application = await until('three voters', async () => {
-      const roles = await Promise.all(instances.map((instance) => instance.call('role', undefined)));
-      return roles.filter((role) => role === 'following').length === 2 && instances[roles.indexOf('following')];
-    });
+    const application = await eventually(
+      'three voters',
+      async () => {
+        const roles = await Promise.all(instances.map((instance) => instance.call('role', undefined)));
+        return roles.filter((role) => role === 'following').length === 2 && instances[roles.indexOf('following')];
+      },
+      { interval: 5 },
+    );
     await application.call('useInstance', undefined);
     const others = instances.filter((instance) => instance !== application).map(({ pid }) => pid);
     const follows = async (): Promise<boolean> => (await application.call('role', undefined)) === 'following';
@@ -152,7 +157,7 @@ class Stage implements AsyncDisposable {
   }
 
   #application(name: string): Application {
-    const application: Application = new Child(name, new URL('./versus-process.ts', import.meta.url));
+    const application: Application = new RpcChild(name, new URL('./versus-process.ts', import.meta.url));
     this.#applications.push(application);
     return application;
   }
@@ -160,6 +165,6 @@ class Stage implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#applications.map((application) => application.kill()));
     await this.#etcd?.close();
-    await rm(this.root, { recursive: true, force: true });
+    removeDirectory(this.root);
   }
 }

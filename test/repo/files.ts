@@ -1,7 +1,7 @@
-import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { runChildSync } from '../support/children.ts';
 import { has } from '../support/prerequisites.ts';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -18,10 +18,9 @@ const walk = (directory: string): string[] =>
 /** Tracked files and new ones that git does not ignore. Without git, all files that no command generates. */
 export function listFiles(): string[] {
   if (!has('git') || !existsSync(join(root, '.git'))) return walk('');
-  const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
+  const listed = runChildSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
     cwd: root,
-    encoding: 'utf8',
-  });
+  }).stdout;
   return listed.split('\0').filter((path) => path !== '' && existsSync(join(root, path)));
 }
 

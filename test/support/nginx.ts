@@ -1,11 +1,10 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chownSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../examples/support/ports.ts';
-import { eventually } from '../system/ensemble/client.ts';
+import { RunningChild } from './children.ts';
+import { temporaryDirectory } from './directories.ts';
 import { findNginx } from './prerequisites.ts';
+import { eventually } from './waiting.ts';
 
 const NOBODY = 65534;
 
@@ -15,7 +14,7 @@ export interface Nginx extends AsyncDisposable {
 
 /** Runs an unprivileged nginx on the loopback address. `locations` gets the directory for its files. */
 export async function runNginx(locations: (prefix: string) => string, upstreams = ''): Promise<Nginx> {
-  const prefix = mkdtempSync(join(tmpdir(), 'zab-nginx-'));
+  const prefix = temporaryDirectory('nginx');
   const [port] = await freePorts(1);
   const directories = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`);
   const server = `server { listen 127.0.0.1:${port}; location = /started { return 204; } ${locations(prefix)} }`;
@@ -25,24 +24,13 @@ export async function runNginx(locations: (prefix: string) => string, upstreams 
   );
   const user = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : undefined;
   if (user !== undefined) chownSync(prefix, user.uid, user.gid);
-  const child = spawn(findNginx()!, ['-p', prefix, '-c', 'nginx.conf', '-e', 'error.log'], {
+  const child = new RunningChild(findNginx()!, ['-p', prefix, '-c', 'nginx.conf', '-e', 'error.log'], {
     ...user,
     stdio: ['ignore', 'ignore', 'inherit'],
   });
-  const exited = once(child, 'exit');
-  const stop = async (): Promise<void> => {
-    child.kill();
-    await exited;
-    rmSync(prefix, { recursive: true, force: true });
-  };
-  try {
-    await eventually(
-      'nginx',
-      async () => (await fetch(`http://127.0.0.1:${port}/started`).catch(() => undefined))?.status === 204,
-    );
-  } catch (error) {
-    await stop();
-    throw error;
-  }
-  return { port, [Symbol.asyncDispose]: stop };
+  await eventually(
+    'nginx',
+    async () => (await fetch(`http://127.0.0.1:${port}/started`).catch(() => undefined))?.status === 204,
+  );
+  return { port, [Symbol.asyncDispose]: async () => void (await child.stop('SIGTERM')) };
 }

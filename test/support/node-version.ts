@@ -1,9 +1,9 @@
-import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { chmodSync } from 'node:fs';
+import { delimiter, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { provideRuntime } from '../system/platforms/smoke/runtimes.ts';
+import { runChildSync } from './children.ts';
+import { temporaryDirectory } from './directories.ts';
 
 /*
  * `npm run test:node -- 24 [arguments]`: `npm test` on another version of Node.js, which micromamba installs. Processes
@@ -14,19 +14,19 @@ import { provideRuntime } from '../system/platforms/smoke/runtimes.ts';
 const [version, ...args] = process.argv.slice(2);
 if (!/^\d+(?:\.\d+)*$/.test(version ?? '')) throw new Error('which version? For example: npm run test:node -- 24');
 const script = args.includes('--package') ? 'pack:check' : args.includes('--long') ? 'test:long' : 'test';
-const folder = mkdtempSync(join(tmpdir(), 'zab-node-'));
-try {
-  // Some tests start processes of another user.
-  chmodSync(folder, 0o755);
-  const { name, command } = await provideRuntime(`node@${version}`, folder);
-  console.log(name);
-  const [node] = command;
-  const env = script === 'pack:check' ? { TESTED_NODE: node } : { PATH: dirname(node) + delimiter + process.env.PATH };
-  const rest = args.filter((arg) => arg !== '--package' && arg !== '--long');
-  const cwd = fileURLToPath(new URL('../..', import.meta.url));
-  process.exitCode =
-    spawnSync('npm', ['run', script, '--', ...rest], { cwd, stdio: 'inherit', env: { ...process.env, ...env } })
-      .status ?? 1;
-} finally {
-  rmSync(folder, { recursive: true });
-}
+const folder = temporaryDirectory('node');
+// Some tests start processes of another user.
+chmodSync(folder, 0o755);
+const { name, command } = await provideRuntime(`node@${version}`, folder);
+console.log(name);
+const [node] = command;
+const env = script === 'pack:check' ? { TESTED_NODE: node } : { PATH: dirname(node) + delimiter + process.env.PATH };
+const rest = args.filter((arg) => arg !== '--package' && arg !== '--long');
+const cwd = fileURLToPath(new URL('../..', import.meta.url));
+process.exitCode =
+  runChildSync('npm', ['run', script, '--', ...rest], {
+    cwd,
+    stdio: 'inherit',
+    env: { ...process.env, ...env },
+    mayFail: true,
+  }).code ?? 1;

@@ -1,8 +1,8 @@
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { runChildSync } from './children.ts';
 
 /*
  * What some tests need apart from Node.js and npm. Such a test is declared with `test.runIf(has('openssl'))`. The run
@@ -43,9 +43,11 @@ const PREREQUISITES = {
   '/proc': () => existsSync('/proc/self/fd'),
   '127.0.0.2': () => hasSecondLoopback,
   'permission to create PID namespaces': () =>
-    spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'true']).status === 0,
+    runChildSync('unshare', ['--pid', '--fork', '--mount-proc', 'true'], { mayFail: true }).code === 0,
   'permission to mount a tmpfs': () =>
-    spawnSync('unshare', ['--map-root-user', '--mount', 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]).status === 0,
+    runChildSync('unshare', ['--map-root-user', '--mount', 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()], {
+      mayFail: true,
+    }).code === 0,
 };
 
 type Prerequisite = keyof typeof PREREQUISITES;

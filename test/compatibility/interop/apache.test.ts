@@ -1,12 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { apacheServer, modeOf, requirePackages } from './apache.ts';
 
 test('a standalone server starts, answers, and is gone after a kill', async () => {
-  const dir = mkdtempSync(join(tmpdir(), 'zab-apache-'));
+  const dir = temporaryDirectory('apache');
   const server = apacheServer({ dir, clientPort: (await freePorts(1))[0] });
   try {
     await server.start();
@@ -18,7 +16,6 @@ test('a standalone server starts, answers, and is gone after a kill', async () =
     expect(await modeOf(server)).toBeUndefined();
   } finally {
     await server.stop();
-    rmSync(dir, { recursive: true, force: true });
   }
 });
 

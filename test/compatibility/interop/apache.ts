@@ -1,10 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { RunningChild } from '../../support/children.ts';
+import { currentScope } from '../../support/scope.ts';
+import { eventually } from '../../support/waiting.ts';
 
 /* Apache ZooKeeper servers as Debian packages them, each in a process and a folder of its own. */
 
@@ -161,7 +161,8 @@ class DebianServer implements ApacheServer {
   readonly dir: string;
   readonly dataDir: string;
   readonly #options: ApacheOptions;
-  #process: ChildProcess | undefined;
+  readonly #scope = currentScope();
+  #process: RunningChild | undefined;
 
   constructor(options: ApacheOptions) {
     this.#options = options;
@@ -179,18 +180,16 @@ class DebianServer implements ApacheServer {
     if (this.#running()) throw new Error(`server ${this.id} is running`);
     this.#writeFiles();
     this.#spawn();
-    while (!(await this.#isUp())) {
+    const isUp = async (): Promise<boolean> => {
+      if (await this.#isUp()) return true;
       if (!this.#running()) throw new Error(`server ${this.id} ended as it started:\n${this.#output()}`);
-      await sleep(20);
-    }
+      return false;
+    };
+    await eventually(`server ${this.id} is up`, isUp, { timeout: Infinity, interval: 20 });
   }
 
   async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
-    const child = this.#process;
-    if (child === undefined || !this.#running()) return;
-    const gone = once(child, 'exit');
-    child.kill(signal);
-    await gone;
+    await this.#process?.stop(signal);
   }
 
   signal(s: NodeJS.Signals): void {
@@ -207,8 +206,7 @@ class DebianServer implements ApacheServer {
   }
 
   #running(): boolean {
-    const child = this.#process;
-    return child !== undefined && child.pid !== undefined && child.exitCode === null && child.signalCode === null;
+    return this.#process?.isRunning ?? false;
   }
 
   #isUp(): Promise<boolean> {
@@ -228,10 +226,12 @@ class DebianServer implements ApacheServer {
       'org.apache.zookeeper.server.quorum.QuorumPeerMain',
       join(this.dir, 'zoo.cfg'),
     ];
-    const java = ['java', ...flags, ...Object.entries(settings).map(([name, value]) => `-D${name}=${value}`), ...main];
-    // The kernel ends the server with this process, whatever ends this process.
-    this.#process = spawn('setpriv', ['--pdeathsig', 'KILL', ...java], { stdio: ['ignore', output, output] });
-    this.#process.on('error', () => {});
+    const args = [...flags, ...Object.entries(settings).map(([name, value]) => `-D${name}=${value}`), ...main];
+    this.#process = new RunningChild('java', args, {
+      stdio: ['ignore', output, output],
+      diesWithParent: true,
+      scope: this.#scope,
+    });
     closeSync(output);
   }
 

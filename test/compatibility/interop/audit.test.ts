@@ -1,13 +1,11 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { apacheServer } from './apache.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-audit-'));
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
+const dir = temporaryDirectory('audit');
 
 async function play(port: number): Promise<void> {
   const at = `127.0.0.1:${port}`;

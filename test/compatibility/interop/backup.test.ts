@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { backup, compareZxid, connect, epochOf, restore, type Stat } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { apacheServer, requirePackages } from './apache.ts';
 import { checkSubtreeCopy } from './subtrees.ts';
 
@@ -12,8 +12,7 @@ import { checkSubtreeCopy } from './subtrees.ts';
 vi.setConfig({ testTimeout: 300_000 });
 requirePackages('/usr/bin/java', 'zookeeper.jar');
 
-const folder = mkdtempSync(join(tmpdir(), 'zab-backup-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory('backup');
 
 test('ZooKeeper is backed up under load, exchanges a subtree, and restarts from the backup as an ensemble', async () => {
   const [port, ...ports] = await freePorts(4);
@@ -26,7 +25,10 @@ test('ZooKeeper is backed up under load, exchanges a subtree, and restarts from 
     const writing = (async () => {
       while (!isStopped) acknowledged.push(await session.create('/n-', 'data', { mode: 'persistentSequential' }));
     })();
-    await vi.waitFor(() => expect(acknowledged.length).toBeGreaterThan(200), { timeout: 60_000 });
+    await eventually(
+      'enough acknowledged writes',
+      passes(() => expect(acknowledged.length).toBeGreaterThan(200)),
+    );
     await backup(old.dataDir, join(folder, 'kept'));
     isStopped = true;
     await writing;

@@ -1,10 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { apacheServer, CLASS_ARCHIVE, modeOf, QUICK_START } from './apache.ts';
 
 /*
@@ -22,7 +22,7 @@ export const COMMAND: string = fileURLToPath(new URL('dist/cli.js', ROOT));
  * tsconfig.json.
  */
 export async function setup(): Promise<void> {
-  execFileSync('npx', ['tsup', '--silent', '--no-dts'], { cwd: ROOT, stdio: 'inherit' });
+  runChildSync('npx', ['tsup', '--silent', '--no-dts'], { cwd: ROOT, stdio: 'inherit' });
   process.env.TSX_TSCONFIG_PATH = fileURLToPath(new URL('test/bench/tsconfig.json', ROOT));
   await archiveClasses();
 }
@@ -30,7 +30,7 @@ export async function setup(): Promise<void> {
 /** Runs one Apache server as an ensemble, so that Java archives the classes that it has loaded. */
 async function archiveClasses(): Promise<void> {
   mkdirSync(dirname(CLASS_ARCHIVE), { recursive: true });
-  const dir = mkdtempSync(join(tmpdir(), 'zab-archive-'));
+  const dir = temporaryDirectory('archive');
   const [clientPort] = await freePorts(1);
   const server = apacheServer({
     dir,
@@ -44,6 +44,5 @@ async function archiveClasses(): Promise<void> {
     await eventually('the Apache server leads', async () => (await modeOf(server)) === 'leader');
   } finally {
     await server.stop('SIGTERM');
-    rmSync(dir, { recursive: true, force: true });
   }
 }

@@ -1,18 +1,18 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { apacheClassPath } from './apache.ts';
 import { ProcessDriver } from './matrix/driver.ts';
 import { JAVA_FLAGS, javaDriver } from './matrix/tools.ts';
 
 /* ZooKeeper's own clients at a port with `clientSecret`. */
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-secret-'));
+const dir = temporaryDirectory('secret');
 const jaas = join(dir, 'jaas.conf');
 let clientPort: number;
 let node: EnsembleNode;
@@ -31,7 +31,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await node.stop();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 const java = (...flags: string[]): ProcessDriver =>

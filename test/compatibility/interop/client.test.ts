@@ -1,31 +1,20 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import type { Session, WatchEvent } from '../../../src/index.ts';
 import { connect } from '../../../src/index.ts';
-import { eventually, failureOf, within } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, within } from '../../support/waiting.ts';
+import { failureOf } from '../../system/ensemble/client.ts';
 import { sessionSuite } from '../../unit/client/remote/session-suite.ts';
 import { type ApacheServer, apacheServer, modeOf } from './apache.ts';
 import { catchUp } from './catch-up.ts';
 
 /* Our client at Apache ZooKeeper's servers. */
 
-const folders: string[] = [];
-function folder(): string {
-  const dir = mkdtempSync(join(tmpdir(), 'zab-client-'));
-  folders.push(dir);
-  return dir;
-}
-afterAll(() => {
-  for (const dir of folders) rmSync(dir, { recursive: true, force: true });
-});
-
 async function standalone(): Promise<ApacheServer> {
   const [clientPort] = await freePorts(1);
   const server = apacheServer({
-    dir: folder(),
+    dir: temporaryDirectory('client'),
     clientPort,
     config: { tickTime: 500 },
     properties: { 'zookeeper.extendedTypesEnabled': 'true' },
@@ -67,7 +56,7 @@ class Apaches {
     const servers = members.map(({ id }, i) =>
       apacheServer({
         id,
-        dir: folder(),
+        dir: temporaryDirectory('client'),
         clientPort: ports[3 * i + 2],
         servers: members,
         // Long limits, so that no server is dropped because the machine is busy: 10 s to notice one that is paused.
@@ -89,7 +78,7 @@ class Apaches {
       const modes = await Promise.all(this.servers.map(modeOf));
       return modes.includes('leader') && modes.every((mode) => mode !== undefined);
     };
-    await eventually('all serve, and one leads', serve, 60_000);
+    await eventually('all serve, and one leads', serve);
     const session = await connect(at, { timeout: 20_000, ...options });
     this.sessions.push(session);
     return session;
@@ -135,7 +124,7 @@ async function changesWhileAway(): Promise<void> {
   session.on('state', (state) => states.push(state));
   // The server is paused: the client notices by itself, and looks for another meanwhile.
   home.signal('SIGSTOP');
-  await eventually('it is noticed', () => states.includes('suspended'), 60_000);
+  await eventually('it is noticed', () => states.includes('suspended'));
   const written = (call: Promise<unknown>) =>
     call.then(
       () => true,
@@ -146,7 +135,7 @@ async function changesWhileAway(): Promise<void> {
     'another one',
     async () => (await written(other.create('/away/later'))) || (await written(other.getData('/away/later'))),
   );
-  await eventually('the session goes on', () => session.state === 'connected', 60_000);
+  await eventually('the session goes on', () => session.state === 'connected');
   await catchUp(session);
   home.signal('SIGCONT');
   expect(seen).toContain('dataChanged /away');
@@ -232,11 +221,11 @@ describe('an ensemble of Apache ZooKeeper without a quorum', () => {
     const home = await apaches.home(session);
     const away = apaches.servers.filter((server) => server !== home);
     await Promise.all(away.map((server) => server.stop()));
-    await eventually('it is served without a quorum', () => session.state === 'connected' && session.readOnly, 60_000);
+    await eventually('it is served without a quorum', () => session.state === 'connected' && session.readOnly);
     expect((await session.getData('/ro')).text()).toBe('there');
     expect(await failureOf(session.setData('/ro', 'x'))).toEqual({ code: 'NOT_READ_ONLY', outcome: 'not-done' });
     await Promise.all(away.map((server) => server.start()));
-    await eventually('there is a quorum again', () => session.state === 'connected' && !session.readOnly, 60_000);
+    await eventually('there is a quorum again', () => session.state === 'connected' && !session.readOnly);
     expect([(await session.setData('/ro', 'x')).version, session.id.eq(id)]).toEqual([1, true]);
     expect(await session.getEphemerals()).toEqual(['/ro/e']);
   });

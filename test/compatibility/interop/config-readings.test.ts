@@ -1,10 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { Op } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { ServerProcess } from '../../unit/cli/server-process.ts';
 import { apacheServer, ask, modeOf } from './apache.ts';
 import { RawClient } from './raw.ts';
@@ -13,9 +13,8 @@ import { RawClient } from './raw.ts';
 
 let dir: string;
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'zab-readings-'));
+  dir = temporaryDirectory('readings');
 });
-afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 /** Runs Apache's server on a file and then the command on the same one, and returns what `look` saw of each. */
 async function both<T>(
@@ -57,11 +56,9 @@ test.each<[Record<string, string>, number]>([
 
 test('a lone server with standaloneEnabled=false leads', async () => {
   const look = async (port: number): Promise<string | undefined> => {
-    await eventually(
-      'it serves',
-      async () => (await modeOf({ fourLetter: (word) => ask(port, word) })) !== undefined,
-      30_000,
-    );
+    await eventually('it serves', async () => (await modeOf({ fourLetter: (word) => ask(port, word) })) !== undefined, {
+      timeout: 30_000,
+    });
     return modeOf({ fourLetter: (word) => ask(port, word) });
   };
   expect(await both({ standaloneEnabled: 'false' }, look)).toEqual(['leader', 'leader']);
@@ -92,7 +89,6 @@ test('servers 0, 1001 and 1257 are one ensemble, whichever implementation runs t
     await eventually(
       'all serve',
       async () => (await modeOf(zero)) === 'follower' && (await modeOf(last)) !== undefined,
-      60_000,
     );
     const clients = await Promise.all(ports.slice(6).map((port) => RawClient.connect(port)));
     expect(new Set(clients.map(({ sessionId }) => sessionId.toString())).size).toBe(3);
@@ -101,12 +97,8 @@ test('servers 0, 1001 and 1257 are one ensemble, whichever implementation runs t
 
     // Of the two that are left the replica has the greater id.
     await last.stop();
-    await eventually(
-      'the replica leads',
-      async () => /Mode: leader/.test(await ask(ports[7], 'srvr').catch(() => '')),
-      60_000,
-    );
-    await eventually('server 0 follows it', async () => (await modeOf(zero)) === 'follower', 60_000);
+    await eventually('the replica leads', async () => /Mode: leader/.test(await ask(ports[7], 'srvr').catch(() => '')));
+    await eventually('server 0 follows it', async () => (await modeOf(zero)) === 'follower');
   } finally {
     await Promise.all([zero.stop(), last.stop()]);
   }

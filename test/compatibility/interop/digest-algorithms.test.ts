@@ -1,13 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { CREATOR_ALL_ACL, connect, createEnsembleNode, digestId } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { apacheServer } from './apache.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-digest-'));
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
+const dir = temporaryDirectory('digest');
 
 test('an ACL that Apache has stored under another digestAlg admits the same user here', async () => {
   const digestAlg = 'SHA3-256';

@@ -1,23 +1,21 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import type { EnsembleNode } from '../../../src/index.ts';
 import { connect, createEnsembleNode } from '../../../src/index.ts';
-import { eventually, within } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, within } from '../../support/waiting.ts';
 import { type ApacheServer, apacheServer, modeOf } from './apache.ts';
 import { catchUp } from './catch-up.ts';
 
 /* A replica joins an ensemble of Apache's servers, which knows nothing of it, and leaves again. */
 
-const folder = mkdtempSync(join(tmpdir(), 'zab-join-'));
+const folder = temporaryDirectory('join');
 let apaches: ApacheServer[] = [];
 let node: EnsembleNode | undefined;
 afterEach(async () => {
   await node?.stop();
   await Promise.all(apaches.map((server) => server.stop()));
-  rmSync(folder, { recursive: true, force: true });
 });
 
 test('through the election port of any member', async () => {

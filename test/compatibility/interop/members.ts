@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
-import { Child } from '../../../examples/support/processes.ts';
 import { bundle } from '../../support/bundle.ts';
+import { RpcChild } from '../../support/children.ts';
+import { currentScope } from '../../support/scope.ts';
 import { type ApacheServer, ask, modeOf } from './apache.ts';
 import type { HostHandlers, HostOptions } from './host.ts';
 import type { Note } from './load.ts';
@@ -68,7 +69,8 @@ export class OurMember implements Member {
   readonly kind = 'ours';
   /** Names of the clients in the replica's process: they die with it and come again with it. */
   readonly clients: string[] = [];
-  #child: Child<HostHandlers> | undefined;
+  readonly #scope = currentScope();
+  #child: RpcChild<HostHandlers> | undefined;
 
   constructor(
     readonly options: HostOptions,
@@ -86,12 +88,12 @@ export class OurMember implements Member {
     return this.options.dataDir as string;
   }
   /** The running process; undefined when there is none. */
-  get child(): Child<HostHandlers> | undefined {
+  get child(): RpcChild<HostHandlers> | undefined {
     return this.#child;
   }
   async start(): Promise<void> {
     mkdirSync(this.dataDir, { recursive: true });
-    const child = new Child<HostHandlers>(`server ${this.id}`, HOST);
+    const child = new RpcChild<HostHandlers>(`server ${this.id}`, HOST, [], this.#scope);
     child.onNote = (note) => this.onNote(note as Note);
     this.#child = child;
     await child.call('start', this.options);

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { connect } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { eventually } from '../../support/waiting.ts';
 import { MixedEnsemble } from './mixed.ts';
 
 /*

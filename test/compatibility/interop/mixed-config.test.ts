@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { configFromZooCfg, connect } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { eventually } from '../../support/waiting.ts';
 import { ask } from './apache.ts';
 import { type ApacheMember, type Member, OurMember } from './members.ts';
 import { MixedEnsemble, SUPER, SUPER_DIGEST } from './mixed.ts';
@@ -113,10 +113,8 @@ test('replicas adopt a new membership, vote according to it, and follow without 
   await ensemble.startClients();
   const reconfig = (what: string) => python('reconfig.py', String(first.clientPort), SUPER, what);
   const knowsVoters = (member: Member, n: number) =>
-    eventually(
-      `server ${member.id} counts ${n} voters`,
-      async () => (await member.fourLetter('mntr')).includes(`zk_quorum_size\t${n}\n`),
-      60_000,
+    eventually(`server ${member.id} counts ${n} voters`, async () =>
+      (await member.fourLetter('mntr')).includes(`zk_quorum_size\t${n}\n`),
     );
 
   // One of ours joins as a voter. Those that run already have never heard of it, and it follows without a vote until it
@@ -142,7 +140,6 @@ test('replicas adopt a new membership, vote according to it, and follow without 
   await eventually(
     'two of four do not serve',
     async () => (await second.mode()) === undefined && (await fifth.mode()) === undefined,
-    60_000,
   );
   await Promise.all([third.start(), first.start()]);
   await ensemble.settled();

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { connect } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { apacheServer } from './apache.ts';
 import { digestMismatches } from './digests.ts';
 import { ApacheMember, type Member, OurMember } from './members.ts';
@@ -19,12 +19,10 @@ import { dump } from './trees.ts';
 
 let ensemble: MixedEnsemble | undefined;
 const loose: Member[] = [];
-const folders: string[] = [];
 afterEach(async () => {
   await ensemble?.end();
   ensemble = undefined;
   await Promise.all(loose.splice(0).map((m) => m.kill()));
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 });
 
 const files = ({ dataDir }: Member): string[] => readdirSync(join(dataDir, 'version-2'));
@@ -106,8 +104,7 @@ async function treeOf(server: Member): Promise<Map<string, string>> {
 
 /** A server of each kind without others, on one data directory. */
 async function alone(compression: string): Promise<{ apache: ApacheMember; ours: OurMember }> {
-  const dir = mkdtempSync(join(tmpdir(), 'zab-alone-'));
-  folders.push(dir);
+  const dir = temporaryDirectory('alone');
   const [clientPort, quorumPort, electionPort] = await freePorts(3);
   const properties = {
     'zookeeper.snapshot.compression.method': compression,

@@ -1,10 +1,9 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { apacheServer, modeOf } from './apache.ts';
 
 /* Backpressure, `leaderTimeout` and transparent failover with an Apache server in the ensemble. */
@@ -17,8 +16,7 @@ afterEach(async () => {
 
 /** Servers 2 and 3 start first, so 3 leads. */
 async function ensembleWithApacheAs(apacheId: number) {
-  const dir = await mkdtemp(join(tmpdir(), 'zab-mixed-load-'));
-  cleanup.push(() => rm(dir, { recursive: true, force: true }));
+  const dir = temporaryDirectory('mixed-load');
   const [servers, [clientPort]] = [await loopbackServers(3), await freePorts(1)];
   const apache = apacheServer({ id: apacheId, dir: join(dir, 'apache'), clientPort, servers, heapMb: 1024 });
   const nodes = servers
@@ -28,7 +26,7 @@ async function ensembleWithApacheAs(apacheId: number) {
   const start = (id: number) => (id === apacheId ? apache : nodes.find((node) => node.id === id)).start();
   await Promise.all([start(2), start(3)]);
   await start(1);
-  await eventually('Apache’s server serves', async () => (await modeOf(apache)) !== undefined, 60_000);
+  await eventually('Apache’s server serves', async () => (await modeOf(apache)) !== undefined);
   return { apache, nodes };
 }
 

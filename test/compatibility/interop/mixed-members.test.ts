@@ -1,6 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { connect, type MembersChange, type ServerSpec, ZabError } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { shareFileScope } from '../../support/scope.ts';
+import { eventually } from '../../support/waiting.ts';
 import type { Member, Mode } from './members.ts';
 import { MixedEnsemble, SUPER } from './mixed.ts';
 
@@ -11,6 +12,7 @@ const config = { reconfigEnabled: 'true', standaloneEnabled: 'false' };
 
 /** One ensemble becomes every mix, because most of the time goes into starting servers. */
 let ensemble: MixedEnsemble | undefined;
+shareFileScope();
 afterAll(() => ensemble?.end());
 
 /** The mix, led by either kind. Its servers are all participants. */

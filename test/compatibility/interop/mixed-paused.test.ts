@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { eventually } from '../../system/ensemble/client.ts';
+import { eventually } from '../../support/waiting.ts';
 import type { Member } from './members.ts';
 import { MixedEnsemble } from './mixed.ts';
 
@@ -23,7 +23,7 @@ async function goOnWithout(running: MixedEnsemble, paused: Member): Promise<Memb
     leader = await running.settled(others);
     return /^zk_synced_followers\t1$/m.test(await leader.fourLetter('mntr').catch(() => ''));
   };
-  await eventually('the leader has one follower', hasOneFollower, 60_000);
+  await eventually('the leader has one follower', hasOneFollower);
   await running.progress(200);
   return leader;
 }

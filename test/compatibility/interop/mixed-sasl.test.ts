@@ -1,17 +1,16 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
-import { eventually } from '../../system/ensemble/client.ts';
+import { expect, test } from 'vitest';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { campaign } from './campaign.ts';
 import { MixedEnsemble } from './mixed.ts';
 import { BETWEEN, QUORUM_SASL, quorumSections } from './quorum-sasl.ts';
 import { some } from './some.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'zab-sasl-'));
+const folder = temporaryDirectory('sasl');
 const jaasFile = join(folder, 'jaas.conf');
 writeFileSync(jaasFile, quorumSections(BETWEEN));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const apache = { config: QUORUM_SASL, properties: { 'java.security.auth.login.config': jaasFile } };
 
@@ -30,7 +29,7 @@ test('a server with a wrong password cannot join, and logs why', async () => {
     const refused = [1, 2].map(
       (id) => new RegExp(`Cannot open channel to ${id} .*the other server rejected the authentication`),
     );
-    await eventually('the log has both refusals', () => refused.every((line) => line.test(ours[0].log())), 60_000);
+    await eventually('the log has both refusals', () => refused.every((line) => line.test(ours[0].log())));
     expect(await ours[0].mode()).toBeUndefined();
   } finally {
     await ensemble.end();

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { Session } from '../../../src/index.ts';
 import { connect } from '../../../src/index.ts';
-import { within } from '../../system/ensemble/client.ts';
+import { within } from '../../support/waiting.ts';
 import type { Member } from './members.ts';
 import { MixedEnsemble, SUPER } from './mixed.ts';
 

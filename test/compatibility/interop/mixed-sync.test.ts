@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { connect } from '../../../src/index.ts';
-import { eventually, within } from '../../system/ensemble/client.ts';
+import { eventually, within } from '../../support/waiting.ts';
 import { ask } from './apache.ts';
 import { MixedEnsemble } from './mixed.ts';
 

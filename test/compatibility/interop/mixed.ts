@@ -1,11 +1,12 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
-import { Child } from '../../../examples/support/processes.ts';
 import { connect, type ServerSpec } from '../../../src/index.ts';
 import { bundle } from '../../support/bundle.ts';
-import { eventually, within } from '../../system/ensemble/client.ts';
+import { RpcChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { currentScope } from '../../support/scope.ts';
+import { eventually, within } from '../../support/waiting.ts';
 import { type ApacheOptions, apacheServer, requirePackages } from './apache.ts';
 import type { ClientHandlers } from './clients.ts';
 import type { HostOptions } from './host.ts';
@@ -46,14 +47,15 @@ function weightLines(servers: readonly ServerSpec[]): Record<string, string | nu
 }
 
 export class MixedEnsemble {
-  readonly folder = mkdtempSync(join(tmpdir(), 'zab-mixed-'));
+  readonly #scope = currentScope();
+  readonly folder = temporaryDirectory('mixed');
   readonly ledger = new Ledger();
   readonly members: Member[];
   readonly #options: MixedOptions;
   readonly servers: readonly ServerSpec[];
   readonly #clientPorts: readonly number[];
   /** Processes of clients over the wire: one that closes its sessions at the end, and one that leaves them. */
-  readonly #clients: Child<ClientHandlers>[] = [];
+  readonly #clients: RpcChild<ClientHandlers>[] = [];
 
   private constructor(options: MixedOptions, servers: readonly ServerSpec[], clientPorts: readonly number[]) {
     this.#options = options;
@@ -146,7 +148,6 @@ export class MixedEnsemble {
   /** Ends every process and removes the folder. */
   async end(): Promise<void> {
     await Promise.all([...this.members, ...this.#clients].map((m) => m.kill()));
-    rmSync(this.folder, { recursive: true, force: true });
   }
 
   /** Waits until all of `members` serve and one of them leads; gives the leader. */
@@ -158,7 +159,7 @@ export class MixedEnsemble {
       leader = members.find((_, i) => modes[i] === 'leader');
       return leader !== undefined && modes.every((mode) => mode !== undefined);
     };
-    await eventually('every server serves, and one leads', ask, 60_000).catch((error: Error) => {
+    await eventually('every server serves, and one leads', ask).catch((error: Error) => {
       throw new Error(
         `${error.message}\n${members.map((m, i) => `server ${m.id} (${m.kind}): ${modes[i]}`).join('\n')}`,
       );
@@ -185,7 +186,7 @@ export class MixedEnsemble {
     const names = (name: string) => Array.from({ length: width }, (_, k) => `${name}-${k}`);
     const at = (of: readonly Member[]) => of.map((m) => `127.0.0.1:${m.clientPort}`).join(',');
     for (const name of ['closing', 'leaving']) {
-      const child = new Child<ClientHandlers>(`${name} clients`, CLIENTS);
+      const child = new RpcChild<ClientHandlers>(`${name} clients`, CLIENTS, [], this.#scope);
       child.onNote = (note) => this.ledger.take(note as Note);
       this.#clients.push(child);
       if (name === 'closing') await child.call('makeParents', { servers: at(members) });
@@ -236,12 +237,12 @@ export class MixedEnsemble {
       // The read fails if another election has begun.
       return (await countEphemerals().catch(() => undefined)) === 0;
     };
-    await eventually('sessions that were left expire', areGone, 60_000);
+    await eventually('sessions that were left expire', areGone);
   }
 
   /** Waits until clients have been told of `count` more writes. */
   async progress(count: number): Promise<void> {
     const wanted = this.ledger.acks + count;
-    await eventually(`${count} more writes are acknowledged`, () => this.ledger.acks >= wanted, 60_000);
+    await eventually(`${count} more writes are acknowledged`, () => this.ledger.acks >= wanted);
   }
 }

@@ -1,10 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { configFromZooCfg, connect, digestId } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { ServerProcess } from '../../unit/cli/server-process.ts';
 import { type ApacheMember, type ApacheServer, apacheServer, ask, modeOf } from './apache.ts';
 import { catchUp } from './catch-up.ts';
@@ -15,7 +15,7 @@ import { python } from './trees.ts';
 const SUPER = 'super:secret';
 
 class Beside implements AsyncDisposable {
-  readonly dir = mkdtempSync(join(tmpdir(), 'zab-beside-'));
+  readonly dir = temporaryDirectory('beside');
   readonly apaches: readonly ApacheServer[];
   readonly observerPort: number;
   /** The observer's line in a configuration. */
@@ -70,7 +70,7 @@ class Beside implements AsyncDisposable {
       leader = among[modes.indexOf('leader')];
       return leader !== undefined && modes.every((mode) => mode !== undefined);
     };
-    await eventually('all serve, and one leads', look, 60_000);
+    await eventually('all serve, and one leads', look);
     return leader as ApacheServer;
   }
 
@@ -97,7 +97,6 @@ class Beside implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.apaches.map((server) => server.stop()));
-    rmSync(this.dir, { recursive: true, force: true });
   }
 }
 

@@ -1,9 +1,9 @@
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'tsup';
+import { runChildSync } from '../../support/children.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -16,8 +16,8 @@ export async function buildRelease<Exports = typeof import('zab-ensemble')>(
   const dir = join(folder, commit);
   mkdirSync(dir);
   symlinkSync(join(ROOT, 'node_modules'), join(dir, 'node_modules'));
-  execFileSync('git', ['archive', '--output', join(dir, 'release.tar'), commit, 'src'], { cwd: ROOT });
-  execFileSync('tar', ['xf', 'release.tar'], { cwd: dir });
+  runChildSync('git', ['archive', '--output', join(dir, 'release.tar'), commit, 'src'], { cwd: ROOT });
+  runChildSync('tar', ['xf', 'release.tar'], { cwd: dir });
   writeFileSync(join(dir, 'index.ts'), entries.map((entry) => `export * from './${entry}';`).join('\n'));
   await build({
     config: false,

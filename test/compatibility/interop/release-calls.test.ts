@@ -1,9 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type Transaction } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { buildRelease } from './release-build.ts';
 
 /* Calls that release 0.3.0 lacks, with its servers and clients. */
@@ -16,7 +15,7 @@ const procedures = {
 };
 
 test('sets, writing procedures and refusals work through a server of 0.3.0', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-calls-'));
+  const folder = temporaryDirectory('calls');
   const old = await buildRelease(folder, 'bc18f75c');
   const [voter, observer] = await loopbackServers(2);
   const [port] = await freePorts(1);
@@ -27,7 +26,6 @@ test('sets, writing procedures and refusals work through a server of 0.3.0', asy
   ];
   onTestFinished(async () => {
     await Promise.all(nodes.map((node) => node.stop()));
-    rmSync(folder, { recursive: true, force: true });
   });
   await Promise.all(nodes.map((node) => node.start()));
   await using current = await connect(`127.0.0.1:${port}`);

@@ -1,11 +1,9 @@
-import { randomUUID } from 'node:crypto';
-import { rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { connect, digestId, type Session, ZabError } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { removeDirectory, temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { requirePackages } from './apache.ts';
 import { digestMismatches } from './digests.ts';
 import { type DumpedZnode, Ledger } from './ledger.ts';
@@ -83,8 +81,7 @@ class RollingMove {
   readonly #order: Order;
   readonly #asleep: boolean;
   readonly #say: (line: string) => void;
-  /** The servers make it when they start. */
-  readonly #folder = join(tmpdir(), `zab-move-${randomUUID()}`);
+  readonly #folder = temporaryDirectory('move');
   readonly #seats: readonly Seat[];
   readonly #ledger = new Ledger();
   readonly #crowd: Crowd;
@@ -151,7 +148,7 @@ class RollingMove {
     // Where the move has failed there may be nobody to close it; it is the failure that must be told.
     await this.#control?.close().catch(() => {});
     await Promise.all(this.#seats.map((seat) => seat.stop('SIGKILL')));
-    rmSync(this.#folder, { recursive: true, force: true });
+    removeDirectory(this.#folder);
   }
 
   /** What is there before the move: parents for the clients, and znodes of every sort. */
@@ -184,7 +181,7 @@ class RollingMove {
       leader = this.#seats[modes.indexOf('leader')];
       return leader !== undefined && modes.every((mode) => mode !== undefined);
     };
-    await eventually('every server serves, and one leads', look, 60_000);
+    await eventually('every server serves, and one leads', look);
     return leader as Seat;
   }
 
@@ -203,7 +200,7 @@ class RollingMove {
       const zxids = await Promise.all(this.#seats.map((seat) => seat.zxid()));
       return goal !== undefined && zxids.every((zxid) => zxid !== undefined && zxid >= (goal as bigint));
     };
-    await eventually('every server is in sync', isSynced, 60_000);
+    await eventually('every server is in sync', isSynced);
     return leader;
   }
 
@@ -219,7 +216,7 @@ class RollingMove {
     times.push(monotonicNow());
     const signalled = this.#signal(during).then(() => this.#asleep && this.#crowd.signal('SIGCONT'));
     await seat.start(to);
-    await eventually(`server ${seat.id} serves`, async () => (await this.#modeOf(seat)) !== undefined, 60_000);
+    await eventually(`server ${seat.id} serves`, async () => (await this.#modeOf(seat)) !== undefined);
     times.push(monotonicNow());
     const leader = await this.#synced();
     times.push(monotonicNow());
@@ -256,11 +253,11 @@ class RollingMove {
       }
       return true;
     };
-    await eventually(`${path} is created`, attempt, 60_000);
+    await eventually(`${path} is created`, attempt);
   }
 
   async #told(path: string): Promise<void> {
-    await eventually('', () => this.#crowd.untold(path).length === 0, 30_000).catch(() => {
+    await eventually('', () => this.#crowd.untold(path).length === 0, { timeout: 30_000 }).catch(() => {
       throw new Error(
         [`watches for ${path} did not tell: ${this.#crowd.untold(path)}`, ...this.#ledger.bad].join('\n'),
       );
@@ -269,7 +266,7 @@ class RollingMove {
 
   /** Waits until every client has had a write acknowledged after `time`. */
   async #progress(time: number): Promise<void> {
-    await eventually('', () => this.#crowd.waiting(time).length === 0, 60_000).catch(() => {
+    await eventually('', () => this.#crowd.waiting(time).length === 0).catch(() => {
       throw new Error([`clients that do not get on: ${this.#crowd.waiting(time)}`, ...this.#ledger.bad].join('\n'));
     });
   }

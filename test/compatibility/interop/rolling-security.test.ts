@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { connect } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { eventually } from '../../support/waiting.ts';
 import { requirePackages } from './apache.ts';
 import { Ledger } from './ledger.ts';
 import { LOAD_PARENTS, Load } from './load.ts';
@@ -62,7 +62,7 @@ test.each<[string, readonly Record<string, boolean>[]]>(some([['TLS', TLS]], [['
         await seat.start(KINDS[i]);
         await ensemble.synced();
         const wanted = ledger.acks + 20;
-        await eventually('the client goes on', () => ledger.acks >= wanted, 60_000);
+        await eventually('the client goes on', () => ledger.acks >= wanted);
       }
     }
     await load.pause();

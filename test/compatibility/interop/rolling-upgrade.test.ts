@@ -1,11 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../../src/index.ts';
 import { IDENTITY_FILE } from '../../../src/io/storage/layout.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { RollingFleet } from '../../unit/operations/fleet/rolling-fleet.ts';
 import { treeOf } from '../releases/release.ts';
 import { buildRelease } from './release-build.ts';
@@ -24,7 +25,7 @@ const WAIT = { timeout: 90_000 };
 
 type Version = typeof createEnsembleNode;
 
-const folder = mkdtempSync(join(tmpdir(), 'zab-upgrade-'));
+const folder = temporaryDirectory('upgrade');
 const current: Version = createEnsembleNode;
 const releases = new Map<string, Version>();
 
@@ -32,7 +33,6 @@ beforeAll(async () => {
   for (const [release, commit] of Object.entries(COMMITS))
     releases.set(release, (await buildRelease(folder, commit)).createEnsembleNode);
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /**
  * Clients that create znodes without a pause. Any error but a lost connection fails the test, so their sessions must
@@ -61,7 +61,10 @@ class Writers {
 
   async progress(): Promise<void> {
     const goal = this.acknowledged.length + 100;
-    await Promise.race([this.#running, vi.waitUntil(() => this.acknowledged.length >= goal, WAIT)]);
+    await Promise.race([
+      this.#running,
+      eventually('enough acknowledged writes', () => this.acknowledged.length >= goal, WAIT),
+    ]);
   }
 
   async stop(): Promise<void> {
@@ -119,7 +122,11 @@ test.for([
       await writers.progress();
     }
     if (version === released) continue;
-    await vi.waitUntil(() => nodes.every(({ ensembleId }) => ensembleId !== undefined), WAIT);
+    await eventually(
+      "every node knows the ensemble's id",
+      () => nodes.every(({ ensembleId }) => ensembleId !== undefined),
+      WAIT,
+    );
     for (const { ensembleId } of nodes) identities.add(ensembleId);
   }
   await writers.stop();

@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { Err } from '../../../src/base/model/codes.ts';
 import { connect, ZabError } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { ServerProcess } from '../../unit/cli/server-process.ts';
 import { apacheClassPath, apacheServer } from './apache.ts';
 import { type Answer, ProcessDriver } from './matrix/driver.ts';
@@ -14,9 +14,8 @@ import { JAVA_FLAGS, javaDriver } from './matrix/tools.ts';
 /* One zoo.cfg and one JAAS file start Apache's server and ours, and the same clients get in and are turned away. */
 
 const MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
-const dir = mkdtempSync(join(tmpdir(), 'zab-sasl-'));
+const dir = temporaryDirectory('sasl');
 const jaas = join(dir, 'server.conf');
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
 beforeAll(() => {
   javaDriver.build(dir);
   writeFileSync(jaas, `Server {\n  ${MODULE}\n  user_alice="sécret \\"1\\""\n  user_bob="bob"\n  user_root="€";\n};\n`);
@@ -97,7 +96,7 @@ test.each<[what: string, more: Readonly<Record<string, string>>]>([
 ])(
   '%s',
   async (_, more) => {
-    const folder = mkdtempSync(join(dir, 'server-'));
+    const folder = temporaryDirectory('server', { parent: dir });
     const [port] = await freePorts(1);
     const config = {
       'authProvider.1': 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider',

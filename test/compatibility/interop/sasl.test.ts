@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { apacheClassPath } from './apache.ts';
 import { apacheTarget, zabTarget } from './differential/servers.ts';
 import { type Answer, ProcessDriver } from './matrix/driver.ts';
@@ -14,8 +14,7 @@ const CLIENT = `Client {
 };
 `;
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-sasl-'));
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
+const dir = temporaryDirectory('sasl');
 beforeAll(() => {
   javaDriver.build(dir);
   writeFileSync(join(dir, 'jaas.conf'), CLIENT);

@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { digestId } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { Seat, type ServerKind } from './move/seat.ts';
 
 /** The user that passes every ACL. */
@@ -12,7 +12,7 @@ type Lines = Readonly<Record<string, string | number | boolean>>;
 
 /** Three places, each with a configuration file on which either kind of server runs. */
 export class Seats {
-  readonly folder = mkdtempSync(join(tmpdir(), 'zab-seats-'));
+  readonly folder = temporaryDirectory('seats');
   readonly seats: readonly Seat[];
   readonly #ports: readonly number[];
 
@@ -79,7 +79,7 @@ export class Seats {
         modes.every((mode) => mode !== undefined) && (await leader?.gauge('synced_followers')) === this.seats.length - 1
       );
     };
-    await eventually('every server is in sync', look, 60_000);
+    await eventually('every server is in sync', look);
   }
 
   async stop(): Promise<void> {
@@ -88,7 +88,6 @@ export class Seats {
 
   async end(): Promise<void> {
     await Promise.all(this.seats.map((seat) => seat.stop('SIGKILL')));
-    rmSync(this.folder, { recursive: true, force: true });
   }
 
   get #jaasFile(): string {

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode } from '../../../src/index.ts';
 import * as recipes from '../../../src/recipes/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { buildRelease } from './release-build.ts';
 
 test.for([
@@ -14,8 +14,7 @@ test.for([
 ])(
   'instances of %s share maps and queues with the transactions of this version',
   async ([, commit], { onTestFinished }) => {
-    const folder = mkdtempSync(join(tmpdir(), 'zab-shared-'));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = temporaryDirectory('shared');
     const current = { createEnsembleNode, ...recipes };
     const released = await buildRelease<typeof current>(folder, commit, ['src/index.ts', 'src/recipes/index.ts']);
     const ports = await freePortRanges(3, 3);
@@ -70,6 +69,9 @@ test.for([
     ]);
     await Promise.all([map.expire('window', 500), map.expire('count', 500)]);
     await Promise.all(upgraded.map(({ map }) => map.close()));
-    await expect.poll(() => old.map.size, { timeout: 60_000 }).toBe(0);
+    await eventually(
+      'the map is empty',
+      passes(() => expect(old.map.size).toBe(0)),
+    );
   },
 );

@@ -1,6 +1,6 @@
-import { execFile } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connect } from '../../../src/index.ts';
+import { runChild } from '../../support/children.ts';
 import { type Server, startServer, stopServers } from '../../unit/operations/admin/http.ts';
 import { apacheClassPath, requirePackages } from './apache.ts';
 import { COMMAND } from './build.ts';
@@ -56,11 +56,8 @@ async function runScripts(command: string, args: readonly string[]): Promise<Run
     ]),
     SEPARATOR.command,
   ]);
-  const stdout = await new Promise<string>((resolve, reject) => {
-    const child = execFile(command, [...args, '-server', server.clients], { maxBuffer: Infinity }, (error, out, err) =>
-      error === null ? resolve(out) : reject(new Error(err.slice(-2000))),
-    );
-    child.stdin!.end(['printwatches off', ...input, `connect ${server.clients}`, 'sync /', 'quit', ''].join('\n'));
+  const { stdout } = await runChild(command, [...args, '-server', server.clients], {
+    input: ['printwatches off', ...input, `connect ${server.clients}`, 'sync /', 'quit', ''].join('\n'),
   });
   const parts = stdout.replaceAll(/(?<=(?:Zxid|time|ephemeralOwner) = )(?!0x0\n).*/g, '*').split(SEPARATOR.output);
   return { server, output: SCRIPTS.map((lines) => parts.splice(0, lines.length + 1).slice(1)) };

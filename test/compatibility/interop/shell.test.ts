@@ -1,8 +1,8 @@
-import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { RunningChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { apacheClassPath, requirePackages } from './apache.ts';
 import { COMMAND } from './build.ts';
 import { apacheAlone, type RunningEnsemble } from './matrix/servers.ts';
@@ -79,7 +79,7 @@ const lines = SCRIPT.trim().split('\n');
 const TALK =
   /^(?:Connecting to|Welcome to ZooKeeper|JLine support|absolute path is|Acl is not valid|log4j:|WatchedEvent .*type:None).*\n?/gm;
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-shell-'));
+const dir = temporaryDirectory('shell');
 const servers: RunningEnsemble[] = [];
 beforeAll(async () => {
   requirePackages('/usr/bin/java');
@@ -87,11 +87,10 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await Promise.all(servers.map((server) => server.stop()));
-  rmSync(dir, { recursive: true, force: true });
 });
 
 async function played(server: RunningEnsemble, command: string, args: readonly string[]): Promise<string[][]> {
-  const shell = spawn(command, [...args, `127.0.0.1:${server.ports[0]}`]);
+  const shell = new RunningChild(command, [...args, `127.0.0.1:${server.ports[0]}`]);
   const printed = await play(shell, lines, 'type:NodeDataChanged path:/end-of-the-script');
   return printed.map((text) => comparable(text.replaceAll(TALK, '')));
 }

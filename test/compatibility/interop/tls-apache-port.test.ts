@@ -36,7 +36,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await Promise.all(servers.map((apache) => apache.stop()));
-  folder.remove();
 });
 
 const trusted = { ca: authority.cert };

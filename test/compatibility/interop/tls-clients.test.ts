@@ -1,9 +1,8 @@
-import { execFile, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, memoryStorage } from '../../../src/index.ts';
+import { RunningChild, runChild } from '../../support/children.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
 import { PemFolder } from '../../unit/io/tls/pem-folder.ts';
 import { apacheClassPath } from './apache.ts';
@@ -52,7 +51,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await node.stop();
-  folder.remove();
 });
 
 /** The Java client, which takes its TLS from system properties. */
@@ -103,12 +101,7 @@ test.each([
 );
 
 const python = (...args: string[]) =>
-  promisify(execFile)('/usr/bin/python3', [
-    fileURLToPath(new URL('tls_client.py', import.meta.url)),
-    String(port),
-    ca,
-    ...args,
-  ]);
+  runChild('/usr/bin/python3', [fileURLToPath(new URL('tls_client.py', import.meta.url)), String(port), ca, ...args]);
 
 test('kazoo', async () => {
   expect((await python(files.good)).stdout).toBe('over TLS\n');
@@ -116,8 +109,8 @@ test('kazoo', async () => {
 });
 
 /** Asks for a four-letter word over TLS. */
-function openssl(...args: string[]): Promise<string> {
-  const client = spawn('openssl', [
+async function openssl(...args: string[]): Promise<string> {
+  const client = new RunningChild('openssl', [
     's_client',
     '-connect',
     `127.0.0.1:${port}`,
@@ -126,18 +119,10 @@ function openssl(...args: string[]): Promise<string> {
     '-verify_return_error',
     ...args,
   ]);
-  return new Promise((resolve) => {
-    let said = '';
-    const hear = (chunk: Buffer): void => {
-      said += chunk;
-    };
-    client.stdout.on('data', hear);
-    client.stderr.on('data', hear);
-    client.stdin.on('error', () => {});
-    client.on('close', () => resolve(said));
-    // A refused client that has written may lose the alert with its connection.
-    if (args.includes('-cert')) client.stdin.write('ruok');
-  });
+  // A refused client that has written may lose the alert with its connection.
+  if (args.includes('-cert')) client.process.stdin!.write('ruok');
+  await client.closed;
+  return client.output;
 }
 
 test.each(['-tls1_2', '-tls1_3'])('openssl s_client %s', async (version) => {

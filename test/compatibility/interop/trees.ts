@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { expect } from 'vitest';
-import { eventually } from '../../system/ensemble/client.ts';
+import { runChild } from '../../support/children.ts';
+import { eventually } from '../../support/waiting.ts';
 import { mayStandAlone } from './digests.ts';
 import type { DumpedZnode } from './ledger.ts';
 
@@ -15,13 +14,9 @@ interface Server {
   log(): string;
 }
 
-const run = promisify(execFile);
-
 /** Runs a script of this folder; gives what it prints. */
 export async function python(script: string, ...args: string[]): Promise<string> {
-  const { stdout } = await run('/usr/bin/python3', [fileURLToPath(new URL(script, import.meta.url)), ...args], {
-    maxBuffer: 1 << 30,
-  });
+  const { stdout } = await runChild('/usr/bin/python3', [fileURLToPath(new URL(script, import.meta.url)), ...args]);
   return stdout;
 }
 
@@ -76,7 +71,7 @@ export async function equalTrees(servers: readonly Server[], credential: string)
     }
     return trees.every((tree) => different(tree, trees[0]).length === 0);
   };
-  await eventually('equal trees', dumpAll, 30_000).catch(() => {});
+  await eventually('equal trees', dumpAll, { timeout: 30_000 }).catch(() => {});
   if (trees.length === 0)
     throw new Error('there was never a server that all of it could be read from', { cause: refused });
   const sound = servers.filter((server) => !mayStandAlone(server));

@@ -1,14 +1,11 @@
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import type { EnsembleNode } from '../../../src/index.ts';
 import { createEnsembleNode } from '../../../src/index.ts';
+import { RunningChild, runChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { expectedMetricNames, metricNames } from '../../unit/server/client-port/four-letter-vectors.ts';
 import { type ApacheServer, apacheClassPath, apacheServer, ask, requirePackages } from './apache.ts';
 
@@ -40,12 +37,14 @@ for line in sys.stdin:
 
 /** A session of kazoo that has done a few things; `ask` has it ask a word, or the version. */
 class Kazoo {
-  readonly #process;
+  readonly #child;
   readonly #lines;
 
   constructor(port: number) {
-    this.#process = spawn('/usr/bin/python3', ['-c', SESSION, String(port)], { stdio: ['pipe', 'pipe', 'inherit'] });
-    this.#lines = createInterface(this.#process.stdout)[Symbol.asyncIterator]();
+    this.#child = new RunningChild('/usr/bin/python3', ['-c', SESSION, String(port)], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    this.#lines = createInterface(this.#child.process.stdout!)[Symbol.asyncIterator]();
   }
 
   async line(): Promise<string | undefined> {
@@ -53,15 +52,12 @@ class Kazoo {
   }
 
   ask(text: string): Promise<string | undefined> {
-    this.#process.stdin.write(`${text}\n`);
+    this.#child.process.stdin!.write(`${text}\n`);
     return this.line();
   }
 
   async end(): Promise<void> {
-    if (this.#process.exitCode !== null) return;
-    const gone = once(this.#process, 'exit');
-    this.#process.kill('SIGKILL');
-    await gone;
+    await this.#child.stop();
   }
 }
 
@@ -73,7 +69,7 @@ const clients: Kazoo[] = [];
 
 beforeAll(async () => {
   requirePackages('/usr/lib/python3/dist-packages/kazoo');
-  folder = mkdtempSync(join(tmpdir(), 'zab-words-'));
+  folder = temporaryDirectory('words');
   ports = await freePorts(4);
   const [own, other, quorumPort, electionPort] = ports;
   node = createEnsembleNode({
@@ -95,7 +91,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await Promise.all(clients.map((client) => client.end()));
   await Promise.all([node?.stop(), apache?.stop()]);
-  rmSync(folder, { recursive: true, force: true });
 });
 
 it('kazoo sends four-letter words, and detects the version', async () => {
@@ -112,7 +107,7 @@ it("ZooKeeper's own four-letter word client, which its scripts use, gets its res
     ['srvr', /\nMode: standalone\n/],
     ['conf', /\nserverId=1\n/],
   ] as const) {
-    const { stdout } = await promisify(execFile)('java', [
+    const { stdout } = await runChild('java', [
       '-Xmx64m',
       '-cp',
       apacheClassPath,

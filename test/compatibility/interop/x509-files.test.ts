@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import type { Session, ZabError } from '../../../src/index.ts';
 import { connect } from '../../../src/index.ts';
@@ -12,7 +12,6 @@ import { apacheServer } from './apache.ts';
 /* One zoo.cfg starts Apache's server and ours, and both know the same clients by their certificates. */
 
 const folder = new PemFolder();
-afterAll(() => folder.remove());
 const authority = new Authority('authority');
 const certificates = {
   alice: authority.sign({ subject: '/CN=alice/O=Smith, Jones + Co' }),

@@ -1,10 +1,10 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { configFromZooCfg, JuteReader, OPEN_ACL, Op } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { ServerProcess } from '../../unit/cli/server-process.ts';
 import { type ApacheServer, apacheServer, ask, modeOf, requirePackages } from './apache.ts';
 import { RawClient } from './raw.ts';
@@ -44,7 +44,7 @@ async function visit(port: number, path: string): Promise<{ children: string[]; 
 const dataOf = (reply: string): string => reply.slice(0, -2 * 68);
 
 test('a standalone server migrates and rolls back with the same file and both directories', async () => {
-  const dir = mkdtempSync(join(tmpdir(), 'zab-cfg-'));
+  const dir = temporaryDirectory('cfg');
   const [clientPort] = await freePorts(1);
   const dataLogDir = join(dir, 'log');
   const apache = apacheServer({ dir, clientPort, config: { dataLogDir } });
@@ -70,12 +70,11 @@ test('a standalone server migrates and rolls back with the same file and both di
     expect(readdirSync(join(dir, 'data', 'version-2')).some((name) => name.startsWith('log.'))).toBe(false);
   } finally {
     await apache.stop();
-    rmSync(dir, { recursive: true, force: true });
   }
 });
 
 test('a server replaces one of three running servers, with its file and its directory', async () => {
-  const dir = mkdtempSync(join(tmpdir(), 'zab-cfg-'));
+  const dir = temporaryDirectory('cfg');
   const ports = await freePorts(9);
   const servers = [0, 1, 2].map((k) => ({
     id: k + 1,
@@ -94,10 +93,10 @@ test('a server replaces one of three running servers, with its file and its dire
   };
   try {
     await Promise.all(apaches.map((server) => server.start()));
-    await eventually('all serve', () => serve(one, two, three), 60_000);
+    await eventually('all serve', () => serve(one, two, three));
     await visit(three.clientPort, '/before');
     await three.stop('SIGTERM');
-    await eventually('the others serve', () => serve(one, two), 60_000);
+    await eventually('the others serve', () => serve(one, two));
     await visit(one.clientPort, '/without');
 
     await using ours = new ServerProcess(join(three.dir, 'zoo.cfg'));
@@ -113,6 +112,5 @@ test('a server replaces one of three running servers, with its file and its dire
     expect((await ours.stop('SIGTERM')).code).toBe(0);
   } finally {
     await Promise.all(apaches.map((server) => server.stop()));
-    rmSync(dir, { recursive: true, force: true });
   }
 });

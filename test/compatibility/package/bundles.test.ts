@@ -1,11 +1,12 @@
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type BuildOptions, build } from 'esbuild';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import webpack, { type Configuration, type Stats } from 'webpack';
 import { freePorts } from '../../../examples/support/ports.ts';
-import { NODE, root, run, runtimePackages, temporaryFolder } from './project.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { NODE, root, run, runtimePackages } from './project.ts';
 
 /* The built package inside an application's single-file bundle. Needs `npm run build` first. */
 
@@ -14,7 +15,7 @@ interface Report {
   readonly missingModule: { readonly stack: string };
 }
 
-const folder = temporaryFolder();
+const folder = temporaryDirectory('package');
 const project = join(folder, 'project');
 const APP = join(project, 'app.mjs');
 let unbundled: Report;
@@ -24,7 +25,7 @@ const page = Object.fromEntries(
 );
 
 /** A directory from which no `node_modules` can be reached. */
-const emptyDirectory = (): string => mkdtempSync(join(folder, 'out-'));
+const emptyDirectory = (): string => temporaryDirectory('out', { parent: folder });
 
 /** Runs the application in this file, and checks what it reports. */
 async function runApp(file: string): Promise<Report> {
@@ -60,8 +61,6 @@ beforeAll(async () => {
   cpSync(join(root, 'test/compatibility/package/bundled-app.mjs'), APP);
   unbundled = await runApp(APP);
 });
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test('the built code constructs no Worker from a computed path, for which Turbopack compiles the whole package', () => {
   const dist = join(root, 'dist');

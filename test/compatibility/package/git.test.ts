@@ -1,14 +1,14 @@
-import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test, vi } from 'vitest';
-import { install, root, run, runFirstExample, temporaryFolder } from './project.ts';
+import { expect, test, vi } from 'vitest';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { install, root, run, runFirstExample } from './project.ts';
 
 /* A git URL in place of a version: npm clones the repository, installs what the build needs, builds and packs. */
 
 vi.setConfig({ testTimeout: 600_000 });
 
-const folder = temporaryFolder();
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory('package');
 
 test('an install from a git URL builds the package, and the first example of the manual runs', async () => {
   const repository = join(folder, 'repository');

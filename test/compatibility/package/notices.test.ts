@@ -1,10 +1,11 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import ts from 'typescript';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { licenceNotices } from './build/notices.ts';
-import { root, temporaryFolder } from './project.ts';
+import { root } from './project.ts';
 
 /* The build finds the bundled packages in its metafiles. These tests find them in the imports of the source. */
 
@@ -59,8 +60,7 @@ test('the declarations copy no type from another package, and import only the de
 });
 
 test('a bundled package without a licence text fails the build', async () => {
-  const project = temporaryFolder();
-  onTestFinished(() => rmSync(project, { recursive: true }));
+  const project = temporaryDirectory('package');
   const directory = join(project, 'node_modules/@scope/styles');
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, 'package.json'), '{ "name": "@scope/styles", "version": "1.0.0", "license": "MIT" }');

@@ -1,9 +1,10 @@
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { transformSync } from 'esbuild';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
-import { install, NODE, root, run, runFirstExample, temporaryFolder } from './project.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { install, NODE, root, run, runFirstExample } from './project.ts';
 
 /*
  * What a user gets: the packed tarball, installed by npm in an empty project. Needs `npm run build` first (`npm run
@@ -13,7 +14,7 @@ import { install, NODE, root, run, runFirstExample, temporaryFolder } from './pr
 // Type checkers and packers take their time on a small machine.
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
-const project = temporaryFolder();
+const project = temporaryDirectory('package');
 let packed: { filename: string; size: number; unpackedSize: number };
 let tarball = '';
 let installed = '';
@@ -28,8 +29,6 @@ beforeAll(() => {
   tarball = join(project, packed.filename);
   ({ installed, printed } = install(project, tarball));
 });
-
-afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 const packageOf = (specifier: string): string => specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/');
 const PORTABLE = ['@noble/hashes', 'croner', 'eventemitter3', 'long', 'p-queue', 'snappyjs'];

@@ -1,8 +1,7 @@
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { runChildSync } from '../../support/children.ts';
 
 /** The repository. */
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -10,16 +9,13 @@ export const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** The Node.js that runs the programs under test. `npm run test:node -- VERSION --package` sets another one. */
 export const NODE: string = process.env.TESTED_NODE ?? process.execPath;
 
-/** A folder that is removed by whoever asked for it. */
-export const temporaryFolder = (): string => mkdtempSync(join(tmpdir(), 'zab-package-'));
-
 /** Runs a command to its end and returns what it printed; an error when it fails. */
 export function run(cwd: string, command: string, ...args: string[]): string {
   // Settings of the `npm run` above are not those of a user.
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !name.toLowerCase().startsWith('npm_')),
   );
-  return execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
+  return runChildSync(command, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] }).stdout;
 }
 
 /**

@@ -1,10 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { createEnsembleNode, MemoryNetwork, restore, systemClock } from '../../../src/index.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 import { ENSEMBLE_FILE, type ExpectedEnsemble, packEnsemble } from './ensemble.ts';
 import { readRecipes } from './recipes.ts';
@@ -41,16 +41,15 @@ const RECIPES = {
 };
 
 describe.runIf(has('tar')).each([...releases, THIS_VERSION])('the ensemble of %s', (release) => {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
+  const folder = temporaryDirectory('release');
   const at = (name: string): string => join(folder, name);
   let expected: ExpectedEnsemble;
   beforeAll(async () => {
     const file = release === THIS_VERSION ? at(ENSEMBLE_FILE) : join(HERE, release, ENSEMBLE_FILE);
     if (release === THIS_VERSION) await packEnsemble(file);
-    execFileSync('tar', ['xzf', file, '-C', folder]);
+    runChildSync('tar', ['xzf', file, '-C', folder]);
     expected = JSON.parse(readFileSync(at('expected.json'), 'utf8')) as ExpectedEnsemble;
   }, 60_000);
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   it('starts with its members and ids, and the recipes understand their znodes', async () => {
     const network = new MemoryNetwork(systemClock());

@@ -1,10 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { loopbackServers } from '../../../examples/support/ports.ts';
 import type { SavedSession, ServerSpec } from '../../../src/index.ts';
 import { backup, createEnsembleNode } from '../../../src/index.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { writeRecipes } from './recipes.ts';
 import { type Expected, treeOf } from './release.ts';
 
@@ -25,7 +25,7 @@ export interface ExpectedEnsemble {
  * with its log in `joiner-log`, and `backups`.
  */
 export async function packEnsemble(file: string): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
+  const folder = temporaryDirectory('release');
   const live = (name: string): string => join(folder, 'live', name);
   const [first, { id: _, ...self }] = await loopbackServers(2);
   const founder = createEnsembleNode({ id: 1, servers: [first], reconfigEnabled: true, dataDir: live('founder') });
@@ -48,9 +48,8 @@ export async function packEnsemble(file: string): Promise<void> {
     writeFileSync(live('expected.json'), JSON.stringify(expected));
     cpSync(live(''), join(folder, 'copy'), { recursive: true, filter: (path) => !path.includes('.lock') });
     await session.close();
-    execFileSync('tar', ['czSf', resolve(file), '-C', join(folder, 'copy'), '.']);
+    runChildSync('tar', ['czSf', resolve(file), '-C', join(folder, 'copy'), '.']);
   } finally {
     await founder.stop();
-    rmSync(folder, { recursive: true });
   }
 }

@@ -1,15 +1,16 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { freePortRanges, freePorts } from '../../../examples/support/ports.ts';
 import { openAt, systemClock } from '../../../src/index.ts';
 import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
 import { InstanceFile } from '../../../src/operations/fleet/instance-file.ts';
 import { Queue, text } from '../../../src/recipes/index.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { run } from '../../unit/cli/in-process.ts';
 import { type ExpectedFleet, FLEET_FILE, instanceIn, packFleet, votersOf } from './fleet.ts';
 import { mapOf, queueOf, scheduleOf } from './records.ts';
@@ -24,16 +25,15 @@ const releases = readdirSync(HERE).filter((name) => existsSync(join(HERE, name, 
 it('includes the first release that had fleets', () => expect(releases).toContain('bc18f75c'));
 
 const all = [...releases, THIS_VERSION];
-const root = mkdtempSync(join(tmpdir(), 'zab-release-'));
+const root = temporaryDirectory('release');
 const fileOf = (release: string): string => join(release === THIS_VERSION ? root : join(HERE, release), FLEET_FILE);
 beforeAll(async () => {
   if (has('tar')) await packFleet(fileOf(THIS_VERSION), await freePortRanges(4, 3));
 });
-afterAll(() => rmSync(root, { recursive: true }));
 
 function unpack(release: string): { readonly folder: string; readonly expected: ExpectedFleet } {
-  const folder = mkdtempSync(join(root, 'fleet-'));
-  execFileSync('tar', ['xzf', fileOf(release), '-C', folder]);
+  const folder = temporaryDirectory('fleet', { parent: root });
+  runChildSync('tar', ['xzf', fileOf(release), '-C', folder]);
   return { folder, expected: JSON.parse(readFileSync(join(folder, 'expected.json'), 'utf8')) as ExpectedFleet };
 }
 
@@ -99,7 +99,10 @@ describe.runIf(has('tar')).each(all.filter((name) => name !== 'bc18f75c'))('the 
 
     expect(tree.getChildren('/map')).toEqual(expect.arrayContaining(['brief', 'brief and updated']));
     await using map = await mapOf(session);
-    await expect.poll(() => Object.fromEntries(map)).toEqual({ 'permanent/ü': 1, distant: 2 });
+    await eventually(
+      'only the lasting keys are left',
+      passes(() => expect(Object.fromEntries(map)).toEqual({ 'permanent/ü': 1, distant: 2 })),
+    );
 
     const queue = queueOf(session);
     for (const id of ['kept/ü', 'waiting/ü', 'delayed/ü']) expect(await queue.put('again', { id }), id).toBe(false);

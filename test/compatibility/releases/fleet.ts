@@ -1,10 +1,10 @@
-import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsembleNode, type EnsembleNode, type FleetOptions } from '../../../src/index.ts';
 import { Queue, text } from '../../../src/recipes/index.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { run } from '../../unit/cli/in-process.ts';
 import { writeRecords } from './records.ts';
 import { type Expected, treeOf } from './release.ts';
@@ -48,7 +48,7 @@ export const votersOf = ({ members }: EnsembleNode): number[] =>
  * repaired itself, so it has a quarantine. `app.json` is an export of `/app`.
  */
 export async function packFleet(file: string, ports: readonly number[]): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
+  const folder = temporaryDirectory('release');
   const live = join(folder, 'live');
   const nodes = await Promise.all(ports.map((_, i) => instanceIn(live, i, ports)));
   try {
@@ -60,7 +60,11 @@ export async function packFleet(file: string, ports: readonly number[]): Promise
     await nodes[0].stop();
     writeFileSync(join(live, '0', 'version-2', 'currentEpoch'), 'garbage');
     nodes[0] = await instanceIn(live, 0, ports);
-    while (nodes.some(({ serving, members }) => !serving || members.servers.length < nodes.length)) await sleep(50);
+    await eventually(
+      'all instances are members and serve',
+      () => nodes.every(({ serving, members }) => serving && members.servers.length >= nodes.length),
+      { timeout: Infinity, interval: 50 },
+    );
     await nodes[1].session.create('/after-the-repair');
     await Promise.all(nodes.map((node) => node.sync()));
     const exported = await run('export', join(live, '1'), '/app', '-o', join(live, 'app.json'));
@@ -74,10 +78,9 @@ export async function packFleet(file: string, ports: readonly number[]): Promise
     };
     writeFileSync(join(live, 'expected.json'), JSON.stringify(expected));
     cpSync(live, join(folder, 'copy'), { recursive: true, filter: (path) => !path.includes('.lock') });
-    execFileSync('tar', ['czSf', resolve(file), '-C', join(folder, 'copy'), '.']);
+    runChildSync('tar', ['czSf', resolve(file), '-C', join(folder, 'copy'), '.']);
   } finally {
     await Promise.all(nodes.map((node) => node.stop()));
-    rmSync(folder, { recursive: true });
   }
 }
 

@@ -1,43 +1,39 @@
-import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Session } from '../../../src/index.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { type Expected, serverWith, treeOf } from './release.ts';
 
 const WORLD = { scheme: 'world', id: 'anyone' };
 
 /** Packs a data directory that this version writes into `file`, for the versions after it. */
 export async function makeRelease(file: string): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
+  const folder = temporaryDirectory('release');
   const dataDir = join(folder, 'live');
-  try {
-    // Several lives, log files and snapshots.
-    for (let life = 1; life <= 2; life++) {
-      const node = serverWith({ dataDir, snapCount: 200 });
-      await node.start();
-      const session = await node.openSession();
-      await fill(session, `/life-${life}`);
-      await session.close();
-      await node.stop();
-    }
-    const node = serverWith({ dataDir });
+  // Several lives, log files and snapshots.
+  for (let life = 1; life <= 2; life++) {
+    const node = serverWith({ dataDir, snapCount: 200 });
     await node.start();
-    const session = await node.openSession({ timeout: 40_000 });
-    await session.create('/open', 'x', { mode: 'ephemeral' });
-    const expected: Expected = {
-      lastZxid: String(node.tree.lastZxid),
-      session: String(session.id),
-      tree: treeOf(node),
-    };
-    writeFileSync(join(folder, 'expected.json'), JSON.stringify(expected));
-    // As a kill at this moment would leave it.
-    cpSync(dataDir, join(folder, 'data'), { recursive: true, filter: (path) => !path.includes('.lock') });
+    const session = await node.openSession();
+    await fill(session, `/life-${life}`);
+    await session.close();
     await node.stop();
-    execFileSync('tar', ['czSf', resolve(file), '-C', folder, 'data', 'expected.json']);
-  } finally {
-    rmSync(folder, { recursive: true });
   }
+  const node = serverWith({ dataDir });
+  await node.start();
+  const session = await node.openSession({ timeout: 40_000 });
+  await session.create('/open', 'x', { mode: 'ephemeral' });
+  const expected: Expected = {
+    lastZxid: String(node.tree.lastZxid),
+    session: String(session.id),
+    tree: treeOf(node),
+  };
+  writeFileSync(join(folder, 'expected.json'), JSON.stringify(expected));
+  // As a kill at this moment would leave it.
+  cpSync(dataDir, join(folder, 'data'), { recursive: true, filter: (path) => !path.includes('.lock') });
+  await node.stop();
+  runChildSync('tar', ['czSf', resolve(file), '-C', folder, 'data', 'expected.json']);
 }
 
 /** Znodes of every kind, and each kind of change. */

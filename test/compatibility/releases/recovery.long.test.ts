@@ -1,14 +1,15 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import type { EnsembleNode, FleetOptions } from '../../../src/index.ts';
 import { ownBoot } from '../../../src/nodejs/disk/process-lock.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { signerOf } from '../../../src/recipes/locks/signature.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { instanceIn } from './fleet.ts';
 import { releases } from './programs.ts';
 import { type ExpectedRecovery, packRecovery, RECOVERY_FILE } from './recovery.ts';
@@ -29,16 +30,15 @@ async function start(folder: string, count: number, options: Partial<FleetOption
 }
 
 describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (version) => {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
+  const folder = temporaryDirectory('release');
   const at = (name: string): string => join(folder, name);
   let expected: ExpectedRecovery;
   beforeAll(async () => {
     const file = version === THIS_VERSION ? at(RECOVERY_FILE) : join(releases, version, RECOVERY_FILE);
     if (version === THIS_VERSION) await packRecovery(file, await freePortRanges(3, 3));
-    execFileSync('tar', ['xzf', file, '-C', folder]);
+    runChildSync('tar', ['xzf', file, '-C', folder]);
     expected = JSON.parse(readFileSync(at('expected.json'), 'utf8')) as ExpectedRecovery;
   });
-  afterAll(() => rmSync(folder, { recursive: true }));
 
   it('is restored from the newest of its automatic backups', async () => {
     const node = await start(at('empty'), 3, { backups: { to: at('backups'), restore: true } });
@@ -67,7 +67,10 @@ describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (v
     writeFileSync(record, readFileSync(record, 'latin1').replace(/^.* \d+ \d+\n/, `${ownBoot()} ${dev} ${ino}\n`));
     const messages: string[] = [];
     const node = await start(at('killed'), 3, { logger: (_level, message) => void messages.push(message) });
-    await expect.poll(() => messages).toContain('closed the session of the previous process');
+    await eventually(
+      'the old session is closed',
+      passes(() => expect(messages).toContain('closed the session of the previous process')),
+    );
     expect(await new Lock(node.session, '/lock').tryAcquire()).toBeDefined();
   });
 

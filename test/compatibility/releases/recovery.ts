@@ -1,13 +1,13 @@
-import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { internalsOf } from '../../../src/client/session/internals.ts';
 import { compareZxid, type EnsembleNode } from '../../../src/index.ts';
 import { backupsAmong } from '../../../src/operations/archive/backup-names.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { sessionOf } from '../../../src/recipes/kept-session.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { run } from '../../unit/cli/server-process.ts';
 import { instanceIn } from './fleet.ts';
 import { type Expected, treeOf } from './release.ts';
@@ -29,7 +29,7 @@ export interface ExpectedRecovery {
  * survivor during the embargo after a forced membership.
  */
 export async function packRecovery(file: string, ports: readonly number[]): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
+  const folder = temporaryDirectory('release');
   const [live, kept] = [join(folder, 'live'), join(folder, 'kept')];
   const keep = (from: string, name: string): void =>
     cpSync(from, join(kept, name), { recursive: true, filter: (path) => !path.includes('.lock') });
@@ -41,7 +41,11 @@ export async function packRecovery(file: string, ports: readonly number[]): Prom
     const [holder] = nodes;
     const backedUp = async (): Promise<void> => {
       const { lastZxid } = holder.tree;
-      while (!backupsAmong(readdirSync(to)).some(({ zxid }) => compareZxid(zxid, lastZxid) >= 0)) await sleep(50);
+      await eventually(
+        'a backup of the last write',
+        () => backupsAmong(readdirSync(to)).some(({ zxid }) => compareZxid(zxid, lastZxid) >= 0),
+        { timeout: Infinity, interval: 50 },
+      );
     };
     // The first backup lacks the order, so a restore has to choose the newest.
     await backedUp();
@@ -60,10 +64,9 @@ export async function packRecovery(file: string, ports: readonly number[]): Prom
     nodes[0] = await instanceIn(live, 0, ports, { maxSessionTimeout: 16_000 });
     await nodes[0].session.create('/after-the-force');
     keep(join(live, '0'), 'forced/0');
-    execFileSync('tar', ['czSf', resolve(file), '-C', kept, '.']);
+    runChildSync('tar', ['czSf', resolve(file), '-C', kept, '.']);
   } finally {
     await stopAll();
-    rmSync(folder, { recursive: true });
   }
 }
 

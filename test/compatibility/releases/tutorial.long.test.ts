@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { eventually, passes } from '../../support/waiting.ts';
 import { blocksOf, HAS_TOOLS, Project } from '../../system/manual/project.ts';
 import { Runner } from '../../system/manual/runner.ts';
 import { releases } from './programs.ts';
@@ -12,7 +13,6 @@ const versions = readdirSync(releases).filter((name) => existsSync(join(releases
 
 const runner = new Runner();
 beforeAll(() => runner.build());
-afterAll(() => runner.remove());
 
 test('includes the first release that had a tutorial', () => expect(versions).toContain('c07c989f'));
 
@@ -29,6 +29,9 @@ describe.runIf(HAS_TOOLS).each(versions)('the tutorial of %s', (version) => {
   test('three instances find each other', async () => {
     const project = await newProject();
     for (const instance of ['a', 'b', 'c'].map((label) => project.start(`exec node instance.mjs ${label}`)))
-      await expect.poll(() => instance.output).toContain('online: a b c\n');
+      await eventually(
+        'all instances are online',
+        passes(() => expect(instance.output).toContain('online: a b c\n')),
+      );
   });
 });

@@ -1,9 +1,8 @@
-import { execFile } from 'node:child_process';
-import { copyFile, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
+import { runChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 
 /** The variants of each model, as preprocessor symbols. */
@@ -20,16 +19,12 @@ const MODELS = {
 
 /** Spin's report. */
 async function verify(model: string, variant: string): Promise<string> {
-  const cwd = await mkdtemp(join(tmpdir(), 'zab-model-'));
-  const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd });
-  try {
-    await copyFile(`test/simulation/models/${model}.pml`, join(cwd, 'model.pml'));
-    await run('spin', `-D${variant}`, '-a', 'model.pml');
-    await run('gcc', '-O1', '-w', '-DSAFETY', '-DNOREDUCE', '-DNOCOMP', '-DNOBOUNDCHECK', '-o', 'pan', 'pan.c');
-    return (await run('./pan', '-m100000', '-w21')).stdout;
-  } finally {
-    await rm(cwd, { recursive: true });
-  }
+  const cwd = temporaryDirectory('model');
+  const run = (program: string, ...args: string[]) => runChild(program, args, { cwd });
+  await copyFile(`test/simulation/models/${model}.pml`, join(cwd, 'model.pml'));
+  await run('spin', `-D${variant}`, '-a', 'model.pml');
+  await run('gcc', '-O1', '-w', '-DSAFETY', '-DNOREDUCE', '-DNOCOMP', '-DNOBOUNDCHECK', '-o', 'pan', 'pan.c');
+  return (await run('./pan', '-m100000', '-w21')).stdout;
 }
 
 describe.each(Object.entries(MODELS))('the %s model', { timeout: 120_000 }, (model, { correct, broken }) => {

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { dirname, join, resolve, sep } from 'node:path';
 import { build, type Options } from 'tsup';
+import { removeDirectory, temporaryDirectory } from '../../support/directories.ts';
 import type { Mutant } from './mutant.ts';
 
 type Plugin = NonNullable<Options['esbuildPlugins']>[number];
@@ -65,7 +64,7 @@ export async function buildWith(
   entry: string,
   changes: readonly Change[] = [],
 ): Promise<{ file: string; dispose: () => Promise<void> }> {
-  const outDir = await mkdtemp(join(tmpdir(), 'zab-mutant-'));
+  const outDir = temporaryDirectory('mutant');
   await build({
     entry: { worker: entry },
     outDir,
@@ -80,5 +79,5 @@ export async function buildWith(
     noExternal: [/.*/],
     esbuildPlugins: [plant(changes)],
   });
-  return { file: join(outDir, 'worker.js'), dispose: () => rm(outDir, { recursive: true, force: true }) };
+  return { file: join(outDir, 'worker.js'), dispose: async () => removeDirectory(outDir) };
 }

@@ -1,5 +1,5 @@
-import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { RunningChild } from '../../support/children.ts';
 import { LARGE_NURSERY } from '../../support/node-options.ts';
 import { RUN_TIMEOUT } from '../sim/run-timeout.ts';
 import { buildWith, type Change } from './build.ts';
@@ -58,27 +58,23 @@ async function* reports(
 ): AsyncGenerator<Report> {
   const entry = `test/simulation/mutants/${rule === undefined ? 'worker' : 'rule-worker'}.ts`;
   const { file, dispose } = await buildWith(entry, change === null ? [] : [change]);
-  const child = spawn(process.execPath, [LARGE_NURSERY, file, rule ?? plan, ...seeds.map(String)], {
+  const child = new RunningChild(process.execPath, [LARGE_NURSERY, file, rule ?? plan, ...seeds.map(String)], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  const closed = new Promise<number | null>((resolve) => child.on('close', resolve));
   const timer = setTimeout(() => child.kill('SIGKILL'), RUN_TIMEOUT * 1000);
   let done = 0;
-  let complaint = '';
-  child.stderr.on('data', (text) => {
-    complaint += text;
-  });
   try {
-    for await (const line of createInterface(child.stdout)) {
+    for await (const line of createInterface(child.process.stdout!)) {
       timer.refresh();
       done++;
       yield JSON.parse(line) as Report;
     }
-    if ((await closed) === 0) return;
+    const { code, stderr: complaint } = await child.closed;
+    if (code === 0) return;
     const cause = /^\w*Error.*/m.exec(complaint)?.[0] ?? complaint.trim().split('\n').at(-1);
     yield {
       seed: seeds[done],
-      failure: child.killed ? `a run did not end within ${RUN_TIMEOUT} s` : `the process ended: ${cause}`,
+      failure: child.process.killed ? `a run did not end within ${RUN_TIMEOUT} s` : `the process ended: ${cause}`,
     };
   } finally {
     clearTimeout(timer);

@@ -1,14 +1,12 @@
-import { execFile } from 'node:child_process';
 import { expect, onTestFinished, test } from 'vitest';
+import { runChild } from '../../support/children.ts';
 import { buildWith } from '../mutants/build.ts';
 import { skippedPredecessor } from '../mutants/of-members.ts';
 import { parseCase, runCase } from './case.ts';
 import { SITUATIONS } from './situations.ts';
 
 const run = (...args: string[]) =>
-  new Promise<{ code: unknown; stdout: string }>((resolve) =>
-    execFile(process.execPath, args, (error, stdout) => resolve({ code: error?.code ?? 0, stdout })),
-  );
+  runChild(process.execPath, args, { mayFail: true }).then(({ code, stdout }) => ({ code, stdout }));
 
 test.each(Object.keys(SITUATIONS))('a fault in the situation %s changes only the steps after it', async (name) => {
   const plain = await runCase(parseCase(`${name}:1`));

@@ -1,12 +1,13 @@
-import { fork } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { report, shrink, traceOf } from '../../../src/testing/explore/explore.ts';
 import { type RunResult, runSeed } from '../../../src/testing/explore/run.ts';
 import { playerOf } from '../../../src/testing/player/record.ts';
 import { formatLine } from '../../../src/testing/time/trace.ts';
 import { bundle } from '../../support/bundle.ts';
+import { RunningChild } from '../../support/children.ts';
 import { LARGE_NURSERY } from '../../support/node-options.ts';
 import { PLANS, planNamed, planOf, runOf } from './plans.ts';
 import { RUN_TIMEOUT } from './run-timeout.ts';
@@ -143,9 +144,8 @@ async function many(): Promise<void> {
 
 function worker(program: URL, share: Share, totals: Totals): Promise<void> {
   return new Promise((resolve, reject) => {
-    const child = fork(program, [...process.argv.slice(2), '--worker', JSON.stringify(share)], {
-      execArgv: [LARGE_NURSERY],
-    });
+    const args = [LARGE_NURSERY, fileURLToPath(program), ...process.argv.slice(2), '--worker', JSON.stringify(share)];
+    const child = new RunningChild(process.execPath, args, { stdio: ['inherit', 'inherit', 'inherit', 'ipc'] }).process;
     let finished = 0;
     const watchdog = setTimeout(() => {
       const seed = seedAt(share, finished);

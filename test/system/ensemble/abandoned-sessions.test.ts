@@ -1,14 +1,12 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { createEnsembleNode, type EnsembleNode } from '../../../src/index.ts';
 import { SESSION_FILE } from '../../../src/io/storage/layout.ts';
 import { bundle } from '../../support/bundle.ts';
+import { RunningChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 
 /* What a restarted server does with the `node.session` of its killed predecessor. */
 
@@ -17,13 +15,11 @@ const PROGRAM = fileURLToPath(await bundle(new URL('children/crashing.ts', impor
 const OPTIONS = { tickTime: 60_000 };
 
 async function crash(how = '') {
-  const root = mkdtempSync(join(tmpdir(), 'zab-abandoned-'));
-  onTestFinished(() => rmSync(root, { recursive: true, maxRetries: 5 }));
+  const root = temporaryDirectory('abandoned');
   const dataDir = join(root, 'data');
-  const child = spawn(process.execPath, [PROGRAM, JSON.stringify({ ...OPTIONS, dataDir }), how]);
-  const [line] = await once(createInterface(child.stdout), 'line');
-  child.kill('SIGKILL');
-  await once(child, 'exit');
+  const child = new RunningChild(process.execPath, [PROGRAM, JSON.stringify({ ...OPTIONS, dataDir }), how]);
+  const [line] = await child.says(/^.*\n/, 'stdout', 150_000);
+  await child.stop();
   return { dataDir, saved: JSON.parse(line) };
 }
 

@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, type MockInstance, onTestFinished, test, vi } from 'vitest';
 import { freePortRanges, freePorts } from '../../../examples/support/ports.ts';
@@ -8,6 +7,7 @@ import { readZooCfgOrDirectory } from '../../../src/nodejs/zoo-cfg/zoo-cfg-file.
 import { Lock } from '../../../src/recipes/index.ts';
 import type { LocalNode } from '../../../src/server/node/ensemble-node.ts';
 import { createSimulation } from '../../../src/testing/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 
 /* The process warnings of a node that has neither a logger nor a listener. */
 
@@ -16,9 +16,8 @@ let emitted: MockInstance;
 const warnings = (): string[] => emitted.mock.calls.map(([text]) => text);
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'zab-alarms-'));
+  root = temporaryDirectory('alarms');
   emitted = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => rmSync(root, { recursive: true, maxRetries: 5 }));
 });
 afterEach(() => vi.restoreAllMocks());
 

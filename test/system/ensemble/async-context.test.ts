@@ -6,8 +6,8 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, systemClock } from '../../../src/index.ts';
 import { Group, json, keepSession, Lock, Queue, Schedule, SharedValue, text } from '../../../src/recipes/index.ts';
 import { createSimulation } from '../../../src/testing/index.ts';
+import { eventually } from '../../support/waiting.ts';
 import { scratch } from '../../unit/operations/archive/server.ts';
-import { eventually } from './client.ts';
 
 setFlagsFromString('--expose-gc');
 const collect: () => void = runInNewContext('gc');
@@ -27,7 +27,7 @@ class Contexts {
     };
   }
 
-  allCalled(): Promise<void> {
+  allCalled(): Promise<true> {
     return eventually('every callback has run', () => Object.values(this.seen).every(({ length }) => length > 0));
   }
 
@@ -121,7 +121,7 @@ describe.each(['a node', 'a thread', 'connect'])('with %s', (kind) => {
         collect();
         return user.deref() === undefined;
       },
-      10_000,
+      { timeout: 10_000 },
     );
     expect(opened.node.serving).toBe(true);
   });

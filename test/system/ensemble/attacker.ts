@@ -12,7 +12,7 @@ import {
   type ServerSpec,
   ZXID_NONE,
 } from '../../../src/index.ts';
-import { eventually } from './client.ts';
+import { eventually } from '../../support/waiting.ts';
 
 /** A reproducible source of bytes (mulberry32). */
 export function seeded(seed: number): (bound: number) => number {
@@ -73,7 +73,7 @@ export class Attacker {
 
   /** Waits until the other side has ended the connection. */
   async refused(what: string, limit?: number): Promise<void> {
-    await eventually(`${what}: the connection is closed`, () => this.closed, limit);
+    await eventually(`${what}: the connection is closed`, () => this.closed, { timeout: limit });
   }
 
   end(): void {

@@ -1,34 +1,7 @@
 import { type EnsembleNode, type ErrorCode, type Session, ZabError } from '../../../src/index.ts';
+import { within } from '../../support/waiting.ts';
 
 /* What a test needs outside of vitest's own process too. */
-
-/**
- * Awaits a condition; fails with its name after `limit` ms. An asynchronous condition usually queries a server, so it is
- * polled with backoff: otherwise the queries take the processor from the server that the test waits for.
- */
-export async function eventually(
-  what: string,
-  condition: () => boolean | Promise<boolean>,
-  limit = 60_000,
-): Promise<void> {
-  const begin = performance.now();
-  for (;;) {
-    const result = condition();
-    if (await result) return;
-    const elapsed = performance.now() - begin;
-    if (elapsed > limit) throw new Error(`not within ${limit} ms: ${what}`);
-    const delay = result instanceof Promise ? Math.min(2 + elapsed / 5, 150) : 2;
-    await new Promise((resolve) => setTimeout(resolve, delay));
-  }
-}
-
-/** Rejects when `promise` is not settled after `limit` ms: a test that hangs says where. */
-export function within<T>(what: string, promise: Promise<T>, limit = 60_000): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(`not within ${limit} ms: ${what}`)), limit);
-    promise.then(resolve, reject).finally(() => clearTimeout(timer));
-  });
-}
 
 /** What a call that must fail ended with. */
 export async function failureOf(call: Promise<unknown>): Promise<{ code: ErrorCode; outcome: 'not-done' | 'unknown' }> {

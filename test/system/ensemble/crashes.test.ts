@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { within } from './client.ts';
+import { within } from '../../support/waiting.ts';
 import { DiskRig } from './disk-rig.ts';
 
 const TICK = 100;

@@ -1,6 +1,4 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it } from 'vitest';
@@ -15,6 +13,8 @@ import {
   systemClock,
   systemRandom,
 } from '../../../src/index.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 
 const vectors = fileURLToPath(new URL('../../compatibility/vectors/datadir/', import.meta.url));
@@ -26,19 +26,16 @@ interface ExpectedNode {
   children: string[];
 }
 
-let folder: string | undefined;
 let node: EnsembleNode | undefined;
 afterEach(async () => {
   await node?.stop();
   node = undefined;
-  if (folder !== undefined) rmSync(folder, { recursive: true });
-  folder = undefined;
 });
 
 /** Unpacks a captured directory and hosts it in an ensemble of one. */
 async function openCapture(name: string): Promise<EnsembleNode> {
-  folder = mkdtempSync(join(tmpdir(), 'zab-datadir-'));
-  execFileSync('tar', ['xzf', join(vectors, `${name}.tar.gz`), '-C', folder]);
+  const folder = temporaryDirectory('datadir');
+  runChildSync('tar', ['xzf', join(vectors, `${name}.tar.gz`), '-C', folder]);
   const dataDir = join(folder, name);
   const myid = join(dataDir, 'myid');
   const id = existsSync(myid) ? Number(readFileSync(myid, 'utf8')) : 1;

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { type EnsembleNode, makeZxid, type ZabError } from '../../../src/index.ts';
-import { eventually, within } from './client.ts';
+import { eventually, within } from '../../support/waiting.ts';
 import { DiskRig, type DiskRigOptions, type Fault } from './disk-rig.ts';
 
 let rig: DiskRig;

@@ -1,10 +1,10 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { loopbackServers } from '../../../examples/support/ports.ts';
 import { fileStorage, type ServerSpec, type Storage, type Transport, tcpTransport } from '../../../src/index.ts';
 import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
 import type { FileDone, FileSystem, OpenFile } from '../../../src/seams/file-system.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { Rig, type RigOptions } from './rig.ts';
 
 /** Names an operation on a path that shall fail, by the system's code for the error; null lets it be done. */
@@ -98,7 +98,7 @@ export class DiskRig extends Rig {
 
   static async create({ observers = 0, ...options }: DiskRigOptions): Promise<DiskRig> {
     const servers = await loopbackServers(options.voters + observers);
-    const folder = await mkdtemp(join(tmpdir(), 'zab-ensemble-'));
+    const folder = temporaryDirectory('ensemble');
     const roles = servers.map((s, k) => ({
       ...s,
       role: k < options.voters ? ('participant' as const) : ('observer' as const),
@@ -133,6 +133,5 @@ export class DiskRig extends Rig {
     for (const disk of this.disks.values()) disk.fault = null;
     this.network.heal();
     await this.stopAll();
-    await rm(this.folder, { recursive: true, force: true });
   }
 }

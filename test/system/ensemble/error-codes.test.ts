@@ -1,7 +1,6 @@
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
@@ -24,6 +23,7 @@ import {
   ZabError,
 } from '../../../src/index.ts';
 import { errorOf, errorRecord } from '../../../src/server/thread/error-record.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 
 let directory: string;
 let occupant: Server;
@@ -32,7 +32,7 @@ let server: ServerSpec;
 const nodes: EnsembleNode[] = [];
 
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'zab-error-codes-'));
+  directory = temporaryDirectory('error-codes');
   occupant = createServer().listen(0, '127.0.0.1');
   await once(occupant, 'listening');
   ({ port } = occupant.address() as { port: number });
@@ -41,7 +41,6 @@ beforeEach(async () => {
 afterEach(async () => {
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
   occupant.close();
-  rmSync(directory, { recursive: true });
 });
 
 function create(options: Partial<EnsembleNodeOptions>): EnsembleNode {

@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import { connect as connectTcp } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePortRanges, freePorts } from '../../../examples/support/ports.ts';
@@ -20,20 +19,21 @@ import { readZooCfgOrDirectory } from '../../../src/nodejs/zoo-cfg/zoo-cfg-file.
 import { Exchange } from '../../../src/operations/fleet/exchange.ts';
 import type { InstanceStatus } from '../../../src/operations/fleet/status.ts';
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, within } from '../../support/waiting.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
-import { eventually, failureOf, within } from './client.ts';
+import { failureOf } from './client.ts';
 
 /* Identical instances on real sockets and disks. test/unit/operations/fleet has their behaviour under faults, in simulated time. */
 
 let root: string;
 const nodes: EnsembleNode[] = [];
 
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'zab-fleet-'));
+beforeEach(() => {
+  root = temporaryDirectory('fleet');
 });
 afterEach(async () => {
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
-  await rm(root, { recursive: true, force: true });
 });
 
 const slots = (count: number): Promise<number[]> => freePortRanges(count, 3);

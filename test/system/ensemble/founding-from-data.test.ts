@@ -1,9 +1,9 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { backup, createEnsembleNode, type EnsembleNode, restore } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 
 /* Which directories can found a fleet, on real disks. */
 
@@ -13,9 +13,8 @@ let abort: AbortController;
 let starts: Promise<EnsembleNode>[];
 
 beforeEach(async () => {
-  root = mkdtempSync(join(tmpdir(), 'zab-seed-'));
+  root = temporaryDirectory('seed');
   [ports, abort, starts] = [await freePortRanges(4, 3), new AbortController(), []];
-  onTestFinished(() => rmSync(root, { recursive: true, maxRetries: 5 }));
 });
 afterEach(async () => {
   abort.abort();

@@ -1,13 +1,13 @@
-import { execFileSync } from 'node:child_process';
-import { closeSync, mkdtempSync, open, openSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, open, openSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, fileStorage } from '../../../src/index.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
-import { within } from './client.ts';
+import { eventually, passes, within } from '../../support/waiting.ts';
 
 /* What an application does to the process that it shares with its replica. */
 
@@ -15,12 +15,11 @@ const HOME = process.cwd();
 let folder: string;
 let node: EnsembleNode;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-host-'));
+  folder = temporaryDirectory('host');
 });
 afterEach(async () => {
   process.chdir(HOME);
   await node.stop();
-  rmSync(folder, { recursive: true });
 });
 
 test.each([
@@ -55,13 +54,16 @@ test.runIf(has('mkfifo'))(
     const session = await node.openSession();
     // Opening a pipe blocks until it has a writer.
     const pipe = join(folder, 'pipe');
-    execFileSync('mkfifo', [pipe]);
+    runChildSync('mkfifo', [pipe]);
     const readers = Array.from({ length: Number(process.env.UV_THREADPOOL_SIZE ?? 4) }, () =>
       promisify(open)(pipe, 'r'),
     );
     try {
       for (let i = 0; i < 10; i++) await within('a write', session.create(`/${i}`));
-      await expect.poll(() => readdirSync(join(dataDir, 'version-2')).join()).toMatch(/snapshot\.1/);
+      await eventually(
+        'a snapshot',
+        passes(() => expect(readdirSync(join(dataDir, 'version-2')).join()).toMatch(/snapshot\.1/)),
+      );
     } finally {
       const writer = openSync(pipe, 'r+');
       for (const fd of [...(await Promise.all(readers)), writer]) closeSync(fd);

@@ -17,8 +17,9 @@ import { encodeRequestBody } from '../../../src/io/wire/requests.ts';
 import { OPEN_ACL } from '../../../src/tree/acl.ts';
 import { NON_VOTER } from '../../../src/zab/messages.ts';
 import { has } from '../../support/prerequisites.ts';
+import { eventually } from '../../support/waiting.ts';
 import { Attacker, FakeObserver, frame, introduction, seeded } from './attacker.ts';
-import { eventually, type Writer } from './client.ts';
+import type { Writer } from './client.ts';
 import { DiskRig } from './disk-rig.ts';
 
 /** A live ensemble with an observer's place (server 4) free for the attacker. */

@@ -1,12 +1,13 @@
-import { execFileSync } from 'node:child_process';
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode } from '../../../src/index.ts';
+import { runChildSync } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { ServerProcess } from '../../unit/cli/server-process.ts';
 
 /* A write that really blocks a thread. The protocol's side is in test/simulation/scenarios/hung-disk.test.ts. */
@@ -18,18 +19,17 @@ const POLL = { timeout: 60_000 };
 
 let folder: string;
 let fifo: string;
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-hung-'));
+beforeEach(() => {
+  folder = temporaryDirectory('hung');
   fifo = join(folder, 'fifo');
   vi.stubEnv('ZAB_TEST_FIFO', fifo);
 });
 afterEach(async () => {
   resume();
   vi.unstubAllEnvs();
-  await rm(folder, { recursive: true, force: true });
 });
 
-const hang = (): void => void execFileSync('mkfifo', [fifo]);
+const hang = (): void => void runChildSync('mkfifo', [fifo]);
 
 function resume(): void {
   if (!existsSync(fifo)) return;
@@ -77,13 +77,21 @@ test.runIf(has('mkfifo'))('a replica in a thread stops, and keeps the lock until
   await session.create('/early', '');
   hang();
   session.create('/late', '').catch(() => {});
-  await expect.poll(() => node.metrics().overdueWrite, POLL).toBeGreaterThan(0);
+  await eventually(
+    'an overdue write',
+    passes(() => expect(node.metrics().overdueWrite).toBeGreaterThan(0)),
+    POLL,
+  );
 
   await node.stop();
   await expect(createEnsembleNode(await place()).start()).rejects.toThrow(/the data directory is in use/);
 
   resume();
-  await expect.poll(() => lines, POLL).toContain('the storage has closed, and the data directory is unlocked');
+  await eventually(
+    'the storage closes',
+    passes(() => expect(lines).toContain('the storage has closed, and the data directory is unlocked')),
+    POLL,
+  );
   await using next = createEnsembleNode(await place());
   await next.start();
   expect(next.tree.exists('/early')).toBeDefined();

@@ -1,5 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -14,8 +13,9 @@ import {
   TlsError,
   tcpTransport,
 } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, within } from '../../support/waiting.ts';
 import { Authority, type CertificateOptions } from '../../unit/io/tls/certificates.ts';
-import { eventually, within } from './client.ts';
 
 /* A server joins an ensemble whose servers use TLS or SASL between them. */
 
@@ -34,13 +34,12 @@ const TIMES = { tickTime: 100, initLimit: 40, syncLimit: 40 };
 
 let folder: string;
 const nodes: EnsembleNode[] = [];
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-join-security-'));
+beforeEach(() => {
+  folder = temporaryDirectory('join-security');
 });
 afterEach(async () => {
   vi.restoreAllMocks();
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
-  await rm(folder, { recursive: true });
 });
 
 async function place(host: string): Promise<Omit<ServerSpec, 'id'>> {
@@ -216,7 +215,9 @@ test('a rejection is logged although the member was unreachable before', async (
     }),
   );
   await nodes[1].start();
-  await eventually('it logs the rejection', () => lines.some((line) => line.includes('requires TLS')), 20_000);
+  await eventually('it logs the rejection', () => lines.some((line) => line.includes('requires TLS')), {
+    timeout: 20_000,
+  });
   ending.abort();
   await joining;
 });

@@ -1,24 +1,24 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import type { EnsembleNode, ServerSpec } from '../../../src/index.ts';
 import { connect, createEnsembleNode, fileStorage, type JoinOptions } from '../../../src/index.ts';
-import { eventually, failureOf, within } from './client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, within } from '../../support/waiting.ts';
+import { failureOf } from './client.ts';
 
 /* Servers that know one member and their own addresses join its ensemble, on real sockets and disks. */
 
 let folder: string;
 const running = new Set<EnsembleNode>();
 
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-join-'));
+beforeEach(() => {
+  folder = temporaryDirectory('join');
 });
 afterEach(async () => {
   await Promise.all([...running].map((node) => node.stop()));
   running.clear();
-  await rm(folder, { recursive: true, force: true });
 });
 
 type Place = Omit<ServerSpec, 'id'>;

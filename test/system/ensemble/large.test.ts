@@ -1,6 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import type { MultiOperation } from '../../../src/index.ts';
-import { contents, eventually } from './client.ts';
+import { eventually } from '../../support/waiting.ts';
+import { contents } from './client.ts';
 import { DiskRig } from './disk-rig.ts';
 
 const EPHEMERALS = 40_000;

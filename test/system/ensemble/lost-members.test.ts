@@ -1,12 +1,12 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
 import { configFromZooCfg, createEnsembleNode, fileStorage, systemClock, zxidHex } from '../../../src/index.ts';
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
 import { Lock } from '../../../src/recipes/index.ts';
 import { EMBARGO_PATH } from '../../../src/tree/paths.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 
 /* A member whose configuration files have lost server lines does not serve without the other members. */
 
@@ -14,10 +14,9 @@ let root: string;
 let lines: string[];
 
 beforeEach(async () => {
-  root = mkdtempSync(join(tmpdir(), 'zab-lost-'));
+  root = temporaryDirectory('lost');
   lines = (await loopbackServers(3)).map((s) => `server.${s.id}=${s.host}:${s.quorumPort}:${s.electionPort}`);
 });
-afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 function configure(id: number, settings: readonly string[]) {
   const dataDir = join(root, `${id}`);

@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { EnsembleNode, ServerSpec } from '../../../src/index.ts';
-import { eventually, failureOf, within } from './client.ts';
+import { eventually, within } from '../../support/waiting.ts';
+import { failureOf } from './client.ts';
 import { DiskRig } from './disk-rig.ts';
 
 /* Nodes change the members of their ensemble, on real sockets and disks. */

@@ -3,8 +3,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { loggerOf } from '../../../src/client/session/logging.ts';
 import { connect, createEnsembleNode, type LogLevel, type ObjectLogger } from '../../../src/index.ts';
+import { eventually } from '../../support/waiting.ts';
 import { scratch } from '../../unit/operations/archive/server.ts';
-import { eventually } from './client.ts';
 
 /** Like pino, it has its methods on a prototype, and they need `this`. */
 class Recorder implements ObjectLogger {

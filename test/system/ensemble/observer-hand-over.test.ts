@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { THRESHOLDS } from '../../../src/base/util/thresholds.ts';
-import { eventually } from './client.ts';
+import { eventually } from '../../support/waiting.ts';
 import { Rig } from './rig.ts';
 
 const HOUR = 3_600_000;

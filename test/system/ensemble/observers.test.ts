@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { ServerSpec } from '../../../src/index.ts';
-import { eventually, failureOf, within } from './client.ts';
+import { eventually, within } from '../../support/waiting.ts';
+import { failureOf } from './client.ts';
 import { Rig } from './rig.ts';
 
 let rig: Rig;

@@ -9,7 +9,7 @@ import { JuteWriter } from '../../../src/io/wire/jute.ts';
 import { encodeTxn } from '../../../src/io/wire/txn.ts';
 import { configText } from '../../../src/zab/ensemble-config.ts';
 import { LogEntry } from '../../../src/zab/entry.ts';
-import { eventually } from './client.ts';
+import { eventually } from '../../support/waiting.ts';
 import { Rig } from './rig.ts';
 
 /*

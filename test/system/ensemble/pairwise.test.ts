@@ -1,6 +1,5 @@
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -17,9 +16,10 @@ import {
   type ServerSpec,
   type Session,
 } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, within } from '../../support/waiting.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
 import { procedures } from '../../unit/server/thread/parts.ts';
-import { eventually, within } from './client.ts';
 
 /* Every pair of features, each switched on and off, in ensembles of two servers on real sockets. */
 
@@ -82,8 +82,8 @@ let folder: string;
 let threads: number;
 const nodes: EnsembleNode[] = [];
 const countThread = (): void => void threads++;
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-pairwise-'));
+beforeEach(() => {
+  folder = temporaryDirectory('pairwise');
   threads = 0;
   process.on('worker', countThread);
 });
@@ -91,7 +91,6 @@ afterEach(async () => {
   process.off('worker', countThread);
   vi.restoreAllMocks();
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
-  await rm(folder, { recursive: true });
 });
 
 class Pair {

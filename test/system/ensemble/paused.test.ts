@@ -1,11 +1,10 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
-import { Child } from '../../../examples/support/processes.ts';
+import { RpcChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, within } from '../../support/waiting.ts';
 import type { ReplicaHandlers } from './children/replica.ts';
-import { eventually, within } from './client.ts';
 
 /*
  * A process that stands still for longer than syncLimit, and then goes on as if nothing had happened: in the middle of
@@ -13,18 +12,21 @@ import { eventually, within } from './client.ts';
  */
 
 let folder: string;
-let replicas: Map<number, Child<ReplicaHandlers>>;
+let replicas: Map<number, RpcChild<ReplicaHandlers>>;
 
 const TICK = 100;
 const SYNC_TIME = 5 * TICK;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-paused-'));
+  folder = temporaryDirectory('paused');
   const servers = await loopbackServers(3);
   replicas = new Map(
     servers.map(({ id }) => [
       id,
-      new Child<ReplicaHandlers>(`replica ${id}`, new URL('children/replica.ts', import.meta.url), ['--import', 'tsx']),
+      new RpcChild<ReplicaHandlers>(`replica ${id}`, new URL('children/replica.ts', import.meta.url), [
+        '--import',
+        'tsx',
+      ]),
     ]),
   );
   const starts = [...replicas].map(([id, child]) =>
@@ -32,12 +34,8 @@ beforeEach(async () => {
   );
   await within('all processes serve', Promise.all(starts), 60_000);
 }, 70_000);
-afterEach(async () => {
-  await Promise.all([...replicas.values()].map((child) => child.kill()));
-  await rm(folder, { recursive: true, force: true });
-});
 
-const child = (id: number) => replicas.get(id) as Child<ReplicaHandlers>;
+const child = (id: number) => replicas.get(id) as RpcChild<ReplicaHandlers>;
 const ids = [1, 2, 3];
 
 async function written(of: readonly number[]): Promise<number> {
@@ -47,7 +45,7 @@ async function written(of: readonly number[]): Promise<number> {
 
 async function progress(of: readonly number[], count: number): Promise<void> {
   const wanted = (await written(of)) + count;
-  await eventually(`${count} more writes`, async () => (await written(of)) >= wanted, 60_000);
+  await eventually(`${count} more writes`, async () => (await written(of)) >= wanted);
 }
 
 test.each(['follower', 'leader'] as const)(
@@ -68,16 +66,12 @@ test.each(['follower', 'leader'] as const)(
       } finally {
         process.kill(child(paused).pid, 'SIGCONT');
       }
-      await eventually(
-        'it serves again, with the others',
-        async () => {
-          const all = await Promise.all(ids.map((id) => child(id).call('status', undefined)));
-          return all.every(
-            (status) => status.serving && status.leaderId === all[0].leaderId && status.epoch === all[0].epoch,
-          );
-        },
-        60_000,
-      );
+      await eventually('it serves again, with the others', async () => {
+        const all = await Promise.all(ids.map((id) => child(id).call('status', undefined)));
+        return all.every(
+          (status) => status.serving && status.leaderId === all[0].leaderId && status.epoch === all[0].epoch,
+        );
+      });
       await progress([paused], 50);
     }
     const acknowledged = (await Promise.all(ids.map((id) => child(id).call('written', undefined)))).flat();

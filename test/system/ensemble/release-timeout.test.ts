@@ -1,11 +1,10 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 
 const host = '127.0.0.1';
 const PORTS = ['quorum', 'election', 'client', 'admin', 'prometheus'];
@@ -18,8 +17,7 @@ interface Setup {
 }
 
 async function setup(): Promise<Setup> {
-  const dataDir = mkdtempSync(join(tmpdir(), 'zab-release-'));
-  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  const dataDir = temporaryDirectory('release');
   const ports = await freePorts(PORTS.length);
   const [quorumPort, electionPort, clientPort, admin, prometheus] = ports;
   const waits: string[] = [];
@@ -64,7 +62,7 @@ test.each([false, true])('a start waits for the previous node and gets its data 
   const node = create({ thread });
   const started = node.start();
   const read = node.session.getData('/late');
-  await expect.poll(() => waits.length, { timeout: 30_000 }).toBe(3);
+  await eventually('three waits', () => waits.length === 3, { timeout: 30_000 });
   await previous.session.create('/late', 'written during the wait');
   await previous.shutdown();
   await started;
@@ -79,7 +77,7 @@ test.each(PORTS)('a start waits for the %s port', async (name) => {
   const holder = await occupy(port);
   const node = create();
   const started = node.start();
-  await expect.poll(() => waits.length).toBe(1);
+  await eventually('the first wait', () => waits.length === 1);
   holder.close();
   await started;
   await expectOpen(port);
@@ -109,7 +107,7 @@ test.each(['stop', 'shutdown'] as const)('%s() ends the wait, and nothing is ope
   await previous.start();
   const node = create();
   const started = node.start().catch(({ code }) => code);
-  await expect.poll(() => waits.length).toBe(3);
+  await eventually('three waits', () => waits.length === 3);
   await node[end]();
   expect(await started).toBe('NODE_STOPPED');
   await previous.stop();

@@ -1,22 +1,18 @@
 import cluster, { type Worker } from 'node:cluster';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { createEnsembleNode } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 
 const WORKER = fileURLToPath(new URL('children/reloaded.ts', import.meta.url));
 
-const until = (condition: () => boolean): Promise<void> =>
-  expect.poll(condition, { timeout: 60_000, interval: 20 }).toBe(true);
-
 test('a cluster worker takes over from its predecessor, which exits by itself, and no write is lost', async () => {
-  const root = mkdtempSync(join(tmpdir(), 'zab-reload-'));
-  onTestFinished(() => rmSync(root, { recursive: true, maxRetries: 5 }));
+  const root = temporaryDirectory('reload');
   const servers = await loopbackServers(3);
   const [clientPort, admin] = await freePorts(2);
   const optionsOf = (id: number) => ({ id, servers, dataDir: join(root, String(id)) });
@@ -42,15 +38,15 @@ test('a cluster worker takes over from its predecessor, which exits by itself, a
   const old = fork();
   await first.start();
   await second.start();
-  await until(() => old.lines.includes('job started'));
+  await eventually('the old worker starts the job', () => old.lines.includes('job started'));
   expect(first.leaderId).toBe(3);
   const next = fork();
-  await until(() => next.lines.includes('waiting'));
+  await eventually('the next worker waits', () => next.lines.includes('waiting'));
   old.worker.disconnect();
   expect(await old.ended).toEqual([0, null]);
   expect(old.lines).toContain('job ended');
 
-  await until(() => next.lines.includes('job started'));
+  await eventually('the next worker starts the job', () => next.lines.includes('job started'));
   expect((await fetch(`http://127.0.0.1:${admin}/readyz`)).status).toBe(200);
   next.worker.disconnect();
   expect(await next.ended).toEqual([0, null]);

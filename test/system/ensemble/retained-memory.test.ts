@@ -3,6 +3,7 @@ import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, memoryStorage, type Session } from '../../../src/index.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
@@ -28,7 +29,11 @@ afterEach(() => node.stop());
 test('many large writes to one znode leave little in cache and log', async () => {
   const value = new Uint8Array(1_000_000);
   for (let i = 0; i < 200; i++) await session.setData('/a', value);
-  await expect.poll(() => usedMiB() - before, { timeout: 10_000 }).toBeLessThan(120);
+  await eventually(
+    'the memory is released',
+    passes(() => expect(usedMiB() - before).toBeLessThan(120)),
+    { timeout: 10_000 },
+  );
 });
 
 /** `text` as a slice of a new string of 900 KB. */
@@ -44,5 +49,9 @@ test('paths, data and ACLs do not retain the strings that they were sliced from'
     await session.exists(sliced(`${path}/watched`), { watch: () => {} });
     await session.watch(sliced(`${path}/persistent`), () => {});
   }
-  await expect.poll(() => usedMiB() - before, { timeout: 10_000 }).toBeLessThan(12);
+  await eventually(
+    'the memory is released',
+    passes(() => expect(usedMiB() - before).toBeLessThan(12)),
+    { timeout: 10_000 },
+  );
 });

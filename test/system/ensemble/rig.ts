@@ -4,7 +4,8 @@ import type { EnsembleNode, Logger, PortableNodeOptions, ServerSpec, Storage, Tr
 import { createNode, MemoryNetwork, memoryStorage, systemClock, systemRandom } from '../../../src/index.ts';
 import { resolveOptions } from '../../../src/server/options/resolve.ts';
 import { openThread } from '../../../src/testing/threads.ts';
-import { contents, eventually, Writer, within } from './client.ts';
+import { eventually, within } from '../../support/waiting.ts';
+import { contents, Writer } from './client.ts';
 
 export interface RigOptions extends Partial<PortableNodeOptions> {
   readonly voters: number;

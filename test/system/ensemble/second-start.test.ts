@@ -5,8 +5,8 @@ import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, type FleetOptions } from '../../../src/index.ts';
 import { Lock } from '../../../src/recipes/index.ts';
 import { serverWith } from '../../compatibility/releases/release.ts';
+import { eventually } from '../../support/waiting.ts';
 import { scratch } from '../../unit/operations/archive/server.ts';
-import { eventually } from './client.ts';
 
 /* The start call, evaluated twice in one process. */
 

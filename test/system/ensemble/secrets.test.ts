@@ -1,8 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
-import { afterAll, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import {
   type ConnectOptions,
@@ -13,13 +11,13 @@ import {
   type EnsembleNodeOptions,
 } from '../../../src/index.ts';
 import { ask } from '../../compatibility/interop/apache.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
-import { eventually } from './client.ts';
 
 /* Servers with a secret in every place, and all that they and their clients tell: none of it may have one. */
 
-const folder = mkdtempSync(join(tmpdir(), 'zab-secrets-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory('secrets');
 
 const secrets = new Map<string, string>();
 /** A secret that can be found again. */

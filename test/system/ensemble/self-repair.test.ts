@@ -1,10 +1,10 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, DataError, memoryStorage } from '../../../src/index.ts';
-import { eventually } from './client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 
 /* A corrupt log, on real sockets and disks. */
 
@@ -15,8 +15,7 @@ afterEach(async () => {
 
 /** A stopped ensemble with the znode /kept. One bit of it is flipped in the log of server 1. */
 async function corrupted(size) {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-repair-'));
-  cleanups.push(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryDirectory('repair');
   const ports = await freePorts(2 * size);
   const servers = Array.from({ length: size }, (_, i) => ({
     id: i + 1,

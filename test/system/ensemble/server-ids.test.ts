@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
 import type { ServerSpec } from '../../../src/index.ts';
+import { eventually } from '../../support/waiting.ts';
 import { ask } from '../../unit/server/client-port/ask.ts';
 import { PortRig } from '../../unit/server/client-port/rig.ts';
-import { eventually } from './client.ts';
 
 /* Servers are numbered as their operators like: from 0, from 1001, or by their addresses. */
 

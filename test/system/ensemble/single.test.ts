@@ -1,8 +1,6 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -17,17 +15,19 @@ import {
   systemClock,
   ZabError,
 } from '../../../src/index.ts';
-import { contents, failureOf, within } from './client.ts';
+import { RunningChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { within } from '../../support/waiting.ts';
+import { contents, failureOf } from './client.ts';
 
 let folder: string;
 const made: EnsembleNode[] = [];
 
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-single-'));
+beforeEach(() => {
+  folder = temporaryDirectory('single');
 });
 afterEach(async () => {
   await Promise.all(made.splice(0).map((node) => node.stop()));
-  await rm(folder, { recursive: true, force: true });
 });
 
 const make = (options: EnsembleNodeOptions): EnsembleNode => {
@@ -247,16 +247,18 @@ test('without extended types there are no znodes with a TTL', async () => {
 test('a process that started a node and stopped it exits by itself', async () => {
   const [{ quorumPort, electionPort }] = await loopbackServers(1);
   const script = fileURLToPath(new URL('children/solo.ts', import.meta.url));
-  const child = spawn(process.execPath, ['--import', 'tsx', script, folder, String(quorumPort), String(electionPort)], {
-    stdio: 'pipe',
-  });
-  let output = '';
-  child.stdout.on('data', (chunk) => (output += chunk));
-  child.stderr.on('data', (chunk) => (output += chunk));
+  const child = new RunningChild(process.execPath, [
+    '--import',
+    'tsx',
+    script,
+    folder,
+    String(quorumPort),
+    String(electionPort),
+  ]);
   let stoppedAt = 0;
-  child.stdout.on('data', () => (stoppedAt = performance.now()));
-  const [code] = await within('the child ends', once(child, 'close')).finally(() => child.kill('SIGKILL'));
-  expect(output).toBe('/a stopped\n');
+  child.process.stdout!.on('data', () => (stoppedAt = performance.now()));
+  const { code } = await child.ended();
+  expect(child.output).toBe('/a stopped\n');
   expect(code).toBe(0);
   // A timer left by an attempt to connect would hold it for 5 s.
   expect(performance.now() - stoppedAt).toBeLessThan(4000);

@@ -1,22 +1,20 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode } from '../../../src/index.ts';
-import { within } from './client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { within } from '../../support/waiting.ts';
 
 test.each([false, true])(
   'pipelined writes are applied once and in order while the leader stops (thread: %s)',
   async (thread) => {
-    const directory = await mkdtemp(join(tmpdir(), 'zab-failover-'));
+    const directory = temporaryDirectory('failover');
     const servers = await loopbackServers(3);
     const nodes = servers.map(({ id }) =>
       createEnsembleNode({ id, servers, dataDir: join(directory, `${id}`), thread, tickTime: 2000 }),
     );
     onTestFinished(async () => {
       await Promise.all(nodes.map((node) => node.stop()));
-      await rm(directory, { recursive: true });
     });
     await within('all serve', Promise.all(nodes.map((node) => node.start())));
     const leader = nodes.find(({ role }) => role === 'leading')!;
@@ -43,7 +41,7 @@ test.each([false, true])(
 );
 
 test("a write over the leader's maxRequestBytes ends, and the leader logs why", async () => {
-  const directory = await mkdtemp(join(tmpdir(), 'zab-failover-'));
+  const directory = temporaryDirectory('failover');
   const servers = await loopbackServers(3);
   const warnings: string[] = [];
   const logger = (level: string, message: string) => void (level === 'warn' && warnings.push(message));
@@ -58,7 +56,6 @@ test("a write over the leader's maxRequestBytes ends, and the leader logs why", 
   );
   onTestFinished(async () => {
     await Promise.all(nodes.map((node) => node.stop()));
-    await rm(directory, { recursive: true });
   });
   // Server 1 has the lowest id, so it wins no election among equal histories.
   await within('all serve', Promise.all(nodes.map((node) => node.start())));

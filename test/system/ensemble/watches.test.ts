@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import type { EnsembleNode, Session, WatchEvent } from '../../../src/index.ts';
 import { compareZxid } from '../../../src/index.ts';
-import { eventually, within } from './client.ts';
+import { eventually, within } from '../../support/waiting.ts';
 import { Rig, type RigOptions } from './rig.ts';
 
 let rig: Rig;

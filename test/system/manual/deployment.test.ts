@@ -1,9 +1,10 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { runNginx } from '../../support/nginx.ts';
 import { findNginx } from '../../support/prerequisites.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { HAS_TOOLS, Project, type Terminal } from './project.ts';
 import { Runner } from './runner.ts';
 
@@ -11,7 +12,6 @@ const DEPLOYMENTS = 5;
 
 const runner = new Runner();
 beforeAll(() => runner.build());
-afterAll(() => runner.remove());
 
 test.runIf(HAS_TOOLS && findNginx()).for([false, true])(
   'rolling deployments of the shop behind nginx fail no request and lose no job (thread: %s)',
@@ -26,7 +26,11 @@ test.runIf(HAS_TOOLS && findNginx()).for([false, true])(
       const settings = `DISCOVER=127.0.0.1:2880,127.0.0.1:2883,127.0.0.1:2886 THREAD=${thread} VERSION=${version}`;
       return all[all.push(project.start(`${settings} PORT=${port} exec node deployed.mjs`)) - 1];
     };
-    const healthy = (terminal: Terminal) => expect.poll(() => terminal.output).toContain('healthy');
+    const healthy = (terminal: Terminal) =>
+      eventually(
+        'a healthy fleet',
+        passes(() => expect(terminal.output).toContain('healthy')),
+      );
     const lines = (prefix: string): string[] =>
       all
         .flatMap(({ output }) => output.split('\n').filter((line) => line.startsWith(prefix)))
@@ -67,7 +71,10 @@ test.runIf(HAS_TOOLS && findNginx()).for([false, true])(
       const done = new Set(lines('done '));
       return put.filter((id) => !done.has(id)).slice(0, 10);
     };
-    await expect.poll(undone).toEqual([]);
+    await eventually(
+      'all jobs are done',
+      passes(() => expect(undone()).toEqual([])),
+    );
     expect(lines('FAULT')).toEqual([]);
     expect(replies.filter((reply) => !reply.startsWith('200 '))).toEqual([]);
     expect(await post('/restock/tea')).toBe(`200 ${1e6 - replies.length}\n`);

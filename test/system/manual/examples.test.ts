@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { anchorOf } from './anchors.ts';
 import { type Example, foreignAddresses, Runner } from './runner.ts';
 import { SETUPS } from './setups.ts';
@@ -36,7 +36,6 @@ const examples = ['README.md', ...pages].flatMap(examplesOf);
 
 const runner = new Runner();
 beforeAll(() => runner.build());
-afterAll(() => runner.remove());
 
 test.for(examples.map((example) => [example.section, example] as const))('%s', async ([section, example]) => {
   await runner.run(example, ENDLESS[section]);

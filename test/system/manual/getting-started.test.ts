@@ -1,6 +1,7 @@
 import { copyFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { eventually, passes } from '../../support/waiting.ts';
 import { blocksOf, HAS_TOOLS, Project, type Terminal } from './project.ts';
 import { Runner } from './runner.ts';
 
@@ -13,7 +14,6 @@ const [FIRST, , SERVICE, TEST, PRODUCTION] = PAGES;
 
 const runner = new Runner();
 beforeAll(() => runner.build());
-afterAll(() => runner.remove());
 
 const newProject = (): Promise<Project> => Project.of(runner.directory(), ['README.md', ...PAGES]);
 
@@ -23,8 +23,11 @@ const commandsOf = (page: string): string =>
     .filter((block) => !block.startsWith('npm '))
     .join('');
 
-const prints = (terminal: Terminal, text: string | RegExp): Promise<void> =>
-  expect.poll(() => terminal.output).toMatch(text);
+const prints = (terminal: Terminal, text: string | RegExp): Promise<true> =>
+  eventually(
+    'the expected output',
+    passes(() => expect(terminal.output).toMatch(text)),
+  );
 
 describe.runIf(HAS_TOOLS)('as printed', () => {
   test.for(['README.md', FIRST, TEST])('the commands of %s succeed', async (page) => {
@@ -47,7 +50,11 @@ describe.runIf(HAS_TOOLS)('with faults', () => {
     const instances = ports.map(start);
     let count = 0;
     const converged = async (): Promise<void> => {
-      for (const port of ports) await expect.poll(() => request(port, 'GET')).toBe(`${count}\n`);
+      for (const port of ports)
+        await eventually(
+          'the instance has the count',
+          passes(async () => expect(await request(port, 'GET')).toBe(`${count}\n`)),
+        );
     };
     await converged();
 
@@ -74,7 +81,10 @@ describe.runIf(HAS_TOOLS)('with faults', () => {
     const witness = instances[others[0]];
     const expectFleet = async (online: readonly string[], tolerated: number): Promise<void> => {
       const last = (prefix: string): string | undefined => witness.output.split(prefix).at(-1)?.split('\n')[0];
-      await expect.poll(() => [last('online: '), last('tolerated: ')]).toEqual([online.join(' '), `${tolerated}`]);
+      await eventually(
+        'the fleet reports its instances',
+        passes(() => expect([last('online: '), last('tolerated: ')]).toEqual([online.join(' '), `${tolerated}`])),
+      );
     };
 
     await expectFleet(['a', 'b', 'c'], 1);
@@ -152,7 +162,13 @@ describe.runIf(HAS_TOOLS)('the shop', () => {
     const before = tokens();
     expect(reports()).toMatchObject(Array(3).fill({ stock: 7, jobs: 2, runs: 1 }));
     // The backup that is in progress might precede the sale.
-    for (let i = 0; i < 2; i++) await expect.poll(newest).not.toBe(newest());
+    for (let i = 0; i < 2; i++) {
+      const before = newest();
+      await eventually(
+        'a newer backup',
+        passes(() => expect(newest()).not.toBe(before)),
+      );
+    }
     await fleet.kill('SIGKILL');
     rmSync(join(project.directory, 'volumes'), { recursive: true });
 

@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { expect, onTestFinished } from 'vitest';
+import { expect } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
+import { RunningChild } from '../../support/children.ts';
 import { has } from '../../support/prerequisites.ts';
 import { COMMAND } from '../../unit/cli/server-process.ts';
 
@@ -56,24 +56,22 @@ export class Project {
     const script = this.#onFreePorts(commands).replaceAll('npx zab-ensemble', `node '${COMMAND}'`);
     const env = { PATH: dirname(process.execPath) + delimiter + process.env.PATH };
     // The fourth pipe stays open while any process of the group lives, even one that redirects its output.
-    const stdio = ['ignore', 'pipe', 'pipe', 'pipe'] as const;
-    const child = spawn('bash', ['--norc', '-ec', script], { cwd: this.directory, env, detached: true, stdio });
-    const closed = once(child, 'close');
-    const terminal: Terminal = {
-      output: '',
-      status: once(child, 'exit').then(([status]) => status),
-      async kill(signal) {
-        try {
-          if (!child.stdio[3].closed) process.kill(-child.pid!, signal);
-        } catch (error) {
-          if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
-        }
-        await closed;
+    const child = new RunningChild('bash', ['--norc', '-ec', script], {
+      cwd: this.directory,
+      env,
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+    });
+    return {
+      get output() {
+        return child.output;
       },
+      set output(text) {
+        child.output = text;
+      },
+      status: once(child.process, 'exit').then(([status]) => status),
+      kill: async (signal) => void (await child.stop(signal)),
     };
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => void (terminal.output += chunk));
-    onTestFinished(() => terminal.kill('SIGKILL'));
-    return terminal;
   }
 
   /** Every command must succeed, and one that ends in `# → text` must print that line. */

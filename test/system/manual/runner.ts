@@ -1,12 +1,11 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'tsup';
 import ts from 'typescript';
 import { freePorts } from '../../../examples/support/ports.ts';
+import { RunningChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 
 /** A `ts` block of the manual. */
 export interface Example {
@@ -36,7 +35,7 @@ export function foreignAddresses(code: string): string[] {
 
 /** Runs examples as a reader does: without their types, each in a plain Node.js process and a temporary directory. */
 export class Runner {
-  readonly #root = mkdtempSync(join(tmpdir(), 'zab-manual-'));
+  readonly #root = temporaryDirectory('manual');
 
   /** Bundles the sources once, which is much faster than a loader in every process. */
   async build(): Promise<void> {
@@ -69,7 +68,7 @@ export class Runner {
   }
 
   directory(): string {
-    return mkdtempSync(join(this.#root, 'example-'));
+    return temporaryDirectory('example', { parent: this.#root });
   }
 
   /**
@@ -97,20 +96,12 @@ export class Runner {
       ports,
       isFragment: !/create(?:EnsembleNode|TestEnsemble|Simulation)[(<]/.test(code),
     });
-    const child = spawn(process.execPath, [join(this.#root, 'main.js'), job], { cwd, timeout: TIMEOUT });
-    let output = '';
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.on('data', (chunk) => {
-        output += chunk;
-        if (until?.test(output)) child.kill('SIGKILL');
-      });
-    }
-    const [status, signal] = await once(child, 'close');
+    const child = new RunningChild(process.execPath, [join(this.#root, 'main.js'), job], { cwd, timeout: TIMEOUT });
+    for (const stream of [child.process.stdout!, child.process.stderr!])
+      stream.on('data', () => until?.test(child.output) && child.kill());
+    const { code: status, signal } = await child.closed;
+    const { output } = child;
     if (until === undefined ? status === 0 : until.test(output)) return output;
     throw new Error(`the example ended with ${status ?? signal}:\n${output}`);
-  }
-
-  remove(): void {
-    rmSync(this.#root, { recursive: true, force: true });
   }
 }

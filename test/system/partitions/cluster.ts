@@ -1,8 +1,7 @@
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import type { RunningChild } from '../../support/children.ts';
+import { eventually } from '../../support/waiting.ts';
 import { dropPackets, type Host } from './hosts.ts';
 import type { Status, System } from './systems.ts';
 
@@ -28,7 +27,7 @@ export function longestGap(acknowledged: readonly { readonly at: number }[], fro
 
 /** The members of one system, under a steady load of writes, with their faults. */
 export class Cluster {
-  readonly #processes = new Map<Host, ChildProcess>();
+  readonly #processes = new Map<Host, RunningChild>();
   #dropped: string[] = [];
   readonly #acknowledged: Acknowledgement[] = [];
   #load: NodeJS.Timeout | undefined;
@@ -82,7 +81,7 @@ export class Cluster {
   async kill(host: Host): Promise<void> {
     const member = this.#processes.get(host);
     this.#processes.delete(host);
-    if (member?.kill('SIGKILL')) await once(member, 'exit');
+    await member?.stop();
   }
 
   /** Ends the dropping of packets, and starts the members that were killed. */
@@ -109,13 +108,13 @@ export class Cluster {
   /** Waits until every member has written again and all voters are in place. Resolves to the leader. */
   async whole(): Promise<Host> {
     const began = performance.now();
-    for (; performance.now() < began + PATIENCE; await sleep(200)) {
-      if (this.allWriteAfter(began) === Infinity) continue;
+    const leaderOfAll = async (): Promise<Host | false> => {
+      if (this.allWriteAfter(began) === Infinity) return false;
       const statuses = await this.#statuses();
       const leaders = this.hosts.filter((_, i) => statuses[i]?.leads);
-      if (leaders.length === 1 && statuses.every((status) => status?.isWhole)) return leaders[0];
-    }
-    throw new Error(`${this.system.name} is not whole after ${PATIENCE / 1000} s without faults`);
+      return leaders.length === 1 && statuses.every((status) => status?.isWhole) && leaders[0];
+    };
+    return eventually(`${this.system.name} is whole without faults`, leaderOfAll, { timeout: PATIENCE, interval: 200 });
   }
 
   /** The longest time without an acknowledged write at any member, ms. Infinity if writes had not resumed by `to`. */

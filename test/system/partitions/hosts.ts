@@ -1,7 +1,6 @@
-import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { RunningChild, runChild, runChildSync } from '../../support/children.ts';
 
 /*
  * Hosts on a bridge, each a network namespace. This process must have network and mount namespaces of its own, so that
@@ -14,7 +13,7 @@ const HUB = `${SUBNET}.254`;
 
 const run = (command: string, input?: string): void => {
   const [program, ...args] = command.split(' ');
-  execFileSync(program, args, { input });
+  runChildSync(program, args, { input });
 };
 
 export class Host {
@@ -30,8 +29,8 @@ export class Host {
     run(`ip -netns ${name} -batch -`, `address add ${this.address}/24 dev eth0\nlink set eth0 up\nlink set lo up\n`);
   }
 
-  spawn(program: string, args: readonly string[], log: number): ChildProcess {
-    return spawn('ip', ['netns', 'exec', this.#name, program, ...args], { stdio: ['ignore', log, log] });
+  spawn(program: string, args: readonly string[], log: number): RunningChild {
+    return new RunningChild('ip', ['netns', 'exec', this.#name, program, ...args], { stdio: ['ignore', log, log] });
   }
 }
 
@@ -42,7 +41,7 @@ export class Host {
 export async function dropPackets(table: string, matches: readonly string[]): Promise<void> {
   const rules = matches.map((match) => `${match} drop; `).join('');
   const chain = `chain forward { type filter hook forward priority 0; ${rules}}`;
-  await promisify(execFile)('nft', [
+  await runChild('nft', [
     `add table bridge ${table}; flush table bridge ${table}; table bridge ${table} { ${chain}; }`,
   ]);
 }
@@ -70,7 +69,7 @@ export class Network {
     const [records, resolver] = [join(this.#directory, 'hosts'), join(this.#directory, 'resolv.conf')];
     writeFileSync(records, this.#records.join(''));
     writeFileSync(resolver, `nameserver ${HUB}\n`);
-    execFileSync('mount', ['--bind', resolver, '/etc/resolv.conf']);
+    runChildSync('mount', ['--bind', resolver, '/etc/resolv.conf']);
     const flags = [
       'no-daemon',
       'conf-file=/dev/null',
@@ -79,7 +78,7 @@ export class Network {
       `addn-hosts=${records}`,
       'local=/test/',
     ];
-    spawn(
+    new RunningChild(
       'dnsmasq',
       flags.map((flag) => `--${flag}`),
       { stdio: 'ignore' },

@@ -1,9 +1,7 @@
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { runChildSync } from '../../support/children.ts';
+import { removeDirectory, temporaryDirectory } from '../../support/directories.ts';
 import { Cluster } from './cluster.ts';
 import { FAULTS, type Fault } from './faults.ts';
 import { Network } from './hosts.ts';
@@ -47,12 +45,14 @@ else process.exit(values.inside ? await compare() : enterNamespaces());
 /** Runs this program again in namespaces of its own. Its processes, mounts and interfaces all end with it. */
 function enterNamespaces(): number {
   process.env.PATH += ':/usr/sbin:/sbin';
-  const missing = ['unshare', 'ip', 'nft', 'dnsmasq', 'etcd'].filter((name) => spawnSync(name, ['--version']).error);
+  const missing = ['unshare', 'ip', 'nft', 'dnsmasq', 'etcd'].filter(
+    (name) => runChildSync(name, ['--version'], { mayFail: true }).error,
+  );
   if (missing.length > 0) throw new Error(`not installed: ${missing.join(', ')}\n${USAGE}`);
   const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
   const namespaces = [...user, '--net', '--mount', '--pid', '--mount-proc', '--fork', '--kill-child'];
   const self = [process.execPath, ...process.execArgv, ...process.argv.slice(1), '--inside'];
-  return spawnSync('unshare', [...namespaces, ...self], { stdio: 'inherit' }).status ?? 1;
+  return runChildSync('unshare', [...namespaces, ...self], { stdio: 'inherit', mayFail: true }).code ?? 1;
 }
 
 async function compare(): Promise<number> {
@@ -61,7 +61,8 @@ async function compare(): Promise<number> {
   const faults = FAULTS.filter(({ name }) => name.includes(values.only));
   const operations = Object.keys(OPERATIONS).filter((name) => name.includes(values.only));
   if (faults.length + operations.length === 0) throw new RangeError(`no fault has "${values.only}" in its name`);
-  const directory = mkdtempSync(join(tmpdir(), 'zab-partitions-'));
+  // The data and logs stay after a failure.
+  const directory = temporaryDirectory('partitions', { scope: null });
   const network = new Network(directory);
   const systems = [await fleet(), etcd()];
   const pairs = [...new Set(faults.map(({ voters }) => voters))].map((voters) =>
@@ -97,7 +98,7 @@ async function compare(): Promise<number> {
   }
   console.log(['', ...totals, ...problems.map((problem) => `FAILED: ${problem}`)].join('\n'));
   if (problems.length > 0) return 1;
-  rmSync(directory, { recursive: true });
+  removeDirectory(directory);
   return 0;
 }
 

@@ -1,9 +1,8 @@
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../../unit/operations/fleet/instance-process.ts';
+import type { RunningChild } from '../../support/children.ts';
+import { eventually } from '../../support/waiting.ts';
 import { longestGap } from './cluster.ts';
 import { dropPackets, type Host, type Network } from './hosts.ts';
 import { call, type Status, type System } from './systems.ts';
@@ -14,7 +13,7 @@ interface Instance {
   readonly host: Host;
   /** Its HTTP port. */
   readonly port: number;
-  readonly process: ChildProcess;
+  readonly process: RunningChild;
 }
 
 /** Instances that get ten writes a second in total. */
@@ -50,7 +49,7 @@ class Fleet {
       }
     }
     let statuses: (Status | undefined)[] = [];
-    await until('a whole fleet', async () => {
+    await eventually('a whole fleet', async () => {
       const asked = this.instances.map(({ host, port }) => call<Status>(host, port, '/status').catch(() => undefined));
       statuses = await Promise.all(asked);
       return statuses.every((status) => status?.isWhole) && statuses.some((status) => status?.leads);
@@ -61,7 +60,7 @@ class Fleet {
   async end(hosts: readonly Host[], signal: NodeJS.Signals): Promise<void> {
     const ending = this.instances.filter(({ host }) => hosts.includes(host));
     this.instances = this.instances.filter((instance) => !ending.includes(instance));
-    await Promise.all(ending.map(({ process }) => process.kill(signal) && once(process, 'exit')));
+    await Promise.all(ending.map(({ process }) => process.stop(signal)));
   }
 
   /** Resolves to the number of acknowledged writes that an instance lacks. */

@@ -8,6 +8,7 @@ import { AddressCache } from '../../../src/io/transport/address-cache.ts';
 import { firstOfEachFamily } from '../../../src/io/transport/listen-addresses.ts';
 import type { LookupFunction } from '../../../src/nodejs/net/sockets.ts';
 import { has } from '../../support/prerequisites.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { intercept, systemError } from './emulation.ts';
 
 const NAME = 'dual.test';
@@ -87,7 +88,10 @@ describe('a host without IPv6', () => {
     emulateNetwork(code);
     const { node, ports, log } = await nodeOn(host);
     await node.start();
-    await expect.poll(() => openPorts('127.0.0.1', ports)).toEqual(ports);
+    await eventually(
+      'the ports are open',
+      passes(async () => expect(await openPorts('127.0.0.1', ports)).toEqual(ports)),
+    );
     expect(log.some((line) => /^info .* does not listen on ::1/.test(line))).toBe(host === NAME);
   });
 
@@ -103,7 +107,11 @@ describe.runIf(has('127.0.0.2'))('a name with both address families', () => {
     emulateNetwork();
     const { node, ports } = await nodeOn(NAME);
     await node.start();
-    for (const host of ['127.0.0.1', SECOND]) await expect.poll(() => openPorts(host, ports)).toEqual(ports);
+    for (const host of ['127.0.0.1', SECOND])
+      await eventually(
+        'the ports are open',
+        passes(async () => expect(await openPorts(host, ports)).toEqual(ports)),
+      );
     await node.stop();
     for (const host of ['127.0.0.1', SECOND]) expect(await openPorts(host, ports)).toEqual([]);
   });
@@ -159,7 +167,7 @@ describe('dialling a name', () => {
     for (const count of [1, 2]) {
       pending.shift()?.();
       cache.connect(NAME, 1, IGNORE);
-      await expect.poll(() => connect.mock.calls.length).toBe(count);
+      await eventually('the attempts to connect', () => connect.mock.calls.length === count);
     }
     expect(connect.mock.calls.map(([host]) => host)).toEqual(['::1', '127.0.0.1']);
   });
@@ -178,7 +186,11 @@ describe('an HTTP port that another process holds', () => {
       };
     });
     await node.start();
-    await expect.poll(() => log, { timeout: 30_000 }).toContain(`info admin server on http://127.0.0.1:${ports[3]}`);
+    await eventually(
+      'the admin server listens',
+      passes(() => expect(log).toContain(`info admin server on http://127.0.0.1:${ports[3]}`)),
+      { timeout: 30_000 },
+    );
     expect(log.filter((line) => line.startsWith('error'))).toEqual([expect.stringMatching(/until the port is free$/)]);
     expect((await fetch(`http://127.0.0.1:${ports[3]}/livez`)).status).toBe(200);
   });

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { MultiError, Procedure, Session, ZabError } from '../../../src/index.ts';
 import { connect } from '../../../src/index.ts';
+import { within } from '../../support/waiting.ts';
 import { PortRig } from '../../unit/server/client-port/rig.ts';
-import { within } from '../ensemble/client.ts';
 import { transfer } from './bank.ts';
 
 /* Procedures as callers know them, whoever leads and wherever the session is. */

@@ -1,10 +1,10 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { loopbackServers } from '../../../examples/support/ports.ts';
-import { Child } from '../../../examples/support/processes.ts';
+import { RpcChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import type { Acknowledged, Contents, SoakHandlers } from './replica.ts';
 
 const USAGE = `npm run soak -- [--rounds N] [--election fast|basic]
@@ -15,7 +15,7 @@ At the end every acknowledged write must be on all three, and their trees must b
 const CLIENTS = 12;
 
 class Soak {
-  readonly #replicas = new Map<number, Child<SoakHandlers>>();
+  readonly #replicas = new Map<number, RpcChild<SoakHandlers>>();
   /** The last thing heard of each path. */
   readonly #acknowledged = new Map<string, Acknowledged[1]>();
 
@@ -32,7 +32,7 @@ class Soak {
   async start(ids: readonly number[]): Promise<void> {
     await Promise.all(
       ids.map(async (id) => {
-        const replica = new Child<SoakHandlers>(`replica ${id}`, new URL('replica.ts', import.meta.url));
+        const replica = new RpcChild<SoakHandlers>(`replica ${id}`, new URL('replica.ts', import.meta.url));
         this.#replicas.set(id, replica);
         replica.onNote = (note) => {
           for (const [path, what] of note as Acknowledged[]) this.#acknowledged.set(path, what);
@@ -93,7 +93,7 @@ class Soak {
    * The trees of all at one and the same time: sessions of those that were killed still expire, and take their
    * ephemeral znodes with them.
    */
-  async #trees(replicas: readonly Child<SoakHandlers>[]): Promise<Contents['znodes'][]> {
+  async #trees(replicas: readonly RpcChild<SoakHandlers>[]): Promise<Contents['znodes'][]> {
     for (let tries = 1; ; tries++) {
       await Promise.all(replicas.map((replica) => replica.call('sync', undefined)));
       const found = await Promise.all(replicas.map((replica) => replica.call('contents', undefined)));
@@ -103,7 +103,6 @@ class Soak {
 
   async close(): Promise<void> {
     await Promise.all([...this.#replicas.values()].map((replica) => replica.kill()));
-    await rm(this.folder, { recursive: true, force: true });
   }
 }
 
@@ -119,13 +118,13 @@ async function main(): Promise<void> {
   const rounds = Number(values.rounds);
   const election = values.election;
   if (!Number.isInteger(rounds) || rounds < 1 || (election !== 'fast' && election !== 'basic')) throw new Error(USAGE);
-  const soak = new Soak(await loopbackServers(3), await mkdtemp(join(tmpdir(), 'zab-soak-')), election);
+  const soak = new Soak(await loopbackServers(3), temporaryDirectory('soak'), election);
   try {
     const ids = [1, 2, 3];
     await soak.start(ids);
     for (let round = 1; round <= rounds; round++) {
       const before = soak.acknowledged;
-      while (soak.acknowledged < before + 500) await sleep(5);
+      await eventually('500 more writes', () => soak.acknowledged >= before + 500, { timeout: Infinity, interval: 5 });
       await sleep(Math.random() * 1000);
       const victims = [...ids].sort(() => Math.random() - 0.5).slice(0, [1, 1, 1, 2, 3][Math.floor(Math.random() * 5)]);
       await soak.kill(victims);

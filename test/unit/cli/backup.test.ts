@@ -1,7 +1,6 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import {
   backup,
@@ -15,14 +14,15 @@ import {
   type Session,
 } from '../../../src/index.ts';
 import { adler32 } from '../../../src/io/wire/adler32.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { decodedLogs, unpack, writeFiles } from '../io/storage/datadirs.ts';
 import { run } from './in-process.ts';
 import { run as runProcess, ServerProcess } from './server-process.ts';
 
 vi.setConfig({ testTimeout: 240_000 });
 
-const folder = mkdtempSync(join(tmpdir(), 'zab-backup-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory('backup');
 
 interface Ensemble extends AsyncDisposable {
   readonly files: readonly string[];
@@ -110,7 +110,11 @@ describe('an ensemble under load', () => {
         (one) => void acknowledged.push(one),
       ),
     );
-    await vi.waitFor(() => expect(acknowledged.length).toBeGreaterThan(1500), { timeout: 120_000 });
+    await eventually(
+      'enough acknowledged writes',
+      passes(() => expect(acknowledged.length).toBeGreaterThan(1500)),
+      { timeout: 120_000 },
+    );
     const before = acknowledged.length;
     const made = await runProcess('backup', '--json', old.files[1], backups);
     isStopped = true;

@@ -1,13 +1,13 @@
 import { once } from 'node:events';
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { OPEN_ACL, Op } from '../../../src/index.ts';
 import { ask } from '../../compatibility/interop/apache.ts';
 import { RawClient } from '../../compatibility/interop/raw.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { run, runUnprivileged, ServerProcess } from './server-process.ts';
 
 /* The command in processes of its own: from files, over TCP, with signals. */
@@ -15,10 +15,9 @@ import { run, runUnprivileged, ServerProcess } from './server-process.ts';
 vi.setConfig({ testTimeout: 120_000 });
 
 let folder: string;
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-cli-'));
+beforeEach(() => {
+  folder = temporaryDirectory('cli');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 /** Writes a configuration file; returns its path. */
 async function config(name: string, lines: Readonly<Record<string, string | number>>): Promise<string> {

@@ -1,17 +1,17 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { configFromZooCfg, connect } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { startServer, stopServers } from '../operations/admin/http.ts';
 import { run } from './in-process.ts';
 import { ServerProcess } from './server-process.ts';
 import { shell } from './shell-rig.ts';
 
 const [secret, other] = ['7c1f09be52a4d8e6613b', 'e90a44d17bc2f5386d0e'];
-const directory = mkdtempSync(join(tmpdir(), 'zab-secret-'));
+const directory = temporaryDirectory('secret');
 
 function file(name: string, content: string | Uint8Array): string {
   writeFileSync(join(directory, name), content);
@@ -33,7 +33,6 @@ beforeAll(async () => {
 afterEach(() => void vi.unstubAllEnvs());
 afterAll(async () => {
   await stopServers();
-  rmSync(directory, { recursive: true });
 });
 
 test('the shell takes the secret from a file, or else from the environment', async () => {

@@ -1,10 +1,10 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runShell } from '../../../src/cli/shell/shell.ts';
 import { connect, lineLogger } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { type Server, startServer, stopServers } from '../operations/admin/http.ts';
 import { run } from './in-process.ts';
 import { Capture } from './shell-rig.ts';
@@ -15,7 +15,7 @@ const HOSTILE = 'bob\x1b[31m\x9b\x7f\u202e\r\nforged\tline';
 const ESCAPED = 'bob\\u001b[31m\\u009b\\u007f\\u202e\\r\\nforged\\tline';
 const expectText = (text: string) => expect([...'\x1b\x9b\x7f\u202e\r'].filter((c) => text.includes(c))).toEqual([]);
 
-const directory = mkdtempSync(join(tmpdir(), 'zab-control-'));
+const directory = temporaryDirectory('control');
 let server: Server;
 
 beforeAll(async () => {
@@ -31,7 +31,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await stopServers();
-  rmSync(directory, { recursive: true });
 });
 
 test('in the audit log', () => {

@@ -1,31 +1,29 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { backupCommand } from '../../../src/cli/files/backup.ts';
 import { runSubcommand } from '../../../src/cli/subcommand.ts';
 import { backup } from '../../../src/index.ts';
+import { runChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { unpack, writeFiles } from '../io/storage/datadirs.ts';
 import { run } from './in-process.ts';
 import { COMMAND } from './server-process.ts';
 
 /* What all commands have in common. */
 
-const folder = mkdtempSync(join(tmpdir(), 'zab-conventions-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory('conventions');
 const dataDir = join(folder, 'data');
 writeFiles(dataDir, unpack('standalone-default'));
 
 /** Runs a shell script in which `zab` is the command. */
-const script = (text: string) =>
-  new Promise<{ code: number; stdout: string; stderr: string }>((resolve) => {
-    const zab = `zab() { '${process.execPath}' '${COMMAND}' "$@"; }`;
-    execFile('bash', ['-o', 'pipefail', '-c', `${zab}; ${text}`], { cwd: folder }, (error, stdout, stderr) =>
-      resolve({ code: Number(error?.code ?? 0), stdout, stderr }),
-    );
-  });
+const script = async (text: string) => {
+  const zab = `zab() { '${process.execPath}' '${COMMAND}' "$@"; }`;
+  const args = ['-o', 'pipefail', '-c', `${zab}; ${text}`];
+  const { code, stdout, stderr } = await runChild('bash', args, { cwd: folder, mayFail: true });
+  return { code, stdout, stderr };
+};
 
 describe.concurrent('output that cannot be written', () => {
   it.each([

@@ -1,8 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { decodedLogs, decodedSnapshots, unpack, writeFiles } from '../io/storage/datadirs.ts';
 import { snappyStream } from '../io/storage/snappy.ts';
 import { run } from './in-process.ts';
@@ -12,8 +12,7 @@ import { run as runProcess } from './server-process.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
-const folder = mkdtempSync(join(tmpdir(), 'zab-files-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = temporaryDirectory('files');
 const NAME = 'standalone-default';
 const dataDir = join(folder, NAME);
 beforeAll(() => writeFiles(dataDir, unpack(NAME)));

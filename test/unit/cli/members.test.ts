@@ -1,11 +1,11 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePortRanges, loopbackServers } from '../../../examples/support/ports.ts';
 import type { EnsembleNode, ServerSpec } from '../../../src/index.ts';
 import { createEnsembleNode } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { run } from './server-process.ts';
 
 /* Servers that are left when most of an ensemble is lost. */
@@ -14,13 +14,12 @@ const LIMIT = 120_000;
 
 let folder: string;
 let running: EnsembleNode[];
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-forced-'));
+beforeEach(() => {
+  folder = temporaryDirectory('forced');
   running = [];
 });
 afterEach(async () => {
   await Promise.all(running.map((node) => node.stop()));
-  await rm(folder, { recursive: true, force: true });
 });
 
 const dataDirOf = (id: number): string => join(folder, String(id));
@@ -109,7 +108,11 @@ test('the old majority is refused when it returns, and its epochs are not reused
   await start(servers, [1, 2, 3]);
   const [survivor, old] = running;
   await (await old.openSession()).create('/old');
-  await expect.poll(() => survivor.metrics().foreignRefusals, { timeout: LIMIT }).toBeGreaterThan(0);
+  await eventually(
+    'a foreign server is refused',
+    passes(() => expect(survivor.metrics().foreignRefusals).toBeGreaterThan(0)),
+    { timeout: LIMIT },
+  );
   expect([survivor.members.servers.length, old.members.servers.length, survivor.tree.exists('/old')]).toEqual([
     1,
     3,
@@ -148,7 +151,10 @@ test.each(['emptied', 'quarantined'])(
       await rm(join(files, firstLog));
       await using repairing = createEnsembleNode({ id: 4, servers, dataDir: dataDirOf(4), selfRepair: true });
       repairing.start().catch(() => {});
-      await expect.poll(() => repairing.metrics().repairs).toBe(1);
+      await eventually(
+        'the repair',
+        passes(() => expect(repairing.metrics().repairs).toBe(1)),
+      );
     }
     expect(await run('members', fileOf(4), '4', '--force')).toMatchObject({
       code: 2,

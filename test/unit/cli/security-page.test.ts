@@ -1,11 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
+import { RunningChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 import { COMMAND } from './server-process.ts';
 
@@ -16,8 +15,7 @@ const page = readFileSync(fromRoot('docs/operations/security.md'), 'utf8');
 const chapter = /^## Three servers over TLS$([\s\S]+?)^## /m.exec(page)![1];
 const commands = [...chapter.matchAll(/^```sh\n([\s\S]+?)^```$/gm)].map(([, command]) => command);
 
-const folder = mkdtempSync(join(tmpdir(), 'zab-page-'));
-let servers: ChildProcess | undefined;
+const folder = temporaryDirectory('page');
 
 beforeAll(() => {
   // As npm installs the command.
@@ -25,15 +23,6 @@ beforeAll(() => {
   mkdirSync(bin, { recursive: true });
   writeFileSync(join(bin, 'zab-ensemble'), `#!/bin/sh\nexec '${process.execPath}' '${COMMAND}' "$@"\n`);
   chmodSync(join(bin, 'zab-ensemble'), 0o755);
-});
-afterAll(async () => {
-  if (servers?.pid !== undefined && servers.exitCode === null) {
-    const gone = once(servers, 'close');
-    // The shell and the servers that it has started.
-    process.kill(-servers.pid, 'SIGKILL');
-    await gone;
-  }
-  rmSync(folder, { recursive: true, force: true });
 });
 
 /** Prefixes of ports that end in 1, 2 and 3 and are free. */
@@ -43,18 +32,14 @@ async function freeTens(count: number): Promise<string[]> {
   return [...tens].filter((ten) => [1, 2, 3].every((last) => free.has(10 * ten + last))).map(String);
 }
 
-function start(command: string): { child: ChildProcess; output: () => string } {
-  const child = spawn('bash', ['-ec', command], { cwd: folder, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
-  let said = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => void (said += chunk));
-  return { child, output: () => said };
-}
+const start = (command: string) =>
+  new RunningChild('bash', ['-ec', command], { cwd: folder, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
 
 async function run(command: string): Promise<string> {
-  const { child, output } = start(command);
-  const [code] = await once(child, 'close');
-  expect(code, output()).toBe(0);
-  return output();
+  const child = start(command);
+  const { code } = await child.closed;
+  expect(code, child.output).toBe(0);
+  return child.output;
 }
 
 test.runIf(has('bash', 'openssl'))(
@@ -68,9 +53,7 @@ test.runIf(has('bash', 'openssl'))(
     );
     expect(commands).toHaveLength(3);
     await run(certificates);
-    const started = start(`${serve}\nwait`);
-    servers = started.child;
-    await expect.poll(started.output, { timeout: 120_000, interval: 100 }).toMatch(/serving: leading/);
+    await start(`${serve}\nwait`).says(/serving: leading/, 'output', 120_000);
     // npm may print warnings before it.
     expect(await run(connect)).toMatch(/^\[zookeeper\]$/m);
   },

@@ -1,12 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { credentialsOf } from '../../../src/cli/connection/sasl-options.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { startServer, stopServers } from '../operations/admin/http.ts';
 import { shell } from './shell-rig.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'zab-login-'));
+const directory = temporaryDirectory('login');
 const jaas = join(directory, 'jaas.conf');
 writeFileSync(
   jaas,
@@ -15,7 +15,6 @@ writeFileSync(
 
 afterAll(async () => {
   await stopServers();
-  rmSync(directory, { recursive: true });
 });
 
 test('the shell authenticates with SASL', async () => {

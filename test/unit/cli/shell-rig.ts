@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { PassThrough, Writable } from 'node:stream';
 import { runShell } from '../../../src/cli/shell/shell.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { eventually } from '../../support/waiting.ts';
 
 /** A stream that keeps what is written to it. */
 export class Capture extends Writable {

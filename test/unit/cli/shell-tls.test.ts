@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { createEnsembleNode, memoryStorage } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { shell } from './shell-rig.ts';
 
 const store = (name: string): string =>
@@ -28,7 +28,7 @@ test('the shell connects over TLS, with files of each kind', async () => {
     clientTls,
   });
   await secure.start();
-  const folder = await mkdtemp(join(tmpdir(), 'zab-shell-'));
+  const folder = temporaryDirectory('shell');
   try {
     const passphrase = join(folder, 'passphrase');
     await writeFile(passphrase, 'secret\n');
@@ -44,6 +44,5 @@ test('the shell connects over TLS, with files of each kind', async () => {
     expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining('--cert /none: ENOENT') });
   } finally {
     await secure.stop();
-    await rm(folder, { recursive: true });
   }
 }, 120_000);

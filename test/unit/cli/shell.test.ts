@@ -1,7 +1,6 @@
 import dns from 'node:dns';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -14,7 +13,8 @@ import { deleteAll, setAclOfTree, walk } from '../../../src/cli/shell/recursive.
 import { runShell } from '../../../src/cli/shell/shell.ts';
 import { wordsOf } from '../../../src/cli/shell/words.ts';
 import { connect, type Session } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
 import { startServer, stopServers } from '../operations/admin/http.ts';
 import { ServerProcess } from './server-process.ts';
 import { Capture, StallingProxy, shell, TerminalShell } from './shell-rig.ts';
@@ -210,8 +210,7 @@ describe('binary data', () => {
   });
 
   it('is read from standard input, a file, base64 or a script', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'zab-shell-'));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const directory = temporaryDirectory('shell');
     writeFileSync(join(directory, 'data'), BINARY);
     await shell([host, 'create', '/piped', '-file', '-', 'world:anyone:r'], BINARY);
     await shell([host], `create /file\nset -file "${join(directory, 'data')}" /file\ncreate -b /base64 /wAKwygN`);

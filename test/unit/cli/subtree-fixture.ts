@@ -1,16 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
 import { connect, digestId, OPEN_ACL, Perms, type Session } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { type ServerOptions, startServer, stopServers } from '../operations/admin/http.ts';
 
-export const folder = mkdtempSync(join(tmpdir(), 'zab-subtrees-'));
 const sessions: Session[] = [];
 afterAll(async () => {
   await Promise.all(sessions.map((session) => session.close().catch(() => {})));
   await stopServers();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 export const SUPER = ['--auth', 'digest:super:secret'];
@@ -55,7 +53,7 @@ export async function contents(session: Session, root: string, path = ''): Promi
 
 let files = 0;
 export function fileWith(content: string | Uint8Array) {
-  const file = join(folder, `${++files}.json`);
+  const file = join(temporaryDirectory('subtree'), `${++files}.json`);
   writeFileSync(file, content);
   return file;
 }

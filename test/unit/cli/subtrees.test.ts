@@ -1,15 +1,16 @@
-import { execFile } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { formatZxid, OPEN_ACL, openAt, READ_ACL } from '../../../src/index.ts';
-import { eventually } from '../../system/ensemble/client.ts';
+import { runChild } from '../../support/children.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 import { unpack, writeFiles } from '../io/storage/datadirs.ts';
 import { run } from './in-process.ts';
 import { COMMAND } from './server-process.ts';
-import { ANN, contents, createVariety, exportOf, fileWith, folder, many, SUPER, server } from './subtree-fixture.ts';
+import { ANN, contents, createVariety, exportOf, fileWith, many, SUPER, server } from './subtree-fixture.ts';
 
+const folder = temporaryDirectory('subtrees');
 const home = join(folder, 'home');
 mkdirSync(home);
 const dataDir = join(home, 'data');
@@ -185,7 +186,7 @@ describe('exports that would be wrong', () => {
   it('reveals the mode of a znode only to clients that can read it', async () => {
     const anonymous = await other.node.openSession();
     await anonymous.create('/private', null, { mode: 'container', acl: [ANN] });
-    const shell = promisify(execFile)(process.execPath, [
+    const shell = runChild(process.execPath, [
       COMMAND,
       'shell',
       other.address,
@@ -227,7 +228,7 @@ describe('the manual', () => {
       .replaceAll('npx zab-ensemble', `'${process.execPath}' '${COMMAND}'`)
       .replaceAll('localhost:2181', address)
       .replaceAll('localhost:2182', other.address);
-    return promisify(execFile)('sh', ['-ec', commands], { cwd: home });
+    return runChild('sh', ['-ec', commands], { cwd: home });
   };
 
   it('undoes a deleteall that took several transactions', async () => {
@@ -284,7 +285,10 @@ it("does not mistake the servers' removal of a container for the deletion", asyn
   await quick.session.deleteTree('/svc');
   await quick.session.create('/svc', null, { mode: 'container' });
   await quick.session.delete((await quick.session.create('/svc/lock')).path);
-  await expect.poll(() => quick.node.tree.exists('/svc')).toBeUndefined();
+  await eventually(
+    'the znode is gone',
+    passes(() => expect(quick.node.tree.exists('/svc')).toBeUndefined()),
+  );
   expect((await run('export', join(folder, 'quick'), '/svc', '--before', 'deletion')).stdout).toContain('/svc/config');
 });
 
@@ -309,7 +313,7 @@ it('exports from before a corruption, and warns that it could not look for a del
 it('exports the state at and before a moment', async () => {
   await session.create('/past', 'one');
   const { mzxid, mtime } = await session.setData('/past', 'two');
-  await expect.poll(() => Date.now(), { interval: 2 }).toBeGreaterThan(mtime);
+  await eventually('the clock advances', () => Date.now() > mtime, { interval: 2 });
   const third = await session.setData('/past', 'three');
   const dataAt = async (...args: string[]) =>
     JSON.parse((await run('export', dataDir, '/past', ...args)).stdout).znodes[0].data;

@@ -1,11 +1,12 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deflateSync } from 'node:zlib';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { createEnsembleNode } from 'zab-ensemble';
 import { Lock } from 'zab-ensemble/recipes';
 import { CEILING, entryOf } from '../../../src/recipes/locks/entries.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 
 const int = (n: number): Buffer => Buffer.from(Int32Array.of(n).buffer).reverse();
 const long = (n: number): Buffer => Buffer.from(BigInt64Array.of(BigInt(n)).buffer).reverse();
@@ -23,8 +24,7 @@ function snapshotOf(counters: Readonly<Record<string, number>>): Buffer {
 }
 
 it('keeps one holder and the order when the sequence counter reaches its ceiling', async () => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'zab-ceiling-'));
-  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
+  const dataDir = temporaryDirectory('ceiling');
   mkdirSync(join(dataDir, 'version-2'));
   writeFileSync(join(dataDir, 'version-2', 'snapshot.0'), snapshotOf({ '': 1, '/zookeeper': 1, '/lock': CEILING - 2 }));
   const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
@@ -42,7 +42,11 @@ it('keeps one holder and the order when the sequence counter reaches its ceiling
       events.push(`end ${n}`);
     };
     runs.push(new Lock(sessions[index], '/lock').run(work));
-    await expect.poll(() => node.tree.getChildren('/lock')?.length, { interval: 1 }).toBe(n + 2);
+    await eventually(
+      "the contender's znode",
+      passes(() => expect(node.tree.getChildren('/lock')?.length).toBe(n + 2)),
+      { interval: 1 },
+    );
   }
   expect(node.tree.getChildren('/lock')?.filter((name) => name.endsWith(String(CEILING)))).toHaveLength(
     turns.length - 1,

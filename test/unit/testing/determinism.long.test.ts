@@ -1,10 +1,8 @@
-import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
+import { runChild } from '../../support/children.ts';
 import { fixedRuns } from './fixed-runs.ts';
 
-const run = promisify(execFile);
 const PRINT = fileURLToPath(new URL('print-fixed-runs.ts', import.meta.url));
 const runs = fixedRuns();
 
@@ -31,6 +29,6 @@ test('the same seed gives the same run twice in a process, and other seeds give 
 
 test('the same seed gives the same run in a fresh process, in another time zone and locale', async () => {
   const env = { ...process.env, TZ: 'Asia/Kathmandu', LANG: 'tr_TR.UTF-8', LC_ALL: 'tr_TR.UTF-8' };
-  const { stdout } = await run(process.execPath, ['--import', 'tsx', PRINT], { env });
+  const { stdout } = await runChild(process.execPath, ['--import', 'tsx', PRINT], { env });
   expect(stdout.trimEnd().split('\n')).toEqual(await runs);
 });

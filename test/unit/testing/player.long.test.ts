@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, test, vi } from 'vitest';
@@ -7,6 +6,7 @@ import { explore, playerOf, type RunOptions, runSeed } from 'zab-ensemble/testin
 import { playerPage } from '../../../src/testing/player/page.ts';
 import type { RecordedLine, Recording } from '../../../src/testing/player/recording.ts';
 import { openBrowser } from '../../support/browser.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -28,7 +28,7 @@ const cutOff: RunOptions = {
 const recordingIn = (page: string): Recording => JSON.parse(/<script id="run"[^>]*>(.*?)<\/script>/s.exec(page)![1]);
 
 test('explore writes a page beside its report', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-player-'));
+  const folder = temporaryDirectory('player');
   const lines: string[] = [];
   await explore({ ...cutOff, seeds: 1, player: join(folder, 'new'), print: (line) => lines.push(line) }).catch(
     () => {},
@@ -36,7 +36,6 @@ test('explore writes a page beside its report', async () => {
   const path = join(folder, 'new', 'seed-1.html');
   expect(lines.at(-1)).toBe(`step by step: ${path}`);
   const run = recordingIn(readFileSync(path, 'utf8'));
-  rmSync(folder, { recursive: true });
   expect(run).toMatchObject({ seed: 1, isSame: true, dropped: 0, failure: expect.stringMatching(/^Together/) });
   // Without the pause, which is not needed.
   expect(run.faults.map(([, , , text]) => text)).toEqual([expect.stringMatching(/^partition 2 for \d+ ms$/)]);

@@ -10,6 +10,7 @@ import { createGzip, gzip, gzipSync } from 'node:zlib';
 import { parseAstAsync } from 'rollup/parseAst';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createSimulation, explore, runSeed } from '../../../src/testing/index.ts';
+import { eventually } from '../../support/waiting.ts';
 
 const THIS_FILE = new URL(import.meta.url);
 const CALL_SITE = /^.*\n +at .*real-waits\.long\.test\.ts:\d+/;
@@ -82,7 +83,7 @@ describe('a real timer', () => {
 describe.each([false, true])('with simulateGlobals: %s', (simulateGlobals) => {
   async function expectReport(program, what) {
     const sim = start(program, simulateGlobals);
-    await vi.waitUntil(() => sim.failure, { timeout: 30_000, interval: 5 });
+    await eventually('the run fails', () => sim.failure, { timeout: 30_000, interval: 5 });
     expect(sim.failure.message).toContain(`RealIo: client 1 starts real I/O (${what})`);
     expect(sim.failure.message).toMatch(CALL_SITE);
   }

@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../src/index.ts';
 import { createSimulation, runSeed } from '../../../src/testing/index.ts';
+import { eventually } from '../../support/waiting.ts';
 
 const { setTimeout: loadedSetTimeout } = globalThis;
 const { setTimeout: loadedSleep } = timers;
@@ -263,7 +264,7 @@ describe('restoring the globals', () => {
       }
     });
     void sim.advance(100);
-    await vi.waitUntil(() => ticks >= 3);
+    await eventually('three ticks', () => ticks >= 3);
     // A real timer of the program would fire before this one.
     await loadedSleep(5);
     expect(ticks).toBe(3);

@@ -1,10 +1,11 @@
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { createConnection } from 'node:net';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 import { connect, formatZxid, type Session } from '../../../src/index.ts';
 import { json, keepSession, Lock, Queue } from '../../../src/recipes/index.ts';
 import { createTestEnsemble, type TestEnsemble, type TestEnsembleOptions } from '../../../src/testing/index.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -196,10 +197,18 @@ describe('client ports', () => {
     await once(createConnection(port, '127.0.0.1').resume(), 'close');
     await ensemble.restart(1);
     expect(ensemble.nodes.map(({ ports }) => `127.0.0.1:${ports.client}`)).toEqual(addresses);
-    await vi.waitFor(async () => expect((await client.exists('/a'))?.ephemeralOwner).toEqual(client.id), 10_000);
+    await eventually(
+      'the client owns the znode',
+      passes(async () => expect((await client.exists('/a'))?.ephemeralOwner).toEqual(client.id)),
+      { timeout: 10_000 },
+    );
 
     await ensemble.expire(client);
-    await vi.waitFor(() => expect(client.state).toBe('expired'), 10_000);
+    await eventually(
+      'the session expires',
+      passes(() => expect(client.state).toBe('expired')),
+      { timeout: 10_000 },
+    );
   });
 
   test('node-zookeeper-client connects, and sees its session expire', async () => {

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { createEnsembleNode, memoryStorage } from '../../../src/index.ts';
 import type { Transport, TransportHandler } from '../../../src/seams/transport.ts';
 import type { ElectionMessage } from '../../../src/zab/messages.ts';
+import { eventually, passes } from '../../support/waiting.ts';
 
 it('a step that violates a protocol invariant stops the node with its error, never the process', async () => {
   let handler: TransportHandler | undefined;
@@ -28,7 +29,10 @@ it('a step that violates a protocol invariant stops the node with its error, nev
   const node = createEnsembleNode({ id: 1, servers: [address(1), address(2)], transport, storage: memoryStorage() });
   const starting = node.start();
   starting.catch(() => {});
-  await expect.poll(() => handler).toBeDefined();
+  await eventually(
+    'the handler is set',
+    passes(() => expect(handler).toBeDefined()),
+  );
   await new Promise((resolve) => setImmediate(resolve));
   // No transport hands over such a message: it stands for any fault inside a step.
   const broken = {

@@ -1,10 +1,9 @@
-import { execFile, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
+import { RunningChild, runChild } from '../../../support/children.ts';
 import { apacheClassPath, requirePackages } from '../apache.ts';
 import { eventsApart, play } from '../matrix/shell.ts';
 import { JAVA_FLAGS } from '../matrix/tools.ts';
@@ -109,18 +108,17 @@ const steps = ({ lines }: Side): string[] => [
 ];
 
 const source = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
-const execute = promisify(execFile);
 
 test('the Java admin client', async () => {
   const flags = [...JAVA_FLAGS, '-cp', apacheClassPath, source('Calls.java')];
-  const printed = await atBoth(async (side) => (await execute('java', [...flags, side.port, ...steps(side)])).stdout);
+  const printed = await atBoth(async (side) => (await runChild('java', [...flags, side.port, ...steps(side)])).stdout);
   for (const answer of ['NOAUTH', 'BADVERSION', 'NEWCONFIGNOQUORUM', 'BADARGUMENTS', ':observer;'])
     expect(printed).toContain(answer);
 });
 
 test('kazoo', async () => {
   const printed = await atBoth(
-    async (side) => (await execute('/usr/bin/python3', [source('calls.py'), side.port, ...steps(side)])).stdout,
+    async (side) => (await runChild('/usr/bin/python3', [source('calls.py'), side.port, ...steps(side)])).stdout,
   );
   for (const answer of ['NoAuthError', 'BadVersionError', 'BadArgumentsError', ':observer;'])
     expect(printed).toContain(answer);
@@ -160,7 +158,7 @@ test('zkCli', async () => {
       apacheClassPath,
       'org.apache.zookeeper.ZooKeeperMain',
     ];
-    const shell = spawn('java', [...flags, '-server', `127.0.0.1:${port}`]);
+    const shell = new RunningChild('java', [...flags, '-server', `127.0.0.1:${port}`]);
     return (await play(shell, commands, 'Created /end-of-the-script')).map(eventsApart).join('\n');
   });
   expect(printed).toContain('Committed new configuration');

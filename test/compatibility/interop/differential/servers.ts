@@ -1,9 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import type { EnsembleNode } from '../../../../src/index.ts';
 import { createEnsembleNode } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { apacheServer } from '../apache.ts';
 import { SUPER_DIGEST } from './material.ts';
 import { SHORT, type Target } from './player.ts';
@@ -17,9 +16,9 @@ export interface Running {
 /** Small, so that sessions that are left alone expire soon. */
 const TICK = 200;
 
-/** A standalone Apache ZooKeeper in a new directory, which goes with it. */
+/** A standalone Apache ZooKeeper in a temporary directory. */
 export async function apacheTarget(name: string): Promise<Running> {
-  const dir = mkdtempSync(join(tmpdir(), 'zab-apache-'));
+  const dir = temporaryDirectory('apache');
   const [port] = await freePorts(1);
   const server = apacheServer({
     dir,
@@ -39,7 +38,6 @@ export async function apacheTarget(name: string): Promise<Running> {
   await server.start();
   const stop = async () => {
     await server.stop();
-    rmSync(dir, { recursive: true, force: true });
   };
   // A standalone server counts in epoch 0.
   return { target: { name, ports: [port], epoch: 0 }, stop };
@@ -50,7 +48,7 @@ export async function zabTarget(
   name: string,
   count: number,
 ): Promise<Running & { readonly nodes: readonly EnsembleNode[] }> {
-  const dir = mkdtempSync(join(tmpdir(), 'zab-diff-'));
+  const dir = temporaryDirectory('diff');
   const ports = await freePorts(3 * count);
   const servers = Array.from({ length: count }, (_, i) => ({
     id: i + 1,
@@ -79,7 +77,6 @@ export async function zabTarget(
   await Promise.all(nodes.map((node) => node.start()));
   const stop = async () => {
     await Promise.all(nodes.map((node) => node.stop()));
-    rmSync(dir, { recursive: true, force: true });
   };
   const target = { name, ports: servers.map(({ id }) => ports[3 * id - 1]), epoch: nodes[0].epoch };
   return { target, stop, nodes };

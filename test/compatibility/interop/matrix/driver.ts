@@ -1,6 +1,5 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { RunningChild } from '../../../support/children.ts';
 
 /**
  * A Stat as drivers tell it: czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, dataLength,
@@ -47,33 +46,26 @@ export const part = (...fields: string[]): string => fields.map(encodeField).joi
 /** A driver in a process of its own, spoken to by lines. */
 export class ProcessDriver implements Driver {
   readonly name: string;
-  readonly #child: ChildProcess;
+  readonly #child: RunningChild;
   readonly #answers: AsyncIterator<string>;
-  #said = '';
 
   constructor(name: string, command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
     this.name = name;
-    // The kernel ends the driver with this process, whatever ends this process.
-    this.#child = spawn('setpriv', ['--pdeathsig', 'KILL', command, ...args], {
-      stdio: ['pipe', 'pipe', 'pipe'],
-      env: { ...process.env, ...env },
-    });
-    this.#child.on('error', () => {});
-    this.#child.stdin?.on('error', () => {});
-    this.#child.stderr?.on('data', (text) => {
-      this.#said = (this.#said + text).slice(-4000);
-    });
-    this.#answers = createInterface({ input: this.#child.stdout! })[Symbol.asyncIterator]();
+    this.#child = new RunningChild(command, args, { env: { ...process.env, ...env }, diesWithParent: true });
+    this.#answers = createInterface({ input: this.#child.process.stdout! })[Symbol.asyncIterator]();
   }
 
   async call(verb: string, ...args: string[]): Promise<Answer> {
-    this.#child.stdin?.write(`${[verb, ...args].map(encodeField).join('\t')}\n`);
+    this.#child.process.stdin?.write(`${[verb, ...args].map(encodeField).join('\t')}\n`);
     const { value, done } = await this.#nextAnswer(`${verb} ${args.join(' ')}`);
-    if (done) throw new Error(`the ${this.name} driver ended at ${verb} ${args.join(' ')}:\n${this.#said}`);
+    if (done)
+      throw new Error(
+        `the ${this.name} driver ended at ${verb} ${args.join(' ')}:\n${this.#child.stderr.slice(-4000)}`,
+      );
     try {
       return JSON.parse(value) as Answer;
     } catch {
-      throw new Error(`the ${this.name} driver answered ${verb} with: ${value}\n${this.#said}`);
+      throw new Error(`the ${this.name} driver answered ${verb} with: ${value}\n${this.#child.stderr.slice(-4000)}`);
     }
   }
 
@@ -81,7 +73,8 @@ export class ProcessDriver implements Driver {
     let timer: NodeJS.Timeout | undefined;
     const limit = new Promise<never>((_, reject) => {
       timer = setTimeout(
-        () => reject(new Error(`the ${this.name} driver does not answer ${command}\n${this.#said}`)),
+        () =>
+          reject(new Error(`the ${this.name} driver does not answer ${command}\n${this.#child.stderr.slice(-4000)}`)),
         LIMIT_MS,
       );
     });
@@ -97,9 +90,6 @@ export class ProcessDriver implements Driver {
   }
 
   async end(): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    const gone = once(this.#child, 'exit');
-    this.#child.kill('SIGKILL');
-    await gone;
+    await this.#child.stop();
   }
 }

@@ -1,7 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { asOtherClients, CLIENT_DIFFERENCES, compare, type Difference, SERVER_DIFFERENCES } from './differences.ts';
 import { type BuiltDriver, buildDrivers, type Play, playAll, playKey } from './play.ts';
 import { printMatrix } from './print.ts';
@@ -19,7 +18,7 @@ const KINDS = [javaDriver, cDriver, kazooDriver, nodeZookeeperClientDriver, zook
 const SIZES = ['1 server', '3 servers'];
 const LIMIT_MS = 1_800_000;
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-matrix-'));
+const dir = temporaryDirectory('matrix');
 const plays = new Map<string, Play>();
 const usedDifferences = new Set<Difference>();
 let drivers: BuiltDriver[] = [];
@@ -42,7 +41,6 @@ beforeAll(async () => {
 
 afterAll(() => {
   printMatrix(drivers, SIZES, plays);
-  rmSync(dir, { recursive: true, force: true });
 });
 
 /** The steps of a completed run. */

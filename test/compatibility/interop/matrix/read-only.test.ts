@@ -1,8 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { part } from './driver.ts';
 import { buildDrivers } from './play.ts';
 import { record, type Step } from './record.ts';
@@ -19,15 +18,14 @@ const KINDS = [javaDriver, cDriver, oursDriver];
 const LIMIT_MS = 60_000;
 const POLL_MS = 50;
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-read-only-'));
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
+const dir = temporaryDirectory('read-only');
 
 async function isReadOnly({ servers: [first] }: RunningEnsemble): Promise<void> {
-  const end = Date.now() + LIMIT_MS;
-  while ((await first.fourLetter('isro').catch(() => '')) !== 'ro') {
-    if (Date.now() > end) throw new Error(`no read-only server:\n${first.log().slice(-3000)}`);
-    await sleep(POLL_MS);
-  }
+  await eventually('a read-only server', async () => (await first.fourLetter('isro').catch(() => '')) === 'ro', {
+    timeout: LIMIT_MS,
+    interval: POLL_MS,
+    details: () => first.log().slice(-3000),
+  });
 }
 
 function chapterAt(ensemble: RunningEnsemble): Chapter {

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '../../../support/waiting.ts';
 import type { Answer, Driver, RawStat } from './driver.ts';
 import { CuttingProxy } from './proxy.ts';
 import { ANY_ORDER, type Chapter, LONG, OPEN, type Run } from './run.ts';
@@ -74,17 +74,15 @@ class Recorder {
       return answer;
     };
     const until: Run['until'] = async (isDone, verb, ...args) => {
-      const end = Date.now() + LIMIT_MS;
-      for (;;) {
-        const answer = await this.#driver.call(verb, ...args);
-        if (isDone(answer)) {
-          this.#write(name, root, [verb, ...args], answer);
-          return answer;
-        }
-        if (Date.now() > end)
-          throw new Error(`${name}: ${verb} ${args.join(' ')} still answers ${JSON.stringify(answer)}`);
-        await sleep(POLL_MS);
-      }
+      let answer!: Answer;
+      const ask = async () => isDone((answer = await this.#driver.call(verb, ...args)));
+      await eventually(`${name}: ${verb} ${args.join(' ')}`, ask, {
+        timeout: LIMIT_MS,
+        interval: POLL_MS,
+        details: () => `it still answers ${JSON.stringify(answer)}`,
+      });
+      this.#write(name, root, [verb, ...args], answer);
+      return answer;
     };
     const proxied = `127.0.0.1:${this.#proxy.port}`;
     await play({ root, proxy: this.#proxy, proxied, hosts: (k) => this.#hosts(k), step, until });

@@ -1,9 +1,9 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../../../examples/support/ports.ts';
+import { RunningChild } from '../../../support/children.ts';
+import { currentScope } from '../../../support/scope.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { type ApacheServer, apacheServer, ask, modeOf } from '../apache.ts';
 import { COMMAND } from '../build.ts';
 import type { Ensemble } from './record.ts';
@@ -55,7 +55,8 @@ export class OurServer implements TestServer {
   readonly #dir: string;
   readonly #settings: Readonly<Record<string, string | number>>;
   readonly #members: readonly Member[];
-  #child: ChildProcess | undefined;
+  readonly #scope = currentScope();
+  #child: RunningChild | undefined;
 
   constructor(
     dir: string,
@@ -76,27 +77,22 @@ export class OurServer implements TestServer {
     const config = join(this.#dir, 'zoo.cfg');
     this.#configure(config);
     const output = openSync(join(this.#dir, 'log'), 'a');
-    const command = [process.execPath, COMMAND, config];
-    // The kernel ends the server with this process, whatever ends this process.
-    this.#child = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], { stdio: ['ignore', output, output] });
+    const child = new RunningChild(process.execPath, [COMMAND, config], {
+      stdio: ['ignore', output, output],
+      diesWithParent: true,
+      scope: this.#scope,
+    });
+    this.#child = child;
     closeSync(output);
-    while (
-      !(await this.fourLetter('ruok').then(
-        (answer) => answer === 'imok',
-        () => false,
-      ))
-    ) {
-      if (this.#child.exitCode !== null) throw new Error(`server ${this.id} ended as it started:\n${this.log()}`);
-      await sleep(POLL_MS);
-    }
+    const isUp = async (): Promise<boolean> => {
+      if (!child.isRunning) throw new Error(`server ${this.id} ended as it started:\n${this.log()}`);
+      return (await this.fourLetter('ruok').catch(() => '')) === 'imok';
+    };
+    await eventually(`server ${this.id} is up`, isUp, { timeout: Infinity, interval: POLL_MS });
   }
 
   async stop(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
-    const child = this.#child;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    const gone = once(child, 'exit');
-    child.kill(signal);
-    await gone;
+    await this.#child?.stop(signal);
   }
 
   log(): string {
@@ -156,12 +152,12 @@ async function run(name: string, servers: readonly TestServer[]): Promise<Runnin
 
 /** Resolves when every server says in which role it serves. */
 export async function allServe(servers: readonly TestServer[]): Promise<void> {
-  const end = Date.now() + LIMIT_MS;
   for (const server of servers) {
-    while ((await modeOf(server)) === undefined) {
-      if (Date.now() > end) throw new Error(`server ${server.id} does not serve:\n${server.log().slice(-3000)}`);
-      await sleep(POLL_MS);
-    }
+    await eventually(`server ${server.id} serves`, () => modeOf(server), {
+      timeout: LIMIT_MS,
+      interval: POLL_MS,
+      details: () => server.log().slice(-3000),
+    });
   }
 }
 

@@ -1,43 +1,29 @@
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { expect } from 'vitest';
+import type { RunningChild } from '../../../support/children.ts';
 
 /* Command lines of ZooKeeper's clients that are told what to do. */
 
 const LIMIT_MS = 120_000;
+
+const literally = (text: string): RegExp => new RegExp(text.replace(/\W/g, '\\$&'));
 
 /**
  * A shell that has been given its commands, told to quit when `last` has been printed, and what it has printed on both
  * outputs. With `first` it gets the commands when it has printed that.
  */
 export async function play(
-  shell: ChildProcess,
+  shell: RunningChild,
   commands: readonly string[],
   last: string,
   first?: string,
 ): Promise<string[]> {
-  const printed = ['', ''];
-  let isFirst = false;
-  let isLast = false;
-  const begin = (): void => {
-    isFirst = true;
-    shell.stdin?.write(commands.map((command) => `${command}\n`).join(''));
-  };
-  for (const [n, stream] of [shell.stdout, shell.stderr].entries()) {
-    stream?.on('data', (chunk) => {
-      printed[n] += chunk;
-      if (!isFirst && first !== undefined && printed[n].includes(first)) begin();
-      if (isLast || !printed[n].includes(last)) return;
-      isLast = true;
-      shell.stdin?.end('quit\n');
-    });
-  }
-  if (first === undefined) begin();
-  const patience = setTimeout(() => shell.kill('SIGKILL'), LIMIT_MS);
-  await once(shell, 'close');
-  clearTimeout(patience);
-  expect(isLast, printed.join('\n')).toBe(true);
-  return printed;
+  const printed = (text: string) =>
+    Promise.any([shell.says(literally(text), 'stdout', LIMIT_MS), shell.says(literally(text), 'stderr', LIMIT_MS)]);
+  if (first !== undefined) await printed(first);
+  shell.process.stdin?.write(commands.map((command) => `${command}\n`).join(''));
+  await printed(last);
+  shell.process.stdin?.end('quit\n');
+  const { stdout, stderr } = await shell.ended(LIMIT_MS);
+  return [stdout, stderr];
 }
 
 const EVENT = /^WatchedEvent .*$/gm;

@@ -1,8 +1,8 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { RunningChild } from '../../../support/children.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { apacheClassPath, requirePackages } from '../apache.ts';
 import { apacheAlone, ourAlone, type RunningEnsemble } from './servers.ts';
 import { comparable, play } from './shell.ts';
@@ -12,7 +12,7 @@ import { JAVA_FLAGS } from './tools.ts';
 
 const CLI_MT = '/usr/lib/zookeeper/bin/cli_mt';
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-shells-'));
+const dir = temporaryDirectory('shells');
 let ensembles: RunningEnsemble[] = [];
 
 beforeAll(async () => {
@@ -24,11 +24,10 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await Promise.all(ensembles.map((ensemble) => ensemble.stop()));
-  rmSync(dir, { recursive: true, force: true });
 });
 
 async function atBoth(
-  start: (host: string) => ChildProcess,
+  start: (host: string) => RunningChild,
   commands: readonly string[],
   last: string,
   first?: string,
@@ -121,7 +120,7 @@ test('zkCli prints the same', async () => {
     'org.apache.zookeeper.ZooKeeperMain',
   ];
   await atBoth(
-    (host) => spawn('java', [...args, '-server', host]),
+    (host) => new RunningChild('java', [...args, '-server', host]),
     lines(ZK_CLI),
     'type:NodeDataChanged path:/end-of-the-script',
   );
@@ -130,7 +129,7 @@ test('zkCli prints the same', async () => {
 test('cli_mt prints the same', async () => {
   // It also takes commands before it is connected, and then prints both in any order.
   await atBoth(
-    (host) => spawn(CLI_MT, ['-h', host]),
+    (host) => new RunningChild(CLI_MT, ['-h', host]),
     lines(CLI_C),
     'name = /c-end-of-the-script',
     'Got a new session id',

@@ -1,7 +1,7 @@
-import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { runChildSync } from '../../../support/children.ts';
 import { apacheClassPath, QUICK_START, requirePackages } from '../apache.ts';
 import { type Driver, ProcessDriver } from './driver.ts';
 import { OurDriver } from './our-driver.ts';
@@ -30,9 +30,7 @@ export const javaDriver: DriverKind = {
   name: 'java',
   build(dir) {
     requirePackages('/usr/bin/javac', '/usr/bin/java');
-    execFileSync('javac', [...JAVAC_FLAGS, '-cp', apacheClassPath, '-d', dir, source('Driver.java')], {
-      stdio: 'pipe',
-    });
+    runChildSync('javac', [...JAVAC_FLAGS, '-cp', apacheClassPath, '-d', dir, source('Driver.java')]);
   },
   start: (dir) => new ProcessDriver('java', 'java', [...JAVA_FLAGS, '-cp', `${dir}:${apacheClassPath}`, 'Driver']),
 };
@@ -42,9 +40,7 @@ export const cDriver: DriverKind = {
   build(dir) {
     requirePackages('/usr/bin/cc', '/usr/include/zookeeper/zookeeper.h');
     const flags = ['-DTHREADED', '-O1', '-Wall', '-Wextra', '-Werror'];
-    execFileSync('cc', [...flags, '-o', join(dir, 'driver'), source('driver.c'), '-lzookeeper_mt', '-lpthread'], {
-      stdio: 'pipe',
-    });
+    runChildSync('cc', [...flags, '-o', join(dir, 'driver'), source('driver.c'), '-lzookeeper_mt', '-lpthread']);
   },
   start: (dir) => new ProcessDriver('c', join(dir, 'driver'), []),
 };
@@ -91,7 +87,7 @@ export const zookeeperDriver: DriverKind = {
       join(dir, 'package.json'),
       JSON.stringify({ dependencies: { [name]: version }, allowScripts: { [name]: true } }),
     );
-    execFileSync('npm', ['install', '--no-audit', '--no-fund', '--no-package-lock'], { cwd: dir, stdio: 'pipe' });
+    runChildSync('npm', ['install', '--no-audit', '--no-fund', '--no-package-lock'], { cwd: dir });
   },
   start: () => new ProcessDriver('zookeeper', process.execPath, [source('zookeeper.mjs'), NODE_ZOOKEEPER_DIR]),
 };

@@ -1,9 +1,7 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { Child } from '../../../../examples/support/processes.ts';
-import { within } from '../../../system/ensemble/client.ts';
+import { RpcChild, RunningChild } from '../../../support/children.ts';
+import { within } from '../../../support/waiting.ts';
 import type { Note } from '../load.ts';
 
 /* Clients of two kinds, in a process for each kind, and how long they ever had to wait. */
@@ -41,7 +39,7 @@ interface ClientProcess {
 }
 
 function ourClients(take: (note: MoveNote) => void): ClientProcess {
-  const child = new Child<ClientHandlers>('clients of ours', new URL('our-clients.ts', import.meta.url), [
+  const child = new RpcChild<ClientHandlers>('clients of ours', new URL('our-clients.ts', import.meta.url), [
     '--import',
     'tsx',
   ]);
@@ -51,16 +49,17 @@ function ourClients(take: (note: MoveNote) => void): ClientProcess {
 
 /** The same over standard input and output. */
 class KazooClients implements ClientProcess {
-  readonly #process: ChildProcess;
+  readonly #child: RunningChild;
   readonly #waiting = new Map<number, { resolve: () => void; reject: (error: Error) => void }>();
   #calls = 0;
 
   constructor(take: (note: MoveNote) => void) {
     const script = fileURLToPath(new URL('kazoo_clients.py', import.meta.url));
-    this.#process = spawn('setpriv', ['--pdeathsig', 'KILL', '/usr/bin/python3', script], {
+    this.#child = new RunningChild('/usr/bin/python3', [script], {
       stdio: ['pipe', 'pipe', 'inherit'],
+      diesWithParent: true,
     });
-    const lines = createInterface({ input: this.#process.stdout! });
+    const lines = createInterface({ input: this.#child.process.stdout! });
     lines.on('line', (line) => {
       const message = JSON.parse(line) as { note?: MoveNote; call: number; error?: string };
       if (message.note !== undefined) return take(message.note);
@@ -69,30 +68,26 @@ class KazooClients implements ClientProcess {
       if (message.error === undefined) waiting?.resolve();
       else waiting?.reject(new Error(`clients of kazoo: ${message.error}`));
     });
-    this.#process.stdin!.on('error', () => {});
-    this.#process.on('exit', (code, signal) => {
+    this.#child.process.on('exit', (code, signal) => {
       for (const { reject } of this.#waiting.values())
         reject(new Error(`the clients of kazoo have ended (${signal ?? code})`));
     });
   }
 
   get pid(): number {
-    return this.#process.pid as number;
+    return this.#child.process.pid as number;
   }
 
   call(name: string, argument: unknown = null): Promise<void> {
     const call = ++this.#calls;
     return new Promise((resolve, reject) => {
       this.#waiting.set(call, { resolve, reject });
-      this.#process.stdin!.write(`${JSON.stringify({ call, name, argument })}\n`);
+      this.#child.process.stdin!.write(`${JSON.stringify({ call, name, argument })}\n`);
     });
   }
 
   async kill(): Promise<void> {
-    if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
-    const gone = once(this.#process, 'exit');
-    this.#process.kill('SIGKILL');
-    await gone;
+    await this.#child.stop();
   }
 }
 

@@ -1,7 +1,8 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { RunningChild } from '../../../support/children.ts';
+import { currentScope } from '../../../support/scope.ts';
 import { type ApacheMember, type ApacheServer, apacheServer, ask, modeOf } from '../apache.ts';
 import { COMMAND } from '../build.ts';
 
@@ -13,7 +14,8 @@ export class Seat {
   readonly id: number;
   readonly clientPort: number;
   readonly #apache: ApacheServer;
-  #ours: ChildProcess | undefined;
+  readonly #scope = currentScope();
+  #ours: RunningChild | undefined;
   #kind: ServerKind = 'apache';
 
   constructor(options: {
@@ -40,31 +42,26 @@ export class Seat {
     this.#kind = kind;
     if (kind === 'apache') return this.#apache.start();
     const output = openSync(this.#logFile, 'a');
-    const node = [process.execPath, COMMAND, join(this.#apache.dir, 'zoo.cfg')];
-    // The kernel ends the server with this process, whatever ends this process.
-    this.#ours = spawn('setpriv', ['--pdeathsig', 'KILL', ...node], { stdio: ['ignore', output, output] });
+    this.#ours = new RunningChild(process.execPath, [COMMAND, join(this.#apache.dir, 'zoo.cfg')], {
+      stdio: ['ignore', output, output],
+      diesWithParent: true,
+      scope: this.#scope,
+    });
     closeSync(output);
-    await once(this.#ours, 'spawn');
+    await once(this.#ours.process, 'spawn');
   }
 
   /** Resolves when the process is gone. */
   async stop(signal: NodeJS.Signals): Promise<void> {
     const child = this.#ours;
     this.#ours = undefined;
-    if (child !== undefined && child.exitCode === null && child.signalCode === null) {
-      const gone = once(child, 'exit');
-      child.kill(signal);
-      await gone;
-    }
+    await child?.stop(signal);
     await this.#apache.stop(signal);
   }
 
   /** Throws when the process has ended by itself. */
   check(): void {
-    const gone =
-      this.#kind === 'apache'
-        ? this.#apache.pid === undefined
-        : this.#ours?.exitCode !== null || this.#ours.signalCode !== null;
+    const gone = this.#kind === 'apache' ? this.#apache.pid === undefined : !this.#ours?.isRunning;
     if (gone)
       throw new Error(
         `server ${this.id} (${PROGRAMS[this.#kind]}) has ended:\n${this.log().split('\n').slice(-20).join('\n')}`,

@@ -1,10 +1,11 @@
-import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { apacheThree, ourThree, type RunningEnsemble } from '../matrix/servers.ts';
 import { holdersIn } from './holders.ts';
-import { killInTurn, until } from './kills.ts';
+import { killInTurn } from './kills.ts';
 import { CONTESTS, type Contest, isOfKazoo, LIMIT, takePart } from './ours.ts';
 import { Program } from './program.ts';
 
@@ -18,8 +19,7 @@ import { Program } from './program.ts';
 const TURNS = 2;
 const OURS = ['ours-1', 'ours-2'];
 
-const root = mkdtempSync(join(tmpdir(), 'zab-contests-'));
-afterAll(() => rmSync(root, { recursive: true, force: true }));
+const root = temporaryDirectory('contests');
 
 const namesIn = (contest: Contest): string[] => [...OURS, 'kazoo', ...(isOfKazoo(contest) ? [] : ['curator'])];
 
@@ -46,10 +46,14 @@ describe.each([
         const since = held(contest).slice(before[i]);
         return namesIn(contest).filter((name) => since.filter((one) => one === name).length < TURNS);
       });
-    await until('every client has had its turns', () => {
-      for (const program of programs) program.mustRun();
-      return waiting().length === 0;
-    });
+    await eventually(
+      'every client has had its turns',
+      () => {
+        for (const program of programs) program.mustRun();
+        return waiting().length === 0;
+      },
+      { interval: 100 },
+    );
   }
 
   test('never too many holders, and no starvation, while servers are killed in turn', async () => {

@@ -1,9 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connect, type Session } from 'zab-ensemble';
 import { Queue, Schedule, text } from 'zab-ensemble/recipes';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { allServe, apacheAlone, type RunningEnsemble } from '../matrix/servers.ts';
 import { buildRelease } from '../release-build.ts';
 
@@ -14,7 +13,7 @@ type Release = typeof import('zab-ensemble') & typeof import('zab-ensemble/recip
 const WAIT = { timeout: 30_000 };
 const EVERY = 100;
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-earlier-'));
+const dir = temporaryDirectory('earlier');
 let ensemble: RunningEnsemble;
 let old: Release;
 let session: Session;
@@ -31,7 +30,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await Promise.all([session?.close(), oldSession?.close()]);
   await ensemble?.stop();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 test('the releases take turns at a schedule, and the history has no gap and no false outcome', async () => {
@@ -45,7 +43,7 @@ test('the releases take turns at a schedule, and the history has no gap and no f
       ran.set(+due, runner);
     };
     const running = runner.run(job, { signal: leaving.signal });
-    await expect.poll(() => ran.size, WAIT).toBeGreaterThanOrEqual(goal);
+    await eventually('more runs', () => ran.size >= goal, WAIT);
     leaving.abort();
     await running;
   }

@@ -1,10 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { connect } from 'zab-ensemble';
 import { Group, type Member, ServiceDiscovery, uriOf } from 'zab-ensemble/recipes';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { apacheAlone, ourAlone, ourThree, type RunningEnsemble } from '../matrix/servers.ts';
 import { killInTurn } from './kills.ts';
 import { Program } from './program.ts';
@@ -13,7 +13,7 @@ import { Program } from './program.ts';
 
 const LIMIT_MS = 60_000;
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-groups-'));
+const dir = temporaryDirectory('groups');
 const programs: Program[] = [];
 
 const hostsOf = ({ ports }: RunningEnsemble): string => ports.map((port) => `127.0.0.1:${port}`).join(',');
@@ -37,14 +37,16 @@ async function sees(program: Program, expected: object): Promise<void> {
     program.tell('list');
     return JSON.parse(await program.answer());
   };
-  await expect.poll(list, { timeout: LIMIT_MS }).toMatchObject(expected);
+  await eventually(
+    'the expected members',
+    passes(async () => expect(await list()).toMatchObject(expected)),
+    { timeout: LIMIT_MS },
+  );
 }
 
 afterEach(() => {
   for (const program of programs.splice(0)) program.kill();
 });
-
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 async function partiesWithKazoo(ensemble: RunningEnsemble) {
   const theirs = runKazoo(ensemble);
@@ -151,7 +153,11 @@ test('a kazoo member joins a Curator group again after its empty container was r
     await members('node python');
     await ours.close();
     theirs.tell('leave');
-    await expect.poll(() => session.exists('/group'), { timeout: LIMIT_MS }).toBeNull();
+    await eventually(
+      "the group's znode is gone",
+      passes(async () => expect(await session.exists('/group')).toBeNull()),
+      { timeout: LIMIT_MS },
+    );
     await sees(theirs, { group: [] });
     theirs.tell('join');
     await members('python');

@@ -1,14 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connect, type Session } from 'zab-ensemble';
 import { decimal, SharedMap } from 'zab-ensemble/recipes';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { allServe, apacheThree, type RunningEnsemble } from '../matrix/servers.ts';
 
 /* Maps at three servers of Apache ZooKeeper, whose events have no zxid. */
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-map-'));
+const dir = temporaryDirectory('map');
 const sessions: Session[] = [];
 let ensemble: RunningEnsemble;
 
@@ -19,7 +18,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await Promise.all(sessions.map((session) => session.close()));
   await ensemble?.stop();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 async function openSession(): Promise<Session> {
@@ -36,7 +34,11 @@ test('stores any key, and expires keys', async () => {
   const keys = ['', '.', '..', '/', '\0', 'größe', '😀', '\ud83d', '\ufeff\uffff'];
   await Promise.all(keys.map((key, i) => map.set(key, i)));
   await map.set('brief', 1, { ttl: 500 });
-  await expect.poll(() => map.has('brief'), { timeout: 20_000 }).toBe(false);
+  await eventually(
+    'the key expires',
+    passes(() => expect(map.has('brief')).toBe(false)),
+    { timeout: 20_000 },
+  );
   await using other = await open('/keys');
   expect(new Map(other)).toEqual(new Map(keys.map((key, i) => [key, i])));
 });
@@ -74,7 +76,8 @@ test('applies each transaction once while the servers are killed in turn', async
   });
   for (const server of ensemble.servers) {
     await server.stop('SIGKILL');
-    await expect.poll(() => count, { timeout: 60_000 }).toBeGreaterThan(count + 20);
+    const goal = count + 20;
+    await eventually('twenty more changes', () => count > goal);
     await server.start();
     await allServe(ensemble.servers);
   }

@@ -1,9 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connect, type Session } from 'zab-ensemble';
 import { mirrorTree, type TreeMirror } from 'zab-ensemble/recipes';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { allServe, apacheThree, type RunningEnsemble } from '../matrix/servers.ts';
 
 /*
@@ -11,7 +9,7 @@ import { allServe, apacheThree, type RunningEnsemble } from '../matrix/servers.t
  * A mirror never shows one of a pair without the other.
  */
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-mirror-'));
+const dir = temporaryDirectory('mirror');
 let ensemble: RunningEnsemble;
 
 beforeAll(async () => {
@@ -20,7 +18,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await ensemble?.stop();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 const open = (): Promise<Session> =>

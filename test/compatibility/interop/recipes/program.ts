@@ -1,8 +1,7 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import { RunningChild, runChildSync } from '../../../support/children.ts';
 import { apacheClassPath, requirePackages } from '../apache.ts';
 import { JAVA_FLAGS, JAVAC_FLAGS } from '../matrix/tools.ts';
 
@@ -23,23 +22,18 @@ const source = (name: string): string => fileURLToPath(new URL(name, import.meta
 
 /** A program that runs until its standard input ends. */
 export class Program {
-  readonly #child: ChildProcess;
+  readonly #child: RunningChild;
   readonly #lines: AsyncIterator<string>;
-  #errors = '';
 
-  private constructor(command: readonly string[]) {
-    // The kernel ends the program with this process, whatever ends this process.
-    this.#child = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], { stdio: ['pipe', 'pipe', 'pipe'] });
-    this.#lines = createInterface({ input: this.#child.stdout! })[Symbol.asyncIterator]();
-    this.#child.stderr?.on('data', (text) => {
-      this.#errors += text;
-    });
+  private constructor([command, ...args]: readonly string[]) {
+    this.#child = new RunningChild(command, args, { diesWithParent: true });
+    this.#lines = createInterface({ input: this.#child.process.stdout! })[Symbol.asyncIterator]();
   }
 
   /** Compiles `NAME.java` into `dir` and runs it. */
   static java(dir: string, name: string, ...args: string[]): Program {
     requirePackages('/usr/bin/javac', ...JARS);
-    execFileSync('javac', [...JAVAC_FLAGS, '-cp', classPath, '-d', dir, source(`${name}.java`)], { stdio: 'pipe' });
+    runChildSync('javac', [...JAVAC_FLAGS, '-cp', classPath, '-d', dir, source(`${name}.java`)]);
     return new Program(['java', ...JAVA_FLAGS, '-cp', `${dir}:${classPath}`, name, ...args]);
   }
 
@@ -49,27 +43,25 @@ export class Program {
   }
 
   tell(line: string): void {
-    this.#child.stdin?.write(`${line}\n`);
+    this.#child.process.stdin?.write(`${line}\n`);
   }
 
   /** The next line that it prints. */
   async answer(): Promise<string> {
     const { value, done } = await this.#lines.next();
-    if (done) throw new Error(`the program has ended: ${this.#errors}`);
+    if (done) throw new Error(`the program has ended: ${this.#child.stderr}`);
     return value;
   }
 
   /** Throws what the program has said if it has ended. */
   mustRun(): void {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null)
-      throw new Error(`the program has ended: ${this.#errors}`);
+    if (!this.#child.isRunning) throw new Error(`the program has ended: ${this.#child.stderr}`);
   }
 
   async finish(): Promise<void> {
-    const gone = once(this.#child, 'close');
-    this.#child.stdin?.end();
-    const [code] = await gone;
-    expect(code, this.#errors).toBe(0);
+    this.#child.process.stdin?.end();
+    const { code } = await this.#child.closed;
+    expect(code, this.#child.stderr).toBe(0);
   }
 
   kill(): void {

@@ -1,13 +1,11 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connect, type Session } from 'zab-ensemble';
 import { Queue, text } from 'zab-ensemble/recipes';
+import { RunningChild } from '../../../support/children.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { requirePackages } from '../apache.ts';
 import { allServe, apacheAlone, type RunningEnsemble } from '../matrix/servers.ts';
 
@@ -15,33 +13,26 @@ import { allServe, apacheAlone, type RunningEnsemble } from '../matrix/servers.t
 
 const SCRIPT = fileURLToPath(new URL('kazoo_queue.py', import.meta.url));
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-queue-'));
-const clients: KazooClient[] = [];
+const dir = temporaryDirectory('queue');
 let ensemble: RunningEnsemble;
 let session: Session;
 
 /** A process with kazoo. */
 class KazooClient {
-  readonly child: ChildProcess;
+  readonly child: RunningChild;
   readonly elements: string[] = [];
-  #said = '';
 
   constructor(path: string, ...task: string[]) {
-    const command = ['/usr/bin/python3', SCRIPT, `127.0.0.1:${ensemble.ports[0]}`, path, ...task];
-    this.child = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], { stdio: ['pipe', 'pipe', 'pipe'] });
-    createInterface({ input: this.child.stdout! }).on('line', (line) => this.elements.push(line));
-    this.child.stderr?.on('data', (output) => {
-      this.#said += output;
-    });
-    clients.push(this);
+    const args = [SCRIPT, `127.0.0.1:${ensemble.ports[0]}`, path, ...task];
+    this.child = new RunningChild('/usr/bin/python3', args, { diesWithParent: true });
+    createInterface({ input: this.child.process.stdout! }).on('line', (line) => this.elements.push(line));
   }
 
   /** Lets it finish. */
   async finish(): Promise<void> {
-    const closed = once(this.child, 'close');
-    this.child.stdin?.end();
-    const [code] = await closed;
-    expect(code, this.#said).toBe(0);
+    this.child.process.stdin?.end();
+    const { code, stderr } = await this.child.closed;
+    expect(code, stderr).toBe(0);
   }
 }
 
@@ -53,10 +44,8 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  for (const { child } of clients) child.kill('SIGKILL');
   await session?.close();
   await ensemble?.stop();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 test('elements from both libraries are consumed in a single order', async () => {
@@ -77,7 +66,11 @@ test('kazoo finishes an element that has failed at a worker', async () => {
   expect(delivery.id).toMatch(/^entry-100-\d{11}$/);
   await delivery.release();
   const kazoo = new KazooClient('/retried', 'work');
-  await expect.poll(() => kazoo.elements, { timeout: 20_000 }).toEqual(['flaky']);
+  await eventually(
+    'kazoo takes the elements',
+    passes(() => expect(kazoo.elements).toEqual(['flaky'])),
+    { timeout: 20_000 },
+  );
   await kazoo.finish();
   expect(await queue.counts()).toEqual({ entries: 0, taken: 0, delayed: 0, setAside: 0 });
 });
@@ -123,11 +116,19 @@ test('elements with ids keep their order, and kazoo frees an id when it finishes
   await new KazooClient('/ids', 'put', '100=d').finish();
   expect(await queue.remove('removed')).toBe(true);
   const worker = new KazooClient('/ids', 'work');
-  await expect.poll(() => worker.elements, { timeout: 30_000 }).toEqual(['a', 'b', 'c', 'd']);
+  await eventually(
+    'kazoo takes the elements',
+    passes(() => expect(worker.elements).toEqual(['a', 'b', 'c', 'd'])),
+    { timeout: 30_000 },
+  );
   await worker.finish();
   expect(await queue.put('again', { id: 'b' })).toBe(true);
   const holder = new KazooClient('/ids', 'hold');
-  await expect.poll(() => holder.elements, { timeout: 30_000 }).toEqual(['again']);
+  await eventually(
+    'kazoo takes the elements',
+    passes(() => expect(holder.elements).toEqual(['again'])),
+    { timeout: 30_000 },
+  );
   expect([await queue.put('x', { id: 'b' }), await queue.remove('b')]).toEqual([false, false]);
   await holder.finish();
 });

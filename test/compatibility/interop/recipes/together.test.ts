@@ -1,5 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connect, type Session } from 'zab-ensemble';
@@ -15,13 +13,14 @@ import {
   type Participation,
   SharedValue,
 } from 'zab-ensemble/recipes';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { apacheAlone, ourAlone, type RunningEnsemble } from '../matrix/servers.ts';
 import { Program } from './program.ts';
 
 /* Barriers, counters and directories of locks that are also those of Curator and kazoo. */
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-together-'));
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
+const dir = temporaryDirectory('together');
 
 const ADDITIONS = 50;
 
@@ -52,7 +51,9 @@ async function expectContainers(
     expect((await lock.contenders()).map((one) => one.token.equals(token))).toEqual([true]);
     expect(await ask('kazoo', 'lock /container/lock')).toBe('lock');
   });
-  await expect.poll(() => session.exists('/container'), { timeout: 30_000 }).toBeNull();
+  await eventually('the container is gone', async () => (await session.exists('/container')) === null, {
+    timeout: 30_000,
+  });
   expect(await ask('kazoo', 'lock /container/lock')).toBe('NoNodeError');
   expect(await ask('kazoo', 'lock /persistent/lock')).toBe('lock');
 }
@@ -110,7 +111,7 @@ describe.each([
       const done: string[] = [];
       const others = ['curator', 'kazoo', 'ours'].filter((member) => member !== last);
       const waiting = others.map((member) => act(member).then(() => done.push(member)));
-      await expect.poll(async () => hasCome(await memberCount()), { timeout: 30_000 }).toBe(true);
+      await eventually('the members arrive', async () => hasCome(await memberCount()), { timeout: 30_000 });
       expect(done).toEqual([]);
       await Promise.all([...waiting, act(last)]);
     };
@@ -119,7 +120,7 @@ describe.each([
     await together(enter, (members) => members === 2);
     // The first member stays until the others have left.
     await together(leave, (members) => members <= 2);
-    await expect.poll(() => childrenOf(session, path)).toEqual([]);
+    await eventually('no children are left', async () => (await childrenOf(session, path)).length === 0);
   });
 
   test("a lock's directories are removed, except in the layout of kazoo, whose lock would fail then", () =>
@@ -133,8 +134,8 @@ describe.each([
     const theirs = ask(library, `${command} ${path} ${ADDITIONS}`);
     await Promise.all([theirs, ...[session, rival].map((one) => addAll(new Counter(one, path, { codec })))]);
     expect(await counter.get()).toBe(3 * ADDITIONS);
-    await expect.poll(() => live.current.value).toBe(3 * ADDITIONS);
+    await eventually('all additions', () => live.current.value === 3 * ADDITIONS);
     expect(await ask(library, `${command} ${path} 0`)).toBe(String(3 * ADDITIONS));
-    await expect.poll(() => session.exists(`${path}/mark-turns`)).toBeNull();
+    await eventually('the mark is gone', async () => (await session.exists(`${path}/mark-turns`)) === null);
   });
 });

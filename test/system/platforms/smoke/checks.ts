@@ -1,20 +1,19 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { closeSync, cpSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, cpSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { connect, createEnsembleNode, type EnsembleNodeOptions, restore } from 'zab-ensemble';
 import { freePorts, loopbackServers } from '../../../../examples/support/ports.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { runCommand, ServerProcess } from './server-process.ts';
 
 /* What depends on the operating system: files, locks, paths, ports, threads and processes. main.ts runs this. */
 
-const root = mkdtempSync(join(tmpdir(), 'zab smoke '));
-process.on('exit', () => rmSync(root, { recursive: true, maxRetries: 5 }));
+const root = temporaryDirectory('smoke with spaces');
 
 const single = async (name: string): Promise<EnsembleNodeOptions> => ({
   id: 1,

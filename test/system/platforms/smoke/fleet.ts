@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { type ConnectionOptions, connect as connectTls, createServer } from 'node:tls';
@@ -9,8 +8,10 @@ import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { SaslClient } from '../../../../src/io/auth/sasl-client.ts';
 import { keyOf } from '../../../../src/io/tls/secret-key.ts';
 import { AuthStatus, encodeAuthPacket } from '../../../../src/io/wire/quorum-auth.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { impostorOf } from '../../../unit/io/tls/impostor.ts';
-import { healthy, InstanceProcess, Ledger, until } from '../../../unit/operations/fleet/instance-process.ts';
+import { healthy, InstanceProcess, Ledger } from '../../../unit/operations/fleet/instance-process.ts';
 import type { Runtime } from './runtimes.ts';
 
 /* What depends on the runtime of a fleet: above all its TLS. The instances run on that runtime, and the checks here. */
@@ -73,7 +74,7 @@ async function refusesServer(port: number): Promise<void> {
       .listen(port + i, HOST),
   );
   try {
-    await until('connections to the impostor', () => attempts >= 4);
+    await eventually('connections to the impostor', () => attempts >= 4);
     assert.equal(handshakes, 0, 'an instance has sent data to an impostor');
   } finally {
     for (const server of servers) server.close();
@@ -82,7 +83,7 @@ async function refusesServer(port: number): Promise<void> {
 
 /** The instances take the runtimes in turn. `program` is instance-program.ts in a project that has the package. */
 export async function checkFleet(runtimes: readonly Runtime[], program: string): Promise<void> {
-  const root = mkdtempSync(join(program, '..', 'fleet-'));
+  const root = temporaryDirectory('fleet', { parent: join(program, '..') });
   const ports = await freePortRanges(5, 3);
   const discover = ports.slice(0, 3).map((port) => `${HOST}:${port}`);
   const all: InstanceProcess[] = [];

@@ -1,10 +1,10 @@
-import { spawnSync } from 'node:child_process';
-import { closeSync, cpSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, cpSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { build } from 'tsup';
 import { runtimePackages } from '../../../compatibility/package/project.ts';
+import { runChildSync } from '../../../support/children.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { checkFleet } from './fleet.ts';
 import { provideRuntime } from './runtimes.ts';
 
@@ -16,7 +16,7 @@ import { provideRuntime } from './runtimes.ts';
 
 const { values, positionals } = parseArgs({ options: { wine: { type: 'string' } }, allowPositionals: true });
 const { wine } = values;
-const project = mkdtempSync(join(tmpdir(), 'zab-smoke-'));
+const project = temporaryDirectory('smoke');
 
 function installPackage(): void {
   const modules = join(project, 'node_modules');
@@ -53,16 +53,17 @@ function runChecks(): number {
   // Under Wine, Node.js cannot write to a Unix pipe.
   const report = join(project, 'report.txt');
   const output = openSync(report, 'w');
-  const { status, error } = spawnSync(command, [...args, '--test-reporter=spec', 'checks.mjs'], {
+  const { code, error } = runChildSync(command, [...args, '--test-reporter=spec', 'checks.mjs'], {
     cwd: project,
     stdio: ['ignore', output, output],
     env: { WINEDEBUG: '-all', ...process.env },
     timeout: 600_000,
+    mayFail: true,
   });
   closeSync(output);
   process.stdout.write(readFileSync(report));
   if (error !== undefined) throw error;
-  return status ?? 1;
+  return code ?? 1;
 }
 
 async function runFleets(): Promise<void> {
@@ -79,11 +80,7 @@ async function runFleets(): Promise<void> {
   }
 }
 
-try {
-  installPackage();
-  await bundleChecks();
-  if (positionals.length === 0) process.exitCode = runChecks();
-  if (wine === undefined) await runFleets();
-} finally {
-  rmSync(project, { recursive: true, maxRetries: 5 });
-}
+installPackage();
+await bundleChecks();
+if (positionals.length === 0) process.exitCode = runChecks();
+if (wine === undefined) await runFleets();

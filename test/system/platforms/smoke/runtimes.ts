@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
 import { basename, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { runChild } from '../../../support/children.ts';
 
 export interface Runtime {
   /** With its version. */
@@ -9,15 +8,21 @@ export interface Runtime {
   readonly command: readonly string[];
 }
 
-const run = promisify(execFile);
-
 /** Bun and Deno publish themselves on npm. Node.js does not, so it comes from conda-forge. */
 async function install(name: string, version: string, prefix: string): Promise<string> {
   if (name === 'node') {
-    await run('micromamba', ['create', '--yes', '--prefix', prefix, '--channel', 'conda-forge', `nodejs=${version}`]);
+    await runChild('micromamba', [
+      'create',
+      '--yes',
+      '--prefix',
+      prefix,
+      '--channel',
+      'conda-forge',
+      `nodejs=${version}`,
+    ]);
     return join(prefix, 'bin', name);
   }
-  await run('npm', ['install', '--prefix', prefix, '--no-audit', '--no-fund', `${name}@${version}`]);
+  await runChild('npm', ['install', '--prefix', prefix, '--no-audit', '--no-fund', `${name}@${version}`]);
   return join(prefix, 'node_modules', '.bin', name);
 }
 
@@ -25,7 +30,7 @@ async function install(name: string, version: string, prefix: string): Promise<s
 export async function provideRuntime(given: string, folder: string): Promise<Runtime> {
   const [, name, wanted] = /^(node|bun|deno)@([\d.]+)$/.exec(given) ?? [];
   const program = name === undefined ? resolve(given) : await install(name, wanted, join(folder, name + wanted));
-  const [version] = /\d+\.\d+\.\d+/.exec((await run(program, ['--version'])).stdout) ?? [];
+  const [version] = /\d+\.\d+\.\d+/.exec((await runChild(program, ['--version'])).stdout) ?? [];
   const options = basename(program).startsWith('deno') ? ['run', '--allow-all'] : [];
   return { name: `${basename(program)} ${version}`, command: [program, ...options] };
 }

@@ -1,15 +1,12 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { RunningChild, runChild } from '../../../support/children.ts';
 
 const CLI = resolve('node_modules/zab-ensemble/dist/cli.js');
 
 /** Runs the `zab-ensemble` command and resolves with its output. */
 export const runCommand = async (...args: string[]): Promise<string> =>
-  (await promisify(execFile)(process.execPath, [CLI, ...args])).stdout;
+  (await runChild(process.execPath, [CLI, ...args])).stdout;
 
 export interface ServerPorts {
   readonly quorum: number;
@@ -23,9 +20,7 @@ export class ServerProcess {
   readonly dataDir: string;
   readonly configFile: string;
   readonly ports: ServerPorts;
-  /** The output since the last start. */
-  log = '';
-  #child: ChildProcess | null = null;
+  #child: RunningChild | null = null;
 
   constructor(root: string, id: number, all: readonly ServerPorts[]) {
     this.dataDir = join(root, `server ${id}`);
@@ -47,26 +42,26 @@ export class ServerProcess {
     writeFileSync(this.configFile, lines.join('\r\n'));
   }
 
+  /** Returns the output since the last start. */
+  get log(): string {
+    return this.#child?.output ?? '';
+  }
+
   get address(): string {
     return `127.0.0.1:${this.ports.client}`;
   }
 
   /** Resolves when the server serves. */
   async start(): Promise<void> {
-    const child = spawn(process.execPath, [CLI, this.configFile]);
-    this.#child = child;
-    this.log = '';
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (this.log += chunk));
+    this.#child = new RunningChild(process.execPath, [CLI, this.configFile]);
     await this.logged(/serving: /);
   }
 
   async logged(pattern: RegExp): Promise<void> {
-    for (const deadline = Date.now() + 60_000; !pattern.test(this.log); await sleep(50))
-      if (Date.now() > deadline) throw new Error(`${pattern} is not in the log:\n${this.log}`);
+    await this.#child!.says(pattern, 'output');
   }
 
   async kill(): Promise<void> {
-    if (this.#child?.kill('SIGKILL')) await once(this.#child, 'exit');
-    this.#child = null;
+    await this.#child?.stop();
   }
 }

@@ -1,7 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { ask } from '../../server/client-port/ask.ts';
 import { ok, PortRig } from '../../server/client-port/rig.ts';
 
@@ -31,11 +29,10 @@ const create = (path: string) => ({ op: 1, path, data: 'data', acl: OPEN, flags:
 let rig: PortRig;
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-metrics-'));
+  folder = temporaryDirectory('metrics');
 });
 afterEach(async () => {
   await rig.end();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 const measuresOf = async (id: number): Promise<Map<string, number>> =>

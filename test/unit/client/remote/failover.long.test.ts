@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { connect, type Session, ZabError } from '../../../../src/index.ts';
-import { eventually, failureOf, within } from '../../../system/ensemble/client.ts';
+import { RunningChild } from '../../../support/children.ts';
+import { eventually, within } from '../../../support/waiting.ts';
+import { failureOf } from '../../../system/ensemble/client.ts';
 import { PortRig } from '../../server/client-port/rig.ts';
 
 /* Sessions over real sockets at our own servers. */
@@ -88,12 +88,10 @@ test('ten thousand pipelined calls are batched and settle in order', async () =>
 test('a process exits when its session is closed, has expired, or was never opened', async () => {
   rig = await PortRig.start({ voters: 1 });
   const script = fileURLToPath(new URL('leaves.ts', import.meta.url));
-  const child = spawn(process.execPath, ['--import', 'tsx', script, String(rig.port(1))], {
+  const child = new RunningChild(process.execPath, ['--import', 'tsx', script, String(rig.port(1))], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  let output = '';
-  child.stdout.on('data', (chunk) => (output += chunk));
-  const [code] = await within('the process ends', once(child, 'close'));
+  const { code, stdout: output } = await child.ended();
   expect([code, output.trim().split('\n')]).toEqual([0, ['never opened: CONNECTION_LOSS', 'expired', 'closed']]);
 });
 

@@ -1,21 +1,18 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import type { EnsembleNode } from '../../../../src/index.ts';
 import { connect, createEnsembleNode } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 let dataDir: string;
 let port: number;
 
 beforeEach(async () => {
-  dataDir = mkdtempSync(join(tmpdir(), 'zab-timers-'));
+  dataDir = temporaryDirectory('timers');
   [port] = await freePorts(1);
 });
 afterEach(() => {
   vi.useRealTimers();
-  rmSync(dataDir, { recursive: true });
 });
 
 function replica(): EnsembleNode {

@@ -11,7 +11,8 @@ import {
   type ZabError,
   type ZnodeData,
 } from '../../../../src/index.ts';
-import { eventually, failureOf, within } from '../../../system/ensemble/client.ts';
+import { eventually, within } from '../../../support/waiting.ts';
+import { failureOf } from '../../../system/ensemble/client.ts';
 
 /** Where sessions come from: a node of this process, or servers over the wire. */
 export interface SuiteEnsemble {

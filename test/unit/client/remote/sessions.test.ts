@@ -1,8 +1,6 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { loopbackServers } from '../../../../examples/support/ports.ts';
 import { connect, createEnsembleNode } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { PortRig } from '../../server/client-port/rig.ts';
 import { type SuiteEnsemble, sessionSuite } from './session-suite.ts';
 
@@ -14,13 +12,12 @@ sessionSuite('in-process sessions', async (): Promise<SuiteEnsemble> => {
 });
 
 sessionSuite('sessions with a replica thread', async (): Promise<SuiteEnsemble> => {
-  const dataDir = await mkdtemp(join(tmpdir(), 'zab-thread-'));
+  const dataDir = temporaryDirectory('thread');
   const servers = await loopbackServers(1);
   const node = createEnsembleNode({ id: 1, servers, dataDir, thread: true, tickTime: 500, maxSessionTimeout: 60_000 });
   await node.start();
   const end = async (): Promise<void> => {
     await node.stop();
-    await rm(dataDir, { recursive: true });
   };
   return { open: (options) => node.openSession(options), end };
 });

@@ -14,7 +14,8 @@ import {
   ZnodeData,
 } from '../../../../src/index.ts';
 import * as recipes from '../../../../src/recipes/index.ts';
-import { contents, eventually, failureOf } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
+import { contents, failureOf } from '../../../system/ensemble/client.ts';
 import { making } from '../../../system/ensemble/rig.ts';
 import { createEach, scratch, withServer } from '../../operations/archive/server.ts';
 import { PortRig } from '../../server/client-port/rig.ts';

@@ -2,6 +2,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import type { SessionEvents } from '../../../../src/api/session.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../../../src/client/session/listeners.ts';
 import type { Logger } from '../../../../src/seams/logger.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -24,7 +25,10 @@ test('a listener that throws or rejects does not affect the others, and is repor
   events.emit('state', 'closed');
   expect(after).toHaveBeenCalledWith('closed');
   expect(told.mock.calls).toEqual([[error, 'event state']]);
-  await vi.waitFor(() => expect(told).toHaveBeenCalledTimes(2));
+  await eventually(
+    'both calls of the listener',
+    passes(() => expect(told).toHaveBeenCalledTimes(2)),
+  );
 });
 
 test('without a listenerError listener the error goes to the logger, or else to the console', () => {

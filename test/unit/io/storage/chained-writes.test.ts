@@ -1,6 +1,4 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -9,7 +7,9 @@ import { nodeFileSystem, threadedFileSystem } from '../../../../src/nodejs/disk/
 import type { ChainingFile, FileWrite } from '../../../../src/seams/chained-writes.ts';
 import type { OpenMode } from '../../../../src/seams/file-system.ts';
 import { sampleEntries } from '../../../../src/testing/conformance/storage-kit.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { eventually } from '../../../support/waiting.ts';
 import type { LabDisk } from '../../testing/lab-disk.ts';
 import { filled, opened, V2 } from './filled.ts';
 
@@ -75,7 +75,7 @@ describe.each([
   });
 
   async function files() {
-    const folder = await mkdtemp(join(tmpdir(), 'zab-chain-'));
+    const folder = temporaryDirectory('chain');
     const fs = fileSystem();
     const open = async (name: string, mode: OpenMode): Promise<ChainingFile> =>
       (await promisify(fs.open)(join(folder, name), mode))!;
@@ -84,11 +84,10 @@ describe.each([
     const close = (file: ChainingFile) => new Promise((resolve) => file.close(resolve));
     onTestFinished(async () => {
       await Promise.all([log, readOnly].map(close));
-      await rm(folder, { recursive: true });
     });
     const start = async (): Promise<void> => {
       for (let i = 0; i < 1000; i++) mark.chainAfter!(log, 1);
-      await vi.waitUntil(() => mark.chainAfter!(log, 1), 60_000);
+      await eventually('the thread starts', () => mark.chainAfter!(log, 1));
     };
     const write = (first: ChainingFile, ...writes: [FileWrite, FileWrite]) =>
       new Promise((resolve) => mark.chainAfter!(first, 1)!(...writes, (...errors) => resolve(errors)));
@@ -128,6 +127,6 @@ describe.each([
     await start();
     expect(threads()).toBe(before + 1);
     await close(mark);
-    await vi.waitUntil(() => threads() === before, 60_000);
+    await eventually('the thread ends', () => threads() === before);
   });
 });

@@ -1,5 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
@@ -9,6 +7,7 @@ import { threadedFileSystem } from '../../../../src/nodejs/disk/file-system.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
 import { type StorageHarness, storageConformance } from '../../../../src/testing/conformance/storage-conformance.ts';
 import { SampleSource, StorageCalls } from '../../../../src/testing/conformance/storage-kit.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 const clock = systemClock();
 
@@ -19,9 +18,9 @@ async function memory(): Promise<StorageHarness> {
 
 const files = (options: Partial<FileStorageOptions>, separate = false) => {
   return async (): Promise<StorageHarness> => {
-    const dataDir = await mkdtemp(join(tmpdir(), 'zab-storage-'));
+    const dataDir = temporaryDirectory('storage');
     const make = () => fileStorage({ dataDir, ...(separate ? { dataLogDir: join(dataDir, 'logs') } : {}), ...options });
-    return { storage: make(), clock, reopen: make, dispose: () => rm(dataDir, { recursive: true }) };
+    return { storage: make(), clock, reopen: make, dispose: async () => {} };
   };
 };
 

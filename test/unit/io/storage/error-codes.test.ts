@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { DataError, ZabError } from '../../../../src/base/model/errors.ts';
@@ -12,14 +11,11 @@ import { restore } from '../../../../src/operations/archive/restore.ts';
 import type { FileSystem } from '../../../../src/seams/file-system.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
 import { StorageCalls, sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 const clock = systemClock();
 
-function directory(): string {
-  const path = mkdtempSync(join(tmpdir(), 'zab-codes-'));
-  onTestFinished(() => rmSync(path, { recursive: true }));
-  return path;
-}
+const directory = (): string => temporaryDirectory('codes');
 
 function storageIn(dataDir: string, fs = nodeFileSystem()): StorageCalls {
   const calls = new StorageCalls(fileStorage({ dataDir, fs, fsync: false }), clock);

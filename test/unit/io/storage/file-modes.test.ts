@@ -2,28 +2,26 @@ import {
   chmodSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
-  rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import { LineFile } from '../../../../src/cli/line-file.ts';
 import { backup, configFromZooCfg, createEnsembleNode, fileStorage } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { run } from '../../cli/in-process.ts';
 
 let folder: string;
 const at = (name: string): string => join(folder, name);
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-modes-'));
+  folder = temporaryDirectory('modes');
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8);
 const below = (path: string): string[] =>
@@ -103,9 +101,13 @@ describe.runIf(process.platform !== 'win32')('modes', () => {
 
   test('an audit log is private, and keeps a changed mode through a rotation', async () => {
     const file = new LineFile(at('audit'), (error) => expect.unreachable(error.message));
-    const add = (line: string): Promise<void> => {
+    const add = (line: string): Promise<true> => {
       file.add(line);
-      return vi.waitFor(() => expect(readFileSync(at('audit'), 'utf8')).toBe(`${line}\n`), 20_000);
+      return eventually(
+        'the audit line',
+        passes(() => expect(readFileSync(at('audit'), 'utf8')).toBe(`${line}\n`)),
+        { timeout: 20_000 },
+      );
     };
     expect(modeOf(at('audit'))).toBe('600');
     chmodSync(at('audit'), 0o660);

@@ -1,7 +1,5 @@
 import fs from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Disk } from '../../../../src/io/storage/disk.ts';
@@ -9,13 +7,14 @@ import { nodeFileSystem, threadedFileSystem } from '../../../../src/nodejs/disk/
 import { runToCompletion } from '../../../../src/operations/archive/run-steps.ts';
 import type { OpenFile } from '../../../../src/seams/file-system.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
 
 let folder: string;
 const synced: string[] = [];
 
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-fs-'));
+beforeEach(() => {
+  folder = temporaryDirectory('fs');
   synced.length = 0;
   const { fsync } = fs;
   vi.spyOn(fs, 'fsync').mockImplementation((fd, done) => {
@@ -28,7 +27,6 @@ beforeEach(async () => {
 afterEach(async () => {
   vi.restoreAllMocks();
   syncBuiltinESMExports();
-  await rm(folder, { recursive: true });
 });
 
 const mkdir = (path: string): Promise<unknown> => new Promise((resolve) => nodeFileSystem().mkdir(path, resolve));

@@ -1,5 +1,4 @@
-import { mkdtemp, readdir, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
@@ -14,6 +13,7 @@ import {
 } from '../../../../src/testing/conformance/storage-kit.ts';
 import type { DiskFault } from '../../../../src/testing/disk/disk-faults.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 
 /*
@@ -331,24 +331,20 @@ it('a directory that was the dataDir of another server is refused', async () => 
 });
 
 it('two paths to one directory are treated as one directory', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'zab-placement-'));
-  try {
-    await symlink(join(folder, 'data'), join(folder, 'link'));
-    const dataDir = join(folder, 'data');
-    let count = 0;
-    for (const dataLogDir of [dataDir, join(folder, 'link'), `${dataDir}/`, dataDir]) {
-      const calls = new StorageCalls(fileStorage({ dataDir, dataLogDir }), systemClock());
-      await calls.open();
-      expect((await calls.recover()).entries.length).toBe(count);
-      await calls.append(...sampleEntries(1, ++count, count));
-      await calls.close();
-    }
-    expect((await readdir(join(dataDir, 'version-2'))).filter((name) => !name.startsWith('log.'))).toEqual([
-      'zab-ensemble.watermark',
-    ]);
-  } finally {
-    await rm(folder, { recursive: true });
+  const folder = temporaryDirectory('placement');
+  await symlink(join(folder, 'data'), join(folder, 'link'));
+  const dataDir = join(folder, 'data');
+  let count = 0;
+  for (const dataLogDir of [dataDir, join(folder, 'link'), `${dataDir}/`, dataDir]) {
+    const calls = new StorageCalls(fileStorage({ dataDir, dataLogDir }), systemClock());
+    await calls.open();
+    expect((await calls.recover()).entries.length).toBe(count);
+    await calls.append(...sampleEntries(1, ++count, count));
+    await calls.close();
   }
+  expect((await readdir(join(dataDir, 'version-2'))).filter((name) => !name.startsWith('log.'))).toEqual([
+    'zab-ensemble.watermark',
+  ]);
 });
 
 it('refuses the log volume of another server', async () => {

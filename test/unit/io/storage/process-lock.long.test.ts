@@ -1,28 +1,23 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type LockTimes, takeLock } from '../../../../src/nodejs/disk/process-lock.ts';
 import type { FileDone, LockNotes } from '../../../../src/seams/file-system.ts';
+import { RunningChild } from '../../../support/children.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 
 const HOLDER = fileURLToPath(new URL('lock-holder.ts', import.meta.url));
 
 let folder = '';
 let path = '';
-const children: ChildProcess[] = [];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-lock-'));
+  folder = temporaryDirectory('lock');
   path = join(folder, 'lock');
-});
-afterEach(() => {
-  for (const child of children.splice(0)) child.kill('SIGKILL');
-  rmSync(folder, { recursive: true });
 });
 
 /** Takes the lock; resolves with the function that releases it. By default nothing may have to be waited for. */
@@ -49,13 +44,12 @@ function take(notes: Partial<LockNotes> = {}, times?: LockTimes): Promise<() => 
 /**
  * A holder in a process of its own, in its own PID namespace if wanted, as in a container. Resolves with its output.
  */
-async function hold(inContainer: boolean): Promise<{ child: ChildProcess; says: string }> {
+async function hold(inContainer: boolean): Promise<{ child: RunningChild; says: string }> {
   const command = [process.execPath, '--import', 'tsx', HOLDER, path];
   if (inContainer) command.unshift('unshare', '--pid', '--fork', '--kill-child', '--mount-proc');
-  const child = spawn(command[0], command.slice(1), { stdio: ['ignore', 'pipe', 'inherit'] });
-  children.push(child);
-  const [text] = await once(child.stdout as NonNullable<typeof child.stdout>, 'data');
-  return { child, says: String(text).trim() };
+  const child = new RunningChild(command[0], command.slice(1), { stdio: ['ignore', 'pipe', 'inherit'] });
+  const [line] = await child.says(/^.*\n/, 'stdout', 150_000);
+  return { child, says: line.trim() };
 }
 
 describe.runIf(has('permission to create PID namespaces'))('between containers that share a volume', () => {
@@ -64,10 +58,9 @@ describe.runIf(has('permission to create PID namespaces'))('between containers t
     expect(first.says).toBe('holds');
     expect((await hold(true)).says).toMatch(/in use by process \d+ of another container/);
     await expect(take()).rejects.toThrow(/in use by process \d+ of another container/);
-    first.child.kill('SIGKILL');
-    await once(first.child, 'exit');
+    await first.child.stop();
     // The process in the container dies with the one that made it, a moment later.
-    const release = await vi.waitUntil(() => take().catch(() => null), { timeout: 60_000 });
+    const release = await eventually('the lock is free', () => take().catch(() => null));
     expect((await hold(true)).says).toMatch(/in use/);
     await release();
     expect(readdirSync(folder)).toEqual([]);
@@ -80,8 +73,7 @@ describe.runIf(has('/proc'))('a holder with another boot id', () => {
     const name = readdirSync(folder).find((file) => !file.endsWith('.socket')) as string;
     renameSync(join(folder, name), join(folder, name.replace(/^(lock\.\d+\.\d+)\.[^.]+/, '$1.abc')));
     await expect(take()).rejects.toThrow(`in use by process ${child.pid}`);
-    child.kill('SIGKILL');
-    await once(child, 'exit');
+    await child.stop();
     await (await take({ waiting() {} }, { beat: 20, timeout: 200 }))();
   });
 
@@ -139,8 +131,11 @@ describe('a holder that can be detected only by its heartbeat', () => {
     const release = await take({ lost }, { beat: 20, timeout: 200 });
     rmSync(folder, { recursive: true });
     mkdirSync(folder);
-    await vi.waitFor(() =>
-      expect(lost).toHaveBeenCalledWith(expect.objectContaining({ message: expect.stringMatching(/was removed/) })),
+    await eventually(
+      'the loss is reported',
+      passes(() =>
+        expect(lost).toHaveBeenCalledWith(expect.objectContaining({ message: expect.stringMatching(/was removed/) })),
+      ),
     );
     await release();
   });

@@ -1,51 +1,44 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { fileStorage } from '../../../../src/index.ts';
 import { nodeFileSystem } from '../../../../src/nodejs/disk/file-system.ts';
 import type { FileDone, FileSystem } from '../../../../src/seams/file-system.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
 import { StorageCalls, sampleEntry, showEntry } from '../../../../src/testing/conformance/storage-kit.ts';
 import { bundle } from '../../../support/bundle.ts';
+import { RunningChild } from '../../../support/children.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
 
 const APPENDER = fileURLToPath(await bundle(new URL('appender.ts', import.meta.url)));
 
 const clock = systemClock();
 let dataDir = '';
-const children: ChildProcess[] = [];
 
 beforeEach(() => {
-  dataDir = mkdtempSync(join(tmpdir(), 'zab-kill-'));
-});
-afterEach(() => {
-  for (const child of children.splice(0)) child.kill('SIGKILL');
-  rmSync(dataDir, { recursive: true });
+  dataDir = temporaryDirectory('kill');
 });
 
 const storage = () => new StorageCalls(fileStorage({ dataDir }), clock);
 
 /** A process that appends; resolves with the highest counter it has reported after `lines` lines, when it is dead. */
 async function appendAndKill(lines: number): Promise<{ started: number; durable: number }> {
-  const child = spawn(process.execPath, [APPENDER, dataDir], {
+  const child = new RunningChild(process.execPath, [APPENDER, dataDir], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  children.push(child);
   let started = -1;
   let durable = 0;
   let left = lines;
-  const exit = once(child, 'exit');
-  for await (const line of createInterface({ input: child.stdout as NonNullable<typeof child.stdout> })) {
+  for await (const line of createInterface({ input: child.process.stdout! })) {
     const [what, counter] = line.split(' ');
     if (what === 'start') started = Number(counter);
     else durable = Math.max(durable, Number(counter));
     if (--left === 0) child.kill('SIGKILL');
   }
-  await exit;
+  await child.closed;
   return { started, durable };
 }
 
@@ -78,14 +71,12 @@ describe('the lock of a data directory', () => {
   });
 
   it('excludes another process, until that is killed', async () => {
-    const child = spawn(process.execPath, [APPENDER, dataDir], {
+    const child = new RunningChild(process.execPath, [APPENDER, dataDir], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    children.push(child);
-    await once(child.stdout, 'data');
+    await child.says(/./, 'stdout', 150_000);
     await expect(storage().open()).rejects.toThrow(new RegExp(`in use by process ${child.pid}`));
-    child.kill('SIGKILL');
-    await once(child, 'exit');
+    await child.stop();
     const calls = storage();
     await calls.open();
     await calls.close();
@@ -153,7 +144,7 @@ describe('a lock', () => {
     );
     const calls = new StorageCalls(fileStorage({ dataDir, fs: { ...nodeFileSystem(), lock } }), clock);
     const refused = expect(calls.open()).rejects.toThrow(/closed/);
-    await vi.waitUntil(() => lock.mock.calls.length > 0);
+    await eventually('an attempt to lock', () => lock.mock.calls.length > 0);
     await calls.close();
     await refused;
   });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode } from '../../../../src/index.ts';
+import { runChildSync } from '../../../support/children.ts';
 
 /* A fleet with default options and a small volume for each instance. It needs a mount namespace of its own. */
 
@@ -15,7 +15,7 @@ const ports = await freePortRanges(3, 3);
 const discover = ports.map((port) => `127.0.0.1:${port}`);
 for (const i of [0, 1, 2]) {
   mkdirSync(`${root}/${i}`);
-  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${VOLUME}`, 'tmpfs', `${root}/${i}`]);
+  runChildSync('mount', ['-t', 'tmpfs', '-o', `size=${VOLUME}`, 'tmpfs', `${root}/${i}`]);
 }
 
 async function start(i: number): Promise<EnsembleNode> {

@@ -4,6 +4,7 @@ import { type Log, StorageQueue } from '../../../../src/io/storage/storage-queue
 import { systemClock } from '../../../../src/seams/system-clock.ts';
 import { sampleEntries } from '../../../../src/testing/conformance/storage-kit.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
+import { eventually } from '../../../support/waiting.ts';
 
 const clock = systemClock();
 const log: Log = {
@@ -90,6 +91,6 @@ it('passes queued entries to the log in order, a part in each turn', async () =>
   busy.full = false;
   calls.pump();
   expect(taken).toHaveLength(250);
-  await expect.poll(() => taken.length).toBe(1000);
+  await eventually('all are taken', () => taken.length === 1000);
   expect(taken).toEqual(entries);
 });

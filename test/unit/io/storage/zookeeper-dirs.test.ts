@@ -1,8 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { SnapshotDigest, SnapshotHead, ZnodeRecord } from '../../../../src/base/model/records.ts';
 import { compareZxid, formatZxid, parseZxidHex, zxidHex } from '../../../../src/base/model/zxid.ts';
 import { fileStorage } from '../../../../src/index.ts';
@@ -10,18 +8,14 @@ import type { Recovered, RecoverySink } from '../../../../src/seams/storage.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
 import { StorageCalls, sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { DIRECTORIES, decodedLogs, decodedSnapshots, unpack, writeFiles } from './datadirs.ts';
 
 const clock = systemClock();
-const made: string[] = [];
-afterEach(() => {
-  for (const folder of made.splice(0)) rmSync(folder, { recursive: true });
-});
 
 /** A data directory with the files of a packed one, but those that `drop` names. */
 function directory(name: string, drop: (file: string) => boolean = () => false): string {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-zk-'));
-  made.push(folder);
+  const folder = temporaryDirectory('zk');
   writeFiles(folder, new Map([...unpack(name)].filter(([file]) => !drop(file.replace('version-2/', '')))));
   return folder;
 }

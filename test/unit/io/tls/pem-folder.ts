@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import type { Identity } from './certificates.ts';
 
 /** A temporary folder with PEM files, for programs that take no certificates but files. */
 export class PemFolder {
-  readonly path = mkdtempSync(join(tmpdir(), 'zab-pem-'));
+  readonly path = temporaryDirectory('pem');
 
   /** A file with a certificate. */
   certificate(name: string, cert: string): string {
@@ -17,9 +17,5 @@ export class PemFolder {
   /** A file with a key and its certificate, as Java wants them. */
   identity(name: string, { key, cert }: Identity): string {
     return this.certificate(name, key + cert);
-  }
-
-  remove(): void {
-    rmSync(this.path, { recursive: true, force: true });
   }
 }

@@ -8,6 +8,7 @@ import { keyOf } from '../../../../src/io/tls/secret-key.ts';
 import { type NodeSocketsOptions, nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
 import { type SecretSockets, secretIndexOf, withSecrets } from '../../../../src/seams/secret-sockets.ts';
 import type { ByteSocket, Listener, Sockets } from '../../../../src/seams/sockets.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { Authority } from './certificates.ts';
 import { impostorOf } from './impostor.ts';
 
@@ -87,7 +88,10 @@ const bySecret = (index: number) => ({ isSecure: true, hasCertificate: false, in
 const PLAINTEXT = { isSecure: false, hasCertificate: false, index: undefined };
 
 async function expectRefusal(seen: object, reason: RegExp): Promise<void> {
-  await expect.poll(() => seen).not.toMatchObject({ accepted: [], refusals: [] });
+  await eventually(
+    'an acceptance or a refusal',
+    passes(() => expect(seen).not.toMatchObject({ accepted: [], refusals: [] })),
+  );
   expect(seen).toEqual({ accepted: [], received: '', refusals: [expect.stringMatching(reason)] });
 }
 

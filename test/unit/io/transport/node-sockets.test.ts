@@ -6,7 +6,7 @@ import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
 import type { ByteSocket, Listener } from '../../../../src/seams/sockets.ts';
 import type { SocketsHarness } from '../../../../src/testing/conformance/sockets-bench.ts';
 import { socketsConformance } from '../../../../src/testing/conformance/sockets-conformance.ts';
-import { until } from './rig.ts';
+import { eventually } from '../../../support/waiting.ts';
 
 /** As the machine's own one, it has an answer for `localhost` and for no name at all. */
 const KNOWN = ['far.test', 'localhost', ''];
@@ -53,7 +53,7 @@ describe('a custom lookup', () => {
     sockets.connect('far.test', 1, { opened: tell('opened'), data() {}, ended: tell('ended'), closed: tell('closed') });
     sockets.lookup('far.test', (error, address) => tell('found')(error?.message ?? address));
     expect(told).toEqual([]);
-    await until(() => told.length >= 2);
+    await eventually('two notifications', () => told.length >= 2);
     await new Promise((resolve) => setTimeout(resolve, 20));
     expect(told.sort()).toEqual(['closed nobody knows far.test', 'found nobody knows far.test']);
   });
@@ -122,7 +122,7 @@ it('a closed listener and closed sockets leak no handle', async () => {
     );
   });
   const dialled = sockets.connect('127.0.0.1', port, { ...quiet, ended: () => dialled.destroy() });
-  await until(() => gone === 2);
+  await eventually('both ends close', () => gone === 2);
   await new Promise<void>((resolve) => listener.close(resolve));
   expect(handles()).toBe(before);
 });

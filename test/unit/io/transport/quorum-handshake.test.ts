@@ -5,9 +5,10 @@ import { type QuorumSaslOptions, type QuorumSecurity, tcpTransport } from '../..
 import { addressedAuth, noSaslRequest, noSaslResponse } from '../../../../src/io/transport/quorum-handshake.ts';
 import type { Station } from '../../../../src/testing/conformance/transport-kit.ts';
 import { ack, vote } from '../../../../src/testing/conformance/transport-samples.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { Authority } from '../tls/certificates.ts';
 import { frames } from '../wire/vectors.ts';
-import { addresses, start, until } from './rig.ts';
+import { addresses, start } from './rig.ts';
 
 const stations: Station[] = [];
 const sockets: Socket[] = [];
@@ -42,7 +43,7 @@ async function pair(one: QuorumSecurity, two: QuorumSecurity, connectTimeout = 1
 async function reaches(from: Station, to: Station): Promise<boolean> {
   const link = from.dial(to.self.id);
   link.send(ack(1));
-  await until(() => link.ends.length > 0 || to.accepted.some(({ got }) => got.length === 1), 'an answer');
+  await eventually('an answer', () => link.ends.length > 0 || to.accepted.some(({ got }) => got.length === 1));
   return to.accepted.some(({ got }) => got.length === 1);
 }
 
@@ -71,7 +72,7 @@ test.each<[one: keyof typeof steps, two: keyof typeof steps, oneToTwo: boolean, 
   if (!oneToTwo || !twoToOne) return;
   one.sendElection(2, vote(1));
   two.sendElection(1, vote(2));
-  await until(() => one.from(2).length > 0 && two.from(1).length > 0, 'votes both ways');
+  await eventually('votes both ways', () => one.from(2).length > 0 && two.from(1).length > 0);
 });
 
 test.each<[what: string, one: keyof typeof steps, two: keyof typeof steps, here: RegExp, there: RegExp]>([
@@ -92,13 +93,13 @@ test.each<[what: string, one: keyof typeof steps, two: keyof typeof steps, here:
 ])('%s: the log says what is wrong', async (_, a, b, here, there) => {
   const { two, log } = await pair(steps[a], steps[b]);
   two.sendElection(1, vote(2));
-  await until(() => log.some((line) => here.test(line)) && log.some((line) => there.test(line)), 'both lines');
+  await eventually('both lines', () => log.some((line) => here.test(line)) && log.some((line) => there.test(line)));
 });
 
 test('a server with a smaller id authenticates before it is called back', async () => {
   const { one, two } = await pair(steps.requiring, steps.requiring);
   one.sendElection(2, vote(1));
-  await until(() => two.from(1).length > 0, 'a vote');
+  await eventually('a vote', () => two.from(1).length > 0);
 });
 
 test('a silent server is accepted if authentication is optional', async () => {
@@ -107,7 +108,7 @@ test('a silent server is accepted if authentication is optional', async () => {
   const socket = connect(one.self.electionPort, '127.0.0.1');
   sockets.push(socket);
   socket.write(header);
-  await until(() => one.isUp(2), 'the link');
+  await eventually('the link', () => one.isUp(2));
   one.sendElection(2, vote(1));
   await once(socket, 'data');
 });
@@ -118,7 +119,7 @@ test('SASL works over TLS', async () => {
   const { one, two } = await pair(both, both);
   expect(await reaches(one, two)).toBe(true);
   two.sendElection(1, vote(2));
-  await until(() => one.from(2).length > 0, 'a vote');
+  await eventually('a vote', () => one.from(2).length > 0);
 });
 
 test.each<[what: string, dialler: Partial<QuorumSaslOptions>, reason: RegExp]>([
@@ -127,18 +128,16 @@ test.each<[what: string, dialler: Partial<QuorumSaslOptions>, reason: RegExp]>([
 ])('a wrong %s is rejected on both ports, and both sides log the reason', async (_, options, reason) => {
   const { one, two, log } = await pair(sasl(), sasl(options));
   const link = two.dial(1);
-  await until(() => link.ends.length > 0, 'the end');
+  await eventually('the end', () => link.ends.length > 0);
   expect(link.ends).toEqual([
     'authentication failed: the other server rejected the authentication: wrong user or password, or SASL is disabled there',
   ]);
   two.sendElection(1, vote(2));
-  await until(
-    () => log.some((line) => /^Cannot open channel to 1 .*rejected the authentication/.test(line)),
-    'a line at the dialler',
+  await eventually('a line at the dialler', () =>
+    log.some((line) => /^Cannot open channel to 1 .*rejected the authentication/.test(line)),
   );
-  await until(
-    () => log.some((line) => /^election connection refused/.test(line) && reason.test(line)),
-    'a line at the other',
+  await eventually('a line at the other', () =>
+    log.some((line) => /^election connection refused/.test(line) && reason.test(line)),
   );
   expect(log.join()).not.toContain('between');
   expect(one.from(2)).toEqual([]);
@@ -147,7 +146,7 @@ test.each<[what: string, dialler: Partial<QuorumSaslOptions>, reason: RegExp]>([
 test('a server that does not know the password itself is not trusted', async () => {
   const { two } = await pair(sasl({ users: { peer: 'guessed' } }), sasl());
   const link = two.dial(1);
-  await until(() => link.ends.length > 0, 'the end');
+  await eventually('the end', () => link.ends.length > 0);
   expect(link.ends[0]).toMatch(/^authentication failed: /);
 });
 
@@ -165,7 +164,7 @@ test('a stalled SASL exchange times out without delaying other servers', async (
   const voter = await stalled(one.self.electionPort, Buffer.concat([header, first]));
   expect(await reaches(two, one)).toBe(true);
   two.sendElection(1, vote(2));
-  await until(() => one.from(2).length > 0, 'a vote');
+  await eventually('a vote', () => one.from(2).length > 0);
   if (!voter.closed) await once(voter, 'close');
   expect(log.some((line) => line.includes('timed out waiting for the header'))).toBe(true);
 });

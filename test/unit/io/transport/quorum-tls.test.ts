@@ -4,8 +4,9 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { type QuorumSecurity, type QuorumTlsOptions, tcpTransport } from '../../../../src/index.ts';
 import type { LinkLog, Station } from '../../../../src/testing/conformance/transport-kit.ts';
 import { ack, vote } from '../../../../src/testing/conformance/transport-samples.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { Authority, type CertificateOptions, pkcs12 } from '../tls/certificates.ts';
-import { addresses, start, until } from './rig.ts';
+import { addresses, start } from './rig.ts';
 
 const authority = new Authority('authority');
 const identity = (options?: CertificateOptions): QuorumTlsOptions => ({
@@ -44,7 +45,9 @@ async function pair(
 async function reaches({ from, to }: { from: Station; to: Station }): Promise<boolean> {
   const link: LinkLog = from.dial(1);
   link.send(ack(1));
-  await until(() => link.ends.length > 0 || to.accepted.some(({ got }) => got.length === 1), 'an answer', 15_000);
+  await eventually('an answer', () => link.ends.length > 0 || to.accepted.some(({ got }) => got.length === 1), {
+    timeout: 15_000,
+  });
   return to.accepted.some(({ got }) => got.length === 1);
 }
 
@@ -74,7 +77,7 @@ test('elections are held over TLS too', async () => {
   const { from, to } = await pair(secure, secure);
   from.sendElection(1, vote(2));
   to.sendElection(2, vote(1));
-  await until(() => to.from(2).length > 0 && from.from(1).length > 0);
+  await eventually('votes both ways', () => to.from(2).length > 0 && from.from(1).length > 0);
 });
 
 const stranger = new Authority('stranger');
@@ -129,7 +132,7 @@ test.each([...bad, ['for servers only', identity({ use: 'serverAuth' }), /certif
   async (_, quorumTls, reason) => {
     const servers = await pair({ quorumTls }, secure);
     expect(await reaches(servers)).toBe(false);
-    await until(() => servers.log.some((line) => reason.test(line)), `${reason}`);
+    await eventually(`${reason}`, () => servers.log.some((line) => reason.test(line)));
   },
 );
 
@@ -138,7 +141,7 @@ test.each(bad)(
   async (_, quorumTls, reason) => {
     const { from, to } = await pair(secure, { quorumTls });
     const link = from.dial(1);
-    await until(() => link.ends.length > 0, 'the end');
+    await eventually('the end', () => link.ends.length > 0);
     expect(link.ends[0]).toMatch(reason);
     expect(to.accepted).toEqual([]);
   },
@@ -161,7 +164,7 @@ test.each<[string, QuorumSecurity]>([
   }
   expect(await reaches(servers)).toBe(true);
   servers.from.sendElection(1, vote(2));
-  await until(() => servers.to.from(2).length > 0, 'a vote');
+  await eventually('a vote', () => servers.to.from(2).length > 0);
   expect(sockets.map((socket) => socket.closed)).toEqual([false, false, false, false]);
 });
 
@@ -180,7 +183,7 @@ test('new certificates apply to new connections', async () => {
   expect(await reaches(servers)).toBe(true);
   current = identity({ days: [-2, -1] });
   const refused = servers.from.dial(1);
-  await until(() => refused.ends.length === 1);
+  await eventually('the refusal', () => refused.ends.length === 1);
   expect(servers.to.accepted).toHaveLength(1);
   expect(servers.to.accepted[0].ends).toEqual([]);
 });

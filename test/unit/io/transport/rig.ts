@@ -11,17 +11,6 @@ export async function addresses(ids: readonly number[]): Promise<ServerAddress[]
   return ids.map((id, i) => ({ id, host: '127.0.0.1', quorumPort: ports[2 * i], electionPort: ports[2 * i + 1] }));
 }
 
-/** Waits until `condition` gives something other than undefined or false. */
-export async function until<T>(condition: () => T, what = condition.toString(), ms = 30_000): Promise<T> {
-  const deadline = Date.now() + ms;
-  for (;;) {
-    const value = condition();
-    if (value !== undefined && value !== false) return value;
-    if (Date.now() > deadline) throw new Error(`not within ${ms} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
-}
-
 /** Opens a transport, which the test has to close. */
 export function start(
   transport: Transport,

@@ -1,5 +1,5 @@
 import { connect, createServer, type LookupFunction, type Server, type Socket } from 'node:net';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { type TcpTransportOptions, tcpTransport } from '../../../../src/index.ts';
 import { encodeElectionHeader, encodeElectionMessage } from '../../../../src/io/wire/election.ts';
@@ -11,8 +11,9 @@ import { ack, vote } from '../../../../src/testing/conformance/transport-samples
 import { LogEntry } from '../../../../src/zab/entry.ts';
 import { type ElectionMessage, Packet, type QuorumMessage } from '../../../../src/zab/messages.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { concat, frames, fromHex, toHex } from '../wire/vectors.ts';
-import { addresses, clock, countingClock, start, until } from './rig.ts';
+import { addresses, clock, countingClock, start } from './rig.ts';
 
 const frame = (message: ElectionMessage): Uint8Array => {
   const w = new JuteWriter();
@@ -107,7 +108,7 @@ const alive = async (station: Station, servers: readonly ServerAddress[]): Promi
   const before = station.accepted.length;
   const raw = await rawConnect(servers[station.self.id - 1].quorumPort);
   raw.socket.write(bytesOf([ack(77)]));
-  await until(() => station.accepted.slice(before).some((log) => log.got.length === 1));
+  await eventually('a packet', () => station.accepted.slice(before).some((log) => log.got.length === 1));
   raw.socket.destroy();
 };
 
@@ -117,16 +118,16 @@ describe('the election port in ZooKeeper terms', () => {
     const larger = await rawServer(servers[1].electionPort);
     const one = await run(servers[0], servers);
     one.open.sendElection(2, vote(1));
-    const knock = await until(() => larger.connections[0]);
-    await until(() => knock.ended);
+    const knock = await eventually('a connection', () => larger.connections[0]);
+    await eventually('the connection ends', () => knock.ended);
     const header = encodeElectionHeader({ sid: 1, addresses: [`127.0.0.1:${servers[0].electionPort}`] });
     expect(toHex(knock.received)).toBe(toHex(header));
     expect(one.ups).toEqual([]);
     const back = await rawConnect(servers[0].electionPort);
     back.socket.write(concat([encodeElectionHeader({ sid: 2, addresses: ['x:1'] }), frame(vote(2))]));
-    await until(() => one.elections.length === 1);
+    await eventually('a vote', () => one.elections.length === 1);
     expect(one.open.electionLinkUp(2)).toBe(true);
-    await until(() => back.received.length > 0);
+    await eventually('the first bytes', () => back.received.length > 0);
     expect(toHex(back.received)).toBe(toHex(frame(vote(1))));
   });
 
@@ -136,11 +137,11 @@ describe('the election port in ZooKeeper terms', () => {
     const two = await run(servers[1], servers);
     const knock = await rawConnect(servers[1].electionPort);
     knock.socket.write(encodeElectionHeader({ sid: 1, addresses: ['203.0.113.1:1'] }));
-    await until(() => knock.ended);
-    const link = await until(() => smaller.connections[0]);
-    await until(() => two.open.electionLinkUp(1));
+    await eventually('the connection ends', () => knock.ended);
+    const link = await eventually('a connection', () => smaller.connections[0]);
+    await eventually('the election link is up', () => two.open.electionLinkUp(1));
     link.socket.write(frame(vote(1)));
-    await until(() => two.elections.length === 1);
+    await eventually('a vote', () => two.elections.length === 1);
     expect(toHex(link.received)).toBe(
       toHex(encodeElectionHeader({ sid: 2, addresses: [`127.0.0.1:${servers[1].electionPort}`] })),
     );
@@ -152,10 +153,10 @@ describe('the election port in ZooKeeper terms', () => {
     const header = encodeElectionHeader({ sid: 2, addresses: ['x:1'] });
     const first = await rawConnect(servers[0].electionPort);
     first.socket.write(header);
-    await until(() => one.open.electionLinkUp(2));
+    await eventually('the election link is up', () => one.open.electionLinkUp(2));
     const second = await rawConnect(servers[0].electionPort);
     second.socket.write(concat([header, frame(vote(2))]));
-    await until(() => first.ended && one.elections.length === 1);
+    await eventually('the first connection ends, and a vote arrives', () => first.ended && one.elections.length === 1);
     expect(one.ups).toEqual(['2 up', '2 up']);
   });
 
@@ -165,13 +166,13 @@ describe('the election port in ZooKeeper terms', () => {
     let ahead = 0;
     const two = await run(servers[1], servers, {}, { clock: { ...clock, now: () => clock.now() + ahead } });
     two.open.sendElection(1, vote(2));
-    await until(() => smaller.connections.length === 1);
+    await eventually('a connection', () => smaller.connections.length === 1);
     ahead = 250;
     const knock = await rawConnect(servers[1].electionPort);
     knock.socket.write(encodeElectionHeader({ sid: 1, addresses: ['x:1'] }));
-    await until(() => smaller.connections.length === 2);
-    await until(() => smaller.connections[0].ended);
-    await until(() => two.open.electionLinkUp(1));
+    await eventually('a second connection', () => smaller.connections.length === 2);
+    await eventually('the connection ends', () => smaller.connections[0].ended);
+    await eventually('the election link is up', () => two.open.electionLinkUp(1));
     expect(two.ups).toEqual(['1 up', '1 down', '1 up']);
   });
 });
@@ -184,12 +185,16 @@ describe('the election port behind a NAT', () => {
     // Each knock arrives before the retry is due.
     const slow = { ...clock, setTimer: (_, callback) => clock.setTimer(3_600_000, callback) };
     await run(two, [one, two], {}, { acceptsOthers: true, clock: slow });
-    await vi.waitFor(async () => {
-      const knock = await rawConnect(two.electionPort);
-      knock.socket.write(encodeElectionHeader({ sid: 1, addresses: [`127.0.0.1:${proxy.electionPort}`] }));
-      await until(() => knock.ended);
-      expect(smaller.connections).not.toEqual([]);
-    }, 10_000);
+    await eventually(
+      'a knock is answered',
+      passes(async () => {
+        const knock = await rawConnect(two.electionPort);
+        knock.socket.write(encodeElectionHeader({ sid: 1, addresses: [`127.0.0.1:${proxy.electionPort}`] }));
+        await eventually('the connection ends', () => knock.ended);
+        expect(smaller.connections).not.toEqual([]);
+      }),
+      { timeout: 10_000 },
+    );
   });
 });
 
@@ -207,12 +212,12 @@ describe('bad input on the election port', () => {
     const one = await run(servers[0], servers, {}, { logger: (_level, message) => logged.push(message) });
     const raw = await rawConnect(servers[0].electionPort);
     raw.socket.write(bytes);
-    await until(() => raw.ended);
+    await eventually('the connection ends', () => raw.ended);
     expect([...one.ups, ...one.elections]).toEqual([]);
     expect(logged.length).toBe(1);
     const two = await run(servers[1], servers);
     two.open.sendElection(1, vote(2));
-    await until(() => one.elections.length === 1);
+    await eventually('a vote', () => one.elections.length === 1);
   });
 
   it('closes a silent connection, and many of them block no member', async () => {
@@ -221,8 +226,8 @@ describe('bad input on the election port', () => {
     const silent = await Promise.all(Array.from({ length: 200 }, () => rawConnect(servers[0].electionPort)));
     const two = await run(servers[1], servers);
     two.open.sendElection(1, vote(2));
-    await until(() => one.elections.length === 1);
-    await until(() => silent.every((raw) => raw.ended));
+    await eventually('a vote', () => one.elections.length === 1);
+    await eventually('the silent connections end', () => silent.every((raw) => raw.ended));
   });
 
   it.each([
@@ -236,14 +241,14 @@ describe('bad input on the election port', () => {
     three.open.sendElection(1, vote(3));
     const raw = await rawConnect(servers[0].electionPort);
     raw.socket.write(encodeElectionHeader({ sid: 2, addresses: ['x:1'] }));
-    await until(() => one.open.electionLinkUp(2));
+    await eventually('the election link is up', () => one.open.electionLinkUp(2));
     raw.socket.write(concat([frame(vote(8)), fromHex('000000050102030405'), fromHex(hex)]));
-    await until(() => raw.ended && one.ups.includes('2 down'));
+    await eventually('the election link is down', () => raw.ended && one.ups.includes('2 down'));
     expect(one.elections.filter((e) => e.from === 2).length).toBe(1);
     expect(one.open.electionLinkUp(3)).toBe(true);
     const again = await rawConnect(servers[0].electionPort);
     again.socket.write(encodeElectionHeader({ sid: 2, addresses: ['x:1'] }));
-    await until(() => one.open.electionLinkUp(2));
+    await eventually('the election link is up', () => one.open.electionLinkUp(2));
   });
 });
 
@@ -261,13 +266,13 @@ describe('bad input on the quorum port', () => {
     const good = await rawConnect(servers[0].quorumPort);
     const raw = await rawConnect(servers[0].quorumPort);
     raw.socket.write(concat([bytesOf([ack(1)]), bytes]));
-    await until(() => raw.ended);
+    await eventually('the connection ends', () => raw.ended);
     const log = one.accepted.find((l) => l.ends.length > 0) as LinkLog;
     expect(log.got).toEqual([ack(1)]);
     expect(log.ends.length).toBe(1);
     expect(log.ends[0]).toMatch(/bad input/);
     good.socket.write(bytesOf([ack(2)]));
-    await until(() => one.accepted.some((l) => l.got.length === 1 && l.ends.length === 0));
+    await eventually('a packet', () => one.accepted.some((l) => l.got.length === 1 && l.ends.length === 0));
   });
 
   it('survives random bytes, resets and truncation at any offset', async () => {
@@ -285,7 +290,10 @@ describe('bad input on the quorum port', () => {
       if (random(2) === 0) raw.socket.resetAndDestroy();
       else raw.socket.end();
     }
-    await until(() => one.accepted.length === 20 && one.accepted.every((log) => log.ends.length === 1));
+    await eventually(
+      'all accepted links end',
+      () => one.accepted.length === 20 && one.accepted.every((log) => log.ends.length === 1),
+    );
     await alive(one, servers);
   });
 });
@@ -298,11 +306,11 @@ describe('links that end', () => {
       const peer = await rawServer(servers[1].quorumPort);
       const one = await run(servers[0], servers);
       const out = one.dial(2);
-      const raw = await until(() => peer.connections[0]);
+      const raw = await eventually('a connection', () => peer.connections[0]);
       out.link.send(ack(1));
-      await until(() => raw.received.length > 0);
+      await eventually('the first bytes', () => raw.received.length > 0);
       raw.socket[how]();
-      await until(() => out.ends.length === 1, undefined, 1000);
+      await eventually('the link ends', () => out.ends.length === 1, { timeout: 1000 });
       out.link.send(ack(2));
     },
   );
@@ -315,9 +323,9 @@ describe('links that end', () => {
     const one = await run(servers[0], all, { lookup }, { connectTimeout: 100 });
     const out = one.dial(2);
     one.open.sendElection(2, vote(1));
-    await until(() => out.ends.length === 1);
+    await eventually('the link ends', () => out.ends.length === 1);
     expect(out.ends[0]).toMatch(/timeout/);
-    await until(() => one.ups.includes('2 down'));
+    await eventually('the election link is down', () => one.ups.includes('2 down'));
   });
 
   it('a slow reader shows in `buffered`, blocks no other link, and eventually drains', async () => {
@@ -326,7 +334,7 @@ describe('links that end', () => {
     const one = await run(servers[0], servers);
     const three = await run(servers[2], servers);
     const slow = one.dial(2);
-    const raw = await until(() => peer.connections[0]);
+    const raw = await eventually('a connection', () => peer.connections[0]);
     raw.socket.pause();
     const fast = one.dial(3);
     let sent = 0;
@@ -342,7 +350,7 @@ describe('links that end', () => {
     expect(slow.link.buffered).toBeGreaterThan(4 * 1024 * 1024);
     const drains = slow.drains;
     fast.link.send(ack(1));
-    await until(() => three.accepted[0]?.got.length === 1);
+    await eventually('a packet', () => three.accepted[0]?.got.length === 1);
     expect(slow.drains).toBe(drains);
     // Only counting from here on: putting the bytes together would take longer than sending them.
     let received = raw.received.length;
@@ -351,8 +359,8 @@ describe('links that end', () => {
       received += chunk.length;
     });
     raw.socket.resume();
-    await until(() => received === sent, undefined, 20_000);
-    await until(() => slow.drains > drains);
+    await eventually('all bytes arrive', () => received === sent, { timeout: 20_000 });
+    await eventually('the link drains', () => slow.drains > drains);
     expect(slow.link.buffered).toBe(0);
   }, 40_000);
 });
@@ -365,13 +373,13 @@ describe('a captured ZooKeeper leader', () => {
     const rows = frames('quorum-join-snap.jsonl').filter((row) => row.dir === 'leader->learner');
     const bytes = concat(rows.map((row) => fromHex(row.frame)));
     const out = one.dial(2);
-    const raw = await until(() => peer.connections[0]);
+    const raw = await eventually('a connection', () => peer.connections[0]);
     for (let at = 0; at < bytes.length; at += 1777) {
       raw.socket.write(bytes.subarray(at, at + 1777));
       await new Promise((resolve) => setImmediate(resolve));
     }
     const packets = rows.filter((row) => row.decoded.kind === 'QuorumPacket');
-    await until(() => out.got.filter((m) => m.type > 0).length === packets.length);
+    await eventually('all packets arrive', () => out.got.filter((m) => m.type > 0).length === packets.length);
     expect(out.got.filter((m) => m.type > 0).map((m) => m.type)).toEqual(packets.map((row) => row.decoded.type));
     expect(toHex(bytesOf(out.got))).toBe(toHex(bytes));
   });
@@ -394,7 +402,7 @@ describe('ports', () => {
     const one = await run(server, [server, { ...server, id: 2, quorumPort: 70_000, electionPort: 70_000 }]);
     const out = one.dial(2);
     one.open.sendElection(2, vote(1));
-    await until(() => out.ends.length === 1 && one.ups.includes('2 down'));
+    await eventually('both links end', () => out.ends.length === 1 && one.ups.includes('2 down'));
   });
 });
 
@@ -420,10 +428,10 @@ describe('name resolution', () => {
     const two = await run(named[1], named, { lookup, listenHost: '127.0.0.1' });
     const out = two.dial(1);
     two.open.sendElection(1, vote(2));
-    await until(() => out.ends.length === 1 && two.ups.includes('1 down'));
+    await eventually('both links end', () => out.ends.length === 1 && two.ups.includes('1 down'));
     expect(out.ends[0]).toMatch(/ENOTFOUND/);
     broken = false;
-    await until(() => one.elections.length > 0);
+    await eventually('a vote', () => one.elections.length > 0);
   });
 
   it.runIf(has('127.0.0.2'))(
@@ -443,9 +451,9 @@ describe('name resolution', () => {
       await new Promise(setImmediate);
       hung = 0;
       const first = two.dial(1);
-      await until(() => first.ends.length === 1);
+      await eventually('the link ends', () => first.ends.length === 1);
       two.dial(1).link.send(ack(1));
-      await until(() => one.accepted[0]?.got.length === 1);
+      await eventually('a packet', () => one.accepted[0]?.got.length === 1);
       expect(hung).toBe(1);
       expect(lines[0]).toMatch(
         /^warn Cannot resolve one.invalid; using its last known address 127.0.0.2: DNS lookup timed out/,
@@ -475,7 +483,7 @@ describe('a port that cannot be opened yet', () => {
     const taken = await rawServer(server.electionPort);
     const { lines, logger } = logOf();
     const opening = run(server, [server], {}, { logger, electionPortBindRetry: 0 });
-    await until(() => lines.length === 1);
+    await eventually('a log line', () => lines.length === 1);
     taken.server.close();
     await opening;
     const port = `127.0.0.1:${server.electionPort}`;
@@ -491,7 +499,7 @@ describe('a port that cannot be opened yet', () => {
     const lookup = leadingTo(() => address);
     const { lines, logger } = logOf();
     const opening = run({ ...server, host: 'own.invalid' }, [server], { lookup }, { logger, electionPortBindRetry: 0 });
-    await until(() => lines.length === 1);
+    await eventually('a log line', () => lines.length === 1);
     expect(lines[0]).toMatch(/own\.invalid.*EADDRNOTAVAIL.*quorumListenOnAllIPs=true/);
     address = '127.0.0.1';
     await opening;
@@ -504,7 +512,7 @@ describe('a port that cannot be opened yet', () => {
     const hurried = { ...clock, setTimer: (ms: number, fn: () => void) => clock.setTimer(ms === 30_000 ? 20 : ms, fn) };
     const { lines, logger } = logOf();
     const opening = run({ ...server, host: 'own.invalid' }, [server], { lookup }, { logger, clock: hurried });
-    await until(() => lines.length === 1);
+    await eventually('a log line', () => lines.length === 1);
     expect(lines[0]).toMatch(/Couldn't bind to own.invalid.*no response from DNS/);
     isDown = false;
     await opening;
@@ -518,7 +526,7 @@ describe('a port that cannot be opened yet', () => {
     const options = { logger, electionPortBindRetry: 0, signal: stop.signal };
     const opening = run({ ...server, host: 'own.invalid' }, [server], { lookup }, options);
     opening.catch(() => {});
-    await until(() => lines.length === 1);
+    await eventually('a log line', () => lines.length === 1);
     stop.abort();
     await expect(opening).rejects.toThrow(/own\.invalid.*was cancelled/);
   });
@@ -533,15 +541,15 @@ describe('the log', () => {
     const channel = `channel to 1 at election address 127.0.0.1:${servers[0].electionPort}`;
     const missing = expect.stringMatching(`^warn Cannot open ${channel}: .*ECONNREFUSED`);
     two.open.sendElection(1, vote(2));
-    await until(() => two.ups.length === 5);
+    await eventually('five changes of the link', () => two.ups.length === 5);
     expect(lines).toEqual([missing]);
     ahead = 60_000;
-    await until(() => lines.length === 2);
+    await eventually('two log lines', () => lines.length === 2);
     const one = await start(tcpTransport(), servers[0], servers);
-    await until(() => two.open.electionLinkUp(1));
+    await eventually('the election link is up', () => two.open.electionLinkUp(1));
     expect(lines).toEqual([missing, missing, `info Opened ${channel}`]);
     await one.close();
-    await until(() => lines.length === 5);
+    await eventually('five log lines', () => lines.length === 5);
     expect(lines.slice(3)).toEqual([expect.stringMatching('^warn Connection broken for id 1: .'), missing]);
   });
 
@@ -553,10 +561,10 @@ describe('the log', () => {
     const one = await run(servers[0], servers, {}, { logger, clock: { ...clock, now: () => now } });
     one.open.sendElection(2, vote(1));
     // It connects again when the first connection is over.
-    await until(() => two.connections.length === 2);
+    await eventually('a second connection', () => two.connections.length === 2);
     expect(lines).toEqual([]);
     now = 5000;
-    await until(() => lines.length === 1);
+    await eventually('a log line', () => lines.length === 1);
     expect(lines[0]).toMatch(/^warn Cannot open channel to 2 .*does not connect back/);
   });
 
@@ -566,14 +574,14 @@ describe('the log', () => {
     const one = await run(servers[0], servers, {}, { logger });
     for (let i = 0; i < 3; i++) {
       const attempt = one.dial(2);
-      await until(() => attempt.ends.length === 1);
+      await eventually('the link ends', () => attempt.ends.length === 1);
     }
     one.dial(2).link.close('not wanted any more');
     const leader = `leader 2 at quorum address 127.0.0.1:${servers[1].quorumPort}`;
     expect(lines).toEqual([expect.stringMatching(`^warn Cannot connect to ${leader}: .*ECONNREFUSED`)]);
     await rawServer(servers[1].quorumPort);
     one.dial(2);
-    await until(() => lines.length === 2);
+    await eventually('two log lines', () => lines.length === 2);
     expect(lines[1]).toBe(`info Connected to ${leader}`);
   });
 
@@ -585,7 +593,10 @@ describe('the log', () => {
       const probe = await rawConnect(port);
       probe.socket[how]();
     }
-    await until(() => one.accepted.length === 2 && one.accepted.every(({ ends }) => ends.length === 1));
+    await eventually(
+      'all accepted links end',
+      () => one.accepted.length === 2 && one.accepted.every(({ ends }) => ends.length === 1),
+    );
     expect(lines).toEqual([]);
   });
 
@@ -596,7 +607,7 @@ describe('the log', () => {
     for (let i = 0; i < 5; i++) {
       const raw = await rawConnect(server.electionPort);
       raw.socket.write('GET / HTTP/1.1\r\n\r\n');
-      await until(() => raw.ended);
+      await eventually('the connection ends', () => raw.ended);
     }
     expect(lines).toEqual([expect.stringMatching(/^warn election connection refused: /)]);
   });
@@ -611,14 +622,14 @@ describe('servers whose addresses change', () => {
     const one = await start(tcpTransport({ lookup }), named[0], named);
     const two = await run(servers[1], named, { lookup });
     two.open.sendElection(1, vote(2));
-    await until(() => one.elections.length === 1);
+    await eventually('a vote', () => one.elections.length === 1);
     await one.close();
     address = '127.0.0.2';
     const again = await run(named[0], named, { lookup });
-    await until(() => again.elections.length === 1);
+    await eventually('a vote', () => again.elections.length === 1);
     const out = two.dial(1);
     out.link.send(ack(1));
-    await until(() => again.accepted[0]?.got.length === 1);
+    await eventually('a packet', () => again.accepted[0]?.got.length === 1);
   });
 });
 
@@ -655,13 +666,13 @@ describe('closing', () => {
     ] as const) {
       station.open.sendElection(peer, vote(1));
     }
-    await until(() => one.open.electionLinkUp(2) && two.accepted.length === 1);
+    await eventually('both links are up', () => one.open.electionLinkUp(2) && two.accepted.length === 1);
     expect(counting.timers()).toBeGreaterThan(0);
     await Promise.all([one.close(), two.close()]);
     one.open.sendElection(2, vote(1));
     one.open.reconnectElection();
     one.dial(2).link.send(ack(1));
     expect(counting.timers()).toBe(0);
-    await until(() => handles() <= before);
+    await eventually('the handles are closed', () => handles() <= before);
   });
 });

@@ -4,6 +4,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import { nodeSockets, type TlsClientOptions, type TlsOptions, type TlsServerOptions } from '../../../../src/index.ts';
 import type { Listener } from '../../../../src/seams/sockets.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { Authority, type Identity, pkcs12, selfSigned } from '../tls/certificates.ts';
 
 /* Whose certificate is trusted, at the sockets that client ports, quorum ports and clients share. */
@@ -160,7 +161,11 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('over %s', (maxVersion) => {
     const server = await serve({ ...own, ...trust, maxVersion });
     await dial(server, { ...peer, ca: company.cert });
     expect(server.heard).toEqual(refusal ? [] : [true]);
-    if (refusal) await expect.poll(() => server.refusals.join()).toMatch(refusal);
+    if (refusal)
+      await eventually(
+        'the refusal',
+        passes(() => expect(server.refusals.join()).toMatch(refusal)),
+      );
   });
 
   test.each(CASES)('a client and %s', async (_, trust, peer, refusal) => {

@@ -1,7 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect as dial } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import {
@@ -15,6 +12,7 @@ import {
 } from '../../../../src/index.ts';
 import { adminRoutes, prometheusRoutes } from '../../../../src/nodejs/http/services.ts';
 import { resolveAdmin, resolvePrometheus } from '../../../../src/server/options/http.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { type Answer, as, ask, type Server, type ServerOptions, startServer, stopServers } from './http.ts';
 
 /*
@@ -323,7 +321,7 @@ describe.each(Object.entries(SERVERS))('%s', (_, options) => {
   let owner: Session;
 
   beforeAll(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'zab-access-'));
+    directory = temporaryDirectory('access');
     [metricsPort] = await freePorts(1);
     const admin = { restore: true, pageChanges: true };
     server = await startServer({ ...USERS, ...options, dataDir: directory, admin, prometheus: { port: metricsPort } });
@@ -338,7 +336,6 @@ describe.each(Object.entries(SERVERS))('%s', (_, options) => {
   afterAll(async () => {
     await owner?.close();
     await stopServers();
-    rmSync(directory, { recursive: true, force: true });
   });
 
   describe.each(Object.entries(IDENTITIES))('%s', (_, identity) => {

@@ -1,7 +1,6 @@
-import { mkdtempSync, readFileSync, rmSync, utimesSync } from 'node:fs';
+import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { request } from 'node:http';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
@@ -15,7 +14,8 @@ import {
   ZXID_NONE,
 } from '../../../../src/index.ts';
 import { SnapshotFileReader } from '../../../../src/io/wire/snapshot.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { ask as askWord } from '../../server/client-port/ask.ts';
 
 const captured = (name: string): string =>
@@ -42,7 +42,7 @@ let leader: number;
 let session: Session;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-admin-'));
+  folder = temporaryDirectory('admin');
   const free = await freePorts(20);
   const servers = [1, 2, 3, OBSERVER].map((id) => ({
     id,
@@ -87,7 +87,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await session?.close();
   await Promise.all((nodes ?? []).map((node) => node.stop()));
-  rmSync(folder, { recursive: true, force: true });
 });
 
 interface Asking {

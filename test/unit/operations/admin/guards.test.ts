@@ -6,7 +6,7 @@ import { digestId, READ_ACL } from '../../../../src/index.ts';
 import { HttpService } from '../../../../src/nodejs/http/server.ts';
 import type { ServiceHost } from '../../../../src/server/node/service.ts';
 import { resolveAdmin } from '../../../../src/server/options/http.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { as, ask, askJson, startServer, stopServers } from './http.ts';
 
 afterEach(stopServers);

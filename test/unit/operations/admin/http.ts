@@ -7,7 +7,7 @@ import {
   type EnsembleNodeOptions,
   memoryStorage,
 } from '../../../../src/index.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 
 export interface Asking {
   readonly headers?: Record<string, string | string[]>;

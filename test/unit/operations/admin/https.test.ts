@@ -1,11 +1,11 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { connect as dial } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import { configFromZooCfg, digestId } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { Authority } from '../../io/tls/certificates.ts';
 import { as, ask, askJson, startServer, stopServers } from './http.ts';
 
@@ -16,10 +16,9 @@ const [server, alice, stranger] = [
   other.sign({ subject: '/CN=alice' }),
 ];
 const ca = authority.cert;
-const directory = mkdtempSync(join(tmpdir(), 'zab-https-'));
+const directory = temporaryDirectory('https');
 
 afterEach(stopServers);
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 const refused = (asking: Promise<unknown>) =>
   expect(asking).rejects.toThrow(/socket hang up|ECONNRESET|EPIPE|EPROTO|alert/);

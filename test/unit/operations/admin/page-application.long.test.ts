@@ -1,11 +1,12 @@
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode } from '../../../../src/index.ts';
 import { json, Lock, Queue, Schedule, SharedMap } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
+import { runChildSync } from '../../../support/children.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { scratch } from '../archive/server.ts';
 import { ask } from './http.ts';
 
@@ -83,14 +84,17 @@ describe.each([false, true])('thread: %s', (thread) => {
     await page.getByRole('button', { name: 'Cancel' }).click();
     await page.getByRole('button', { name: 'Retry' }).click();
     await page.getByText('Dead letters, newest first (0)').waitFor();
-    await expect.poll(() => mails.counts()).toMatchObject({ entries: 3, setAside: 0 });
+    await eventually(
+      'the entries are back in the queue',
+      passes(async () => expect(await mails.counts()).toMatchObject({ entries: 3, setAside: 0 })),
+    );
     expect(errors).toEqual([]);
   });
 });
 
 test.runIf(has('promtool'))('the alerting rules are valid, and use only metrics that a fleet has', async () => {
   const file = 'examples/fleet/alerts.yml';
-  expect(execFileSync('promtool', ['check', 'rules', file], { encoding: 'utf8' })).toContain('SUCCESS: 8 rules');
+  expect(runChildSync('promtool', ['check', 'rules', file]).stdout).toContain('SUCCESS: 8 rules');
   const expressions = readFileSync(file, 'utf8')
     .match(/expr:.*/g)!
     .join();
@@ -101,5 +105,8 @@ test.runIf(has('promtool'))('the alerting rules are valid, and use only metrics 
     return used.filter((name) => !new RegExp(`^${name}[ {]`, 'm').test(text));
   };
   expect(used.length).toBeGreaterThan(8);
-  await expect.poll(missing).toEqual([]);
+  await eventually(
+    'all metrics of the rules',
+    passes(async () => expect(await missing()).toEqual([])),
+  );
 });

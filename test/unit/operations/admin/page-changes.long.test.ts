@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode, digestId, type EnsembleNode, type Session } from '../../../../src/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
 
 /* The page of the admin port where it may change something, in a real browser: `npm run build` makes it. */
@@ -22,7 +21,7 @@ const errors: string[] = [];
 const audited: string[] = [];
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-changes-'));
+  folder = temporaryDirectory('changes');
   const [port] = await freePorts(1);
   node = createEnsembleNode({
     id: 1,
@@ -53,7 +52,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await browser?.close();
   await node?.stop();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 const shows = (selector: string, text: string | RegExp) => page.locator(selector, { hasText: text }).first().waitFor();

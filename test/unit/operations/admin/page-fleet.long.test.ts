@@ -1,12 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, type FleetOptions } from '../../../../src/index.ts';
 import { Lock, Queue, text } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { ask, askJson } from './http.ts';
 
 /* The HTTP ports of a real fleet. The page is the built one: `npm run build`. */
@@ -16,7 +17,7 @@ const secret = '7c1f09be52a4d8e6613be90a44d17bc2';
 const clientSecret = '52a4d8e6613be90a44d17bc27c1f09be';
 
 async function startFleet(size: number, options: Partial<FleetOptions>): Promise<EnsembleNode[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-fleet-page-'));
+  const folder = temporaryDirectory('fleet-page');
   const discover = (await freePortRanges(size, 3)).map((port) => `127.0.0.1:${port}`);
   const ports = { admin: { port: 0 }, prometheus: { port: 0 } };
   const common = { discover, secret, leaderTimeout: 5000, logger: () => {}, ...ports, ...options };
@@ -25,16 +26,28 @@ async function startFleet(size: number, options: Partial<FleetOptions>): Promise
   );
   onTestFinished(async () => {
     await Promise.all(nodes.map((node) => node.stop()));
-    rmSync(folder, { recursive: true });
   });
   return nodes;
+}
+
+async function shows(page: Page, selector: string, pattern: RegExp): Promise<void> {
+  const shown = async () => (await page.locator(selector).allInnerTexts()).join().replace(/\s+/g, ' ');
+  await eventually(
+    `the text of ${selector}`,
+    passes(async () => expect(await shown()).toMatch(pattern)),
+    WAIT,
+  );
 }
 
 test('the overview has the zxids of the other members unless it is brief', async () => {
   const nodes = await startFleet(3, {});
   const { admin } = nodes.find(({ role }) => role === 'leading')!.ports;
   const known = async (path: string) => (await askJson(admin!, path)).members.filter(({ zxid }) => zxid !== null);
-  await expect.poll(() => known('/api/overview'), WAIT).toHaveLength(3);
+  await eventually(
+    'three known members',
+    passes(async () => expect(await known('/api/overview')).toHaveLength(3)),
+    WAIT,
+  );
   expect(await known('/api/overview?brief')).toHaveLength(1);
 });
 
@@ -43,37 +56,46 @@ describe.each([false, true])('thread: %s', (thread) => {
     const [own, ...others] = await startFleet(3, { thread });
     await new Queue(own.session, '/mails', { codec: text }).put('a');
     const metrics = async () => (await ask(own.ports.prometheus!, '/metrics')).text;
-    await expect.poll(metrics, WAIT).toContain('queue_depth{path="/mails"} 1');
+    await eventually(
+      "the queue's metric appears",
+      passes(async () => expect(await metrics()).toContain('queue_depth{path="/mails"} 1')),
+      WAIT,
+    );
     await Promise.all(others.map((node) => node.stop()));
-    await expect.poll(metrics, WAIT).not.toContain('queue_depth');
+    await eventually(
+      "the queue's metric disappears",
+      passes(async () => expect(await metrics()).not.toContain('queue_depth')),
+      WAIT,
+    );
   });
 
   test.runIf(has('chromium'))('the page of an observer follows the fleet until it loses its quorum', async () => {
     const nodes = await startFleet(4, { thread });
-    await expect.poll(() => nodes.map(({ role }) => role), WAIT).toContain('observing');
-    const own = nodes.find(({ role }) => role === 'observing')!;
+    const own = await eventually('an observer', () => nodes.find(({ role }) => role === 'observing'), WAIT);
     const others = nodes.filter((node) => node !== own);
     await using browser = await openBrowser();
     const page = await browser.newPage();
-    const shown = (selector: string) =>
-      expect.poll(async () => (await page.locator(selector).allInnerTexts()).join().replace(/\s+/g, ' '), WAIT);
     await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
-    await shown('#summary').toMatch(
+    await shows(
+      page,
+      '#summary',
       /^failures tolerated 1 can lose a machine no majority of votes in machine \S+ unhealthy 0 voters 3 observers 1 spares 1$/,
     );
-    await shown('#instances').toMatch(/\(this\) observer, spare healthy 127\.0\.0\.1:\d+$/);
+    await shows(page, '#instances', /\(this\) observer, spare healthy 127\.0\.0\.1:\d+$/);
     expect(await askJson(own.ports.admin!, '/api/overview')).toMatchObject({
       members: Array(4).fill({ isUp: true }),
       tolerated: { least: 1, most: 1 },
     });
 
     await others[0].stop();
-    await shown('#decisions').toMatch(new RegExp(`replacing voter ${others[0].id}, .* with server ${own.id}`));
-    await shown('#summary').toMatch(/^failures tolerated 1 .* unhealthy 0 voters 3 observers 0 spares 0$/);
+    await shows(page, '#decisions', new RegExp(`replacing voter ${others[0].id}, .* with server ${own.id}`));
+    await shows(page, '#summary', /^failures tolerated 1 .* unhealthy 0 voters 3 observers 0 spares 0$/);
     await others[1].stop();
-    await shown('#instances').toMatch(new RegExp(`${others[1].id} voter down`));
+    await shows(page, '#instances', new RegExp(`${others[1].id} voter down`));
     await others[2].stop();
-    await shown('#summary').toMatch(
+    await shows(
+      page,
+      '#summary',
       /has no quorum.* failures tolerated unknown can lose a machine unknown majority of votes unknown unhealthy unknown/,
     );
     expect(await page.textContent('#instances')).not.toMatch(/healthy|leader/);
@@ -94,9 +116,16 @@ describe.each([false, true])('thread: %s', (thread) => {
       new Lock(node.session, '/job').run(() => new Promise<void>(running)).catch(() => {});
     });
     void node.shutdown(WAIT);
-    await expect
-      .poll(() => probe('/readyz'), WAIT)
-      .toMatchObject({ status: 503, text: `shutting down: server ${node.id}, leading\n` });
+    await eventually(
+      'the node reports its shutdown',
+      passes(async () =>
+        expect(await probe('/readyz')).toMatchObject({
+          status: 503,
+          text: `shutting down: server ${node.id}, leading\n`,
+        }),
+      ),
+      WAIT,
+    );
     expect(await probe('/livez')).toMatchObject({ status: 200 });
     endJob();
   });

@@ -1,20 +1,17 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import Long from 'long';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { formatZxid, openAt } from '../../../../src/index.ts';
 import { pageArchive } from '../../../../src/nodejs/archive.ts';
 import { type PageArchive, PastTrees } from '../../../../src/operations/admin/page-archive.ts';
 import type { Moment, PastTree } from '../../../../src/operations/archive/past-tree.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { as, ask, askJson, startServer, stopServers } from './http.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'zab-page-past-'));
+const directory = temporaryDirectory('page-past');
 
 afterAll(async () => {
   await stopServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 describe('PastTrees', () => {

@@ -1,11 +1,11 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import { connect, createEnsembleNode, digestId, type EnsembleNode, type Session } from '../../../../src/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
 import { as, ask, startServer, stopServers } from './http.ts';
 import { PROXY_USER, startNginx } from './nginx.ts';
@@ -23,7 +23,7 @@ const errors: string[] = [];
 
 beforeAll(async () => {
   if (!has('chromium')) return;
-  folder = mkdtempSync(join(tmpdir(), 'zab-page-'));
+  folder = temporaryDirectory('page');
   const free = await freePorts(10);
   const servers = [1, 2, 3].map((id) => ({
     id,
@@ -65,7 +65,6 @@ afterAll(async () => {
   await session?.close();
   await stopServers();
   await Promise.all(nodes.map((node) => node.stop()));
-  if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
 });
 
 /** A tab that is not in UTC, and in which the page polls ten times as often. */

@@ -1,9 +1,9 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { backup, digestId, OPEN_ACL, restore, type Session } from '../../../../src/index.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { as, askJson, startServer, stopServers } from './http.ts';
 
 /* The history, the slider and the search show the past of a znode only if every ACL since then has allowed it. */
@@ -45,7 +45,7 @@ async function create(root: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'zab-past-'));
+  directory = temporaryDirectory('past');
   // The znodes below /old are older than the log: only a snapshot has their ACLs.
   await start('first');
   await create('/old');
@@ -62,7 +62,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await stopServers();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 const CASES = ['/old', '/new'].flatMap((root) => NAMES.map((name) => [`${root}/${name}`, isPublic(name)] as const));

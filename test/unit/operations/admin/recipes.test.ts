@@ -13,6 +13,7 @@ import {
   SharedMap,
   text,
 } from '../../../../src/recipes/index.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { as, ask, askJson, type ServerOptions, startServer, stopServers } from './http.ts';
 
 /* The page's API and the metrics for recipes. test/unit/operations/admin/page-application.long.test.ts has the page. */
@@ -54,18 +55,21 @@ describe('locks', () => {
       await using client = await connect(clients);
       await new Lock(client, '/locks/a', { layout }).acquire();
       new Lock(node.session, '/locks/a', { layout, label: 'second' }).acquire().catch(() => {});
-      await expect
-        .poll(async () => (await recipe('lock', '/locks/a')).contenders.items)
-        .toMatchObject([
-          {
-            holds: true,
-            process: OWN,
-            label: '',
-            session: `0x${client.id.toString(16)}`,
-            requested: expect.any(Number),
-          },
-          { holds: false, process: OWN, label: 'second' },
-        ]);
+      await eventually(
+        'both contenders',
+        passes(async () =>
+          expect((await recipe('lock', '/locks/a')).contenders.items).toMatchObject([
+            {
+              holds: true,
+              process: OWN,
+              label: '',
+              session: `0x${client.id.toString(16)}`,
+              requested: expect.any(Number),
+            },
+            { holds: false, process: OWN, label: 'second' },
+          ]),
+        ),
+      );
       expect((await list()).locks.items).toMatchObject([{ kind: 'lock', path: '/locks/a', contenders: { total: 2 } }]);
     },
   );
@@ -79,13 +83,16 @@ describe('locks', () => {
     semaphore.acquire().catch(() => {});
     await new Promise((leads) => new Election(session, '/leader').lead(() => new Promise(leads)).catch(() => {}));
     const held = { holds: true, process: OWN };
-    await expect
-      .poll(async () => (await list()).locks.items)
-      .toMatchObject([
-        { kind: 'election', path: '/leader', contenders: { items: [held] } },
-        { kind: 'semaphore', path: '/pool', contenders: { items: [held, { holds: false }] } },
-        { kind: 'lock', path: '/rw', contenders: { items: [{ ...held, side: 'read' }, held] } },
-      ]);
+    await eventually(
+      'all locks are listed',
+      passes(async () =>
+        expect((await list()).locks.items).toMatchObject([
+          { kind: 'election', path: '/leader', contenders: { items: [held] } },
+          { kind: 'semaphore', path: '/pool', contenders: { items: [held, { holds: false }] } },
+          { kind: 'lock', path: '/rw', contenders: { items: [{ ...held, side: 'read' }, held] } },
+        ]),
+      ),
+    );
     expect((await list('?text=POO')).locks.total).toBe(1);
   });
 });
@@ -117,7 +124,10 @@ describe('a queue', () => {
   test('counts elements that are due, although no consumer has moved them', async () => {
     const { node, list } = await start();
     await new Queue(node.session, '/later', { codec: text }).put('soon', { delay: 1 });
-    await expect.poll(async () => (await list()).queues.items).toMatchObject([{ waiting: 1, delayed: 0, oldest: {} }]);
+    await eventually(
+      'the queue is listed',
+      passes(async () => expect((await list()).queues.items).toMatchObject([{ waiting: 1, delayed: 0, oldest: {} }])),
+    );
   });
 
   test('lets the page retry and discard a dead letter, once', async () => {
@@ -151,7 +161,10 @@ test('a schedule has its next and its last runs', async () => {
   const text = await metrics();
   expect(text).toContain(`schedule_last_success_timestamp_seconds{path="/jobs/report"} ${view.lastSuccess / 1000}\n`);
   expect(text).toContain('schedule_last_run_failed{path="/jobs/report"} 1\n');
-  await expect.poll(metrics).not.toContain('schedule_overdue_seconds{path="/jobs/report"} 0\n');
+  await eventually(
+    'the schedule is overdue',
+    passes(async () => expect(await metrics()).not.toContain('schedule_overdue_seconds{path="/jobs/report"} 0\n')),
+  );
 });
 
 test('a map has its keys, values and deadlines', async () => {

@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
@@ -25,7 +24,9 @@ import type { Clock } from '../../../../src/seams/clock.ts';
 import { Restorer } from '../../../../src/server/replica/restore.ts';
 import { ZnodeTree } from '../../../../src/tree/tree.ts';
 import type { Peer } from '../../../../src/zab/peer.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { shareFileScope } from '../../../support/scope.ts';
+import { eventually } from '../../../support/waiting.ts';
 
 /* The command `restore`, on ensembles whose ports and disks are real. */
 
@@ -40,9 +41,11 @@ interface Place {
 }
 
 const places: Place[] = [];
+// Every ensemble runs until the end of the file, so its directory must outlive the test that starts it.
+shareFileScope();
 
 async function ensemble(size: number, admin: Partial<AdminOptions>): Promise<Place> {
-  const folder = mkdtempSync(join(tmpdir(), 'zab-restore-'));
+  const folder = temporaryDirectory('restore');
   const free = await freePorts(4 * size);
   const servers = Array.from({ length: size }, (_, i) => ({
     id: i + 1,
@@ -115,7 +118,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await Promise.all(places.flatMap(({ nodes }) => nodes.map((node) => node.stop())));
-  for (const { folder } of places) rmSync(folder, { recursive: true, force: true });
 });
 
 it('rejects a corrupt, truncated or invalid body, and changes nothing', async () => {

@@ -1,5 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -16,11 +15,12 @@ import {
   type TreeReader,
   type ZnodeChange,
 } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { DIRECTORIES, decodedLogs, unpack, writeFiles } from '../../io/storage/datadirs.ts';
 
-const root = mkdtempSync(join(tmpdir(), 'zab-archive-'));
-afterAll(() => rmSync(root, { recursive: true, force: true }));
+const root = temporaryDirectory('archive');
 
 /** All znodes with their data and Stat, as text. */
 const contentOf = (tree: Pick<TreeReader, 'walk'>): string =>
@@ -149,7 +149,10 @@ describe('a directory that a server is writing', () => {
     const openFiles = () => readdirSync('/proc/self/fd').length;
     const before = openFiles();
     for (let i = 0; i < 20; i++) for await (const _ of history(dataDir, '/a')) break;
-    await expect.poll(openFiles).toBeLessThan(before + 10);
+    await eventually(
+      'the files are closed',
+      passes(() => expect(openFiles()).toBeLessThan(before + 10)),
+    );
   });
 });
 

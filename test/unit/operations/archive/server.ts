@@ -1,14 +1,12 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
 import type { EnsembleNode, EnsembleNodeOptions } from '../../../../src/index.ts';
 import { serverWith } from '../../../compatibility/releases/release.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 /** Paths in a directory that is removed after the test. */
 export function scratch(): (name: string) => string {
-  const root = mkdtempSync(join(tmpdir(), 'zab-archive-'));
-  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  const root = temporaryDirectory('archive');
   return (name) => join(root, name);
 }
 

@@ -15,7 +15,7 @@ import {
 } from '../../../../src/index.ts';
 import { history as historyIn } from '../../../../src/operations/archive/history.ts';
 import { createSimulation } from '../../../../src/testing/index.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { run } from '../../cli/in-process.ts';
 import { unpack, writeFiles } from '../../io/storage/datadirs.ts';
 import { askJson } from '../admin/http.ts';

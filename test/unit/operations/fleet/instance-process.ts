@@ -1,22 +1,16 @@
 import assert from 'node:assert/strict';
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { RunningChild } from '../../../support/children.ts';
+import { eventually } from '../../../support/waiting.ts';
 import type { Commands } from './instance-program.ts';
 
 export const INSTANCE_PROGRAM = new URL('./instance-program.ts', import.meta.url);
 const PATIENCE = 90_000;
 
-export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (const deadline = Date.now() + PATIENCE; !(await condition()); await sleep(25))
-    if (Date.now() > deadline) throw new Error(`timed out waiting for ${what}`);
-}
-
 /** Runs instance-program.ts, or a program with other commands. */
 export class InstanceProcess<Known extends Record<string, (...args: never[]) => Promise<unknown>> = Commands> {
-  log = '';
-  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #child: RunningChild;
   readonly #calls = new Map<number, (reply: { result?: unknown; error?: string }) => void>();
   #lastCall = 0;
   /** The exit code or the signal. */
@@ -24,18 +18,24 @@ export class InstanceProcess<Known extends Record<string, (...args: never[]) => 
 
   /** `command` is the runtime, its options, the bundled program and the library. */
   constructor([runtime, ...args]: readonly string[], options: object) {
-    const child = spawn(runtime, [...args, JSON.stringify(options)]);
+    const child = new RunningChild(runtime, [...args, JSON.stringify(options)]);
     this.#child = child;
-    child.stdin.on('error', () => {});
-    child.stderr.on('data', (chunk) => (this.log += chunk));
-    createInterface({ input: child.stdout }).on('line', (line) => {
+    createInterface({ input: child.process.stdout! }).on('line', (line) => {
       const reply = JSON.parse(line);
       this.#calls.get(reply.id)?.(reply);
     });
-    child.on('close', (code, signal) => {
+    child.process.on('close', (code, signal) => {
       this.#exit = code ?? signal;
       for (const settle of this.#calls.values()) settle({ error: `the instance has exited with ${this.#exit}` });
     });
+  }
+
+  get log(): string {
+    return this.#child.stderr;
+  }
+
+  set log(text: string) {
+    this.#child.stderr = text;
   }
 
   call<Name extends keyof Known & string>(name: Name, ...args: Parameters<Known[Name]>): ReturnType<Known[Name]> {
@@ -49,30 +49,29 @@ export class InstanceProcess<Known extends Record<string, (...args: never[]) => 
         if (error === undefined) resolve(result);
         else reject(new Error(`${name}: ${error}`));
       });
-      this.#child.stdin.write(`${JSON.stringify([id, name, ...args])}\n`);
+      this.#child.process.stdin!.write(`${JSON.stringify([id, name, ...args])}\n`);
     }) as ReturnType<Known[Name]>;
   }
 
-  logged(text: string): Promise<void> {
-    return until(`'${text}' in the log`, () => this.log.includes(text));
+  logged(text: string): Promise<true> {
+    return eventually(`'${text}' in the log`, () => this.log.includes(text));
   }
 
   /** Shuts the instance down. Its process must then exit by itself. */
   async stop(): Promise<void> {
-    this.#child.stdin.end();
-    await until('the exit of a stopped instance', () => this.#exit !== null);
+    this.#child.process.stdin!.end();
+    await this.#child.ended(PATIENCE);
     assert.equal(this.#exit, 0);
   }
 
   async kill(): Promise<void> {
-    this.#child.kill('SIGKILL');
-    await until('the exit of a killed instance', () => this.#exit !== null);
+    await this.#child.stop();
   }
 }
 
 /** Waits until all instances serve, and one voter can fail. */
-export const healthy = (instances: readonly InstanceProcess[]): Promise<void> =>
-  until('a healthy fleet', async () => {
+export const healthy = (instances: readonly InstanceProcess[]): Promise<true> =>
+  eventually('a healthy fleet', async () => {
     const statuses = await Promise.all(instances.map((instance) => instance.call('status')));
     return statuses.every((status) => status?.tolerated === 1);
   });

@@ -1,11 +1,12 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
-import { InstanceProcess, until } from './instance-process.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
+import { InstanceProcess } from './instance-process.ts';
 import type { ProducerCommands } from './producer-program.ts';
 
 /* Real processes with small heaps. */
@@ -27,12 +28,11 @@ type Producer = InstanceProcess<ProducerCommands>;
 
 /** Returns the directory of a new fleet, and a function that starts one of its instances with a heap in MiB. */
 async function fleetOf(size: number, options: object = {}) {
-  const root = mkdtempSync(join(tmpdir(), 'zab-memory-'));
+  const root = temporaryDirectory('memory');
   const ports = await freePortRanges(size, 3);
   const all: Producer[] = [];
   onTestFinished(async ({ task }) => {
     await Promise.all(all.map((instance) => instance.kill()));
-    rmSync(root, { recursive: true });
     if (task.result?.state === 'fail') for (const { log } of all) console.error(log);
   });
   const discover = ports.map((port) => `127.0.0.1:${port}`);
@@ -82,7 +82,7 @@ test('the smallest voter sets the budget of the fleet', { timeout: 180_000 }, as
   // It returns as a follower.
   await instances[0].stop();
   instances[0] = start(0, 64);
-  await until('the smaller budget', async () => Math.max(...(await budgets())) < 32e6);
+  await eventually('the smaller budget', async () => Math.max(...(await budgets())) < 32e6);
   await instances[1].call('produce', 'map', 'text');
   await statusOf(instances);
 });
@@ -98,7 +98,7 @@ test.each(['stop', 'kill'] as const)(
     await first.call('status');
     const before = snapshots().length;
     await first.call('bulge', 100);
-    if (end === 'kill') await until('a snapshot', () => snapshots().length > before);
+    if (end === 'kill') await eventually('a snapshot', () => snapshots().length > before, { interval: 25 });
     await first[end]();
     expect(snapshots()).toHaveLength(before + 1);
     expect((await start(0, 64).call('status')).memoryBudgetUsed).toBeLessThan(10_000);

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { DIRECTIONS, FAULTS, HANDSHAKE_RECORDS, type Link, PORTS, type Port, Relay, recordsOf } from './relay.ts';
 
 /* What someone on the network path between the instances can see and do. */
@@ -15,7 +15,6 @@ const IDS = [1, 2, 3];
 const NAME = 'the-fleet-name';
 const SECRET = randomBytes(32).toString('hex');
 const VALUE = 'amount=100';
-const until = (condition: () => boolean) => vi.waitUntil(condition, { timeout: 60_000 });
 
 const test = it.runIf(has('127.0.0.2'));
 
@@ -42,7 +41,7 @@ async function start(n: number): Promise<void> {
 }
 
 const leader = (): EnsembleNode => nodes.find(({ role }) => role === 'leading')!;
-const serving = () => until(() => nodes.every((node) => node.serving));
+const serving = () => eventually('all serve', () => nodes.every((node) => node.serving));
 const open = (name: Port): Link[] => relay.links.filter((link) => link.port === name && !link.isClosed);
 
 async function write(node: EnsembleNode): Promise<void> {
@@ -50,11 +49,14 @@ async function write(node: EnsembleNode): Promise<void> {
 }
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-relay-'));
+  folder = temporaryDirectory('relay');
   [port] = await freePortRanges(1, PORTS.length);
   for (const n of IDS) await relay.listen(n, port);
   await Promise.all(IDS.map(start));
-  await until(() => lines.filter((line) => line.includes('plaintext is refused from now on')).length === IDS.length);
+  await eventually(
+    'all refuse plaintext',
+    () => lines.filter((line) => line.includes('plaintext is refused from now on')).length === IDS.length,
+  );
   early = relay.links.length;
   await serving();
 });
@@ -64,7 +66,10 @@ afterEach(async () => {
   Object.assign(relay, { resets: [], onLink() {} });
   for (const { planned } of relay.links) for (const direction of DIRECTIONS) planned[direction] = undefined;
   // A leader that has been cut off still serves for a moment, and a write at it would have an unknown outcome.
-  await vi.waitFor(() => Promise.all(nodes.map((node) => node.sync())), { timeout: 60_000 });
+  await eventually(
+    'all are in sync',
+    passes(() => Promise.all(nodes.map((node) => node.sync()))),
+  );
   for (const node of nodes) await write(node);
   for (const node of nodes) {
     await node.sync();
@@ -94,7 +99,6 @@ afterAll(async () => {
   abort.abort();
   await Promise.all(nodes.map((node) => node.stop()));
   relay.close();
-  rmSync(folder, { recursive: true });
 });
 
 const carriesData = ({ seen }: Link): boolean =>
@@ -109,12 +113,12 @@ const cases = FAULTS.flatMap((fault) => DIRECTIONS.map((direction) => [fault, di
 test.for(cases)(
   "a record that is %s on its way %s closes only that follower's connection",
   async ([fault, direction]) => {
-    await until(() => open('quorum').length === 2);
+    await eventually('two quorum links', () => open('quorum').length === 2);
     const [victim, other] = open('quorum');
     const { epoch } = leader();
     victim.planned[direction] = fault;
     await write(leader());
-    await until(() => victim.isTampered && victim.isClosed);
+    await eventually('the tampered link closes', () => victim.isTampered && victim.isClosed);
     await serving();
     expect([other.isClosed, leader().epoch]).toEqual([false, epoch]);
   },
@@ -130,8 +134,10 @@ test.for(FAULTS)('a record that is %s closes a new connection to any port', asyn
     victims.get(`${link.port} ${direction}`)!.push(link);
   };
   relay.cut();
-  await until(() => [...victims.keys()].every(isHit));
-  await until(() => [...victims.values()].flat().every((link) => link.isClosed || !link.isTampered));
+  await eventually('every victim is hit', () => [...victims.keys()].every(isHit));
+  await eventually('the tampered links close', () =>
+    [...victims.values()].flat().every((link) => link.isClosed || !link.isTampered),
+  );
 });
 
 test.for(PORTS)('a recorded connection to the %s port fails in the handshake', async (name) => {
@@ -139,7 +145,7 @@ test.for(PORTS)('a recorded connection to the %s port fails in the handshake', a
   const received: Buffer[] = [];
   const socket = connect(target).on('data', (chunk: Buffer) => received.push(chunk));
   socket.on('error', () => {}).write(seen.up);
-  await until(() => socket.destroyed);
+  await eventually('the connection ends', () => socket.destroyed);
   expect(recordsOf(Buffer.concat(received)).length).toBeLessThan(HANDSHAKE_RECORDS.down);
 });
 
@@ -147,7 +153,9 @@ test.for(PORTS)('a recorded connection to the %s port fails in the handshake', a
 async function retried(ports: readonly Port[]): Promise<void> {
   const before = relay.links.length;
   const attempts = (name: Port): Link[] => relay.links.slice(before).filter((link) => link.port === name);
-  await until(() => ports.every((name) => attempts(name).filter((link) => link.isClosed).length >= 6));
+  await eventually('six failed attempts per port', () =>
+    ports.every((name) => attempts(name).filter((link) => link.isClosed).length >= 6),
+  );
 }
 
 test('no instance falls back to plaintext if TLS handshakes are reset', async () => {

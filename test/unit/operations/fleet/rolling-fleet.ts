@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { bundle } from '../../../support/bundle.ts';
-import { healthy, INSTANCE_PROGRAM, InstanceProcess, Ledger, until } from './instance-process.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
+import { healthy, INSTANCE_PROGRAM, InstanceProcess, Ledger } from './instance-process.ts';
 
 const SIZE = 3;
 /** Between two writes of an instance, in ms, so that several fleets can share a small machine. */
@@ -17,7 +18,7 @@ const program = fileURLToPath(await bundle(INSTANCE_PROGRAM));
 /** Three processes that each write through `node.session` for as long as they run. No write may fail or be lost. */
 export class RollingFleet {
   static readonly NAME = 'shop';
-  readonly #folder = mkdtempSync(join(tmpdir(), 'zab-rolling-'));
+  readonly #folder = temporaryDirectory('rolling');
   /** The last one is for an instance that must be refused. */
   readonly #ports: readonly number[];
   readonly #ledger = new Ledger();
@@ -41,7 +42,6 @@ export class RollingFleet {
       throw error;
     } finally {
       await Promise.all(fleet.#all.map((instance) => instance.kill()));
-      rmSync(fleet.#folder, { recursive: true });
     }
   }
 
@@ -111,7 +111,7 @@ export class RollingFleet {
 
   async #progress(): Promise<void> {
     const goal = this.#ledger.size + 10;
-    await until('writes', () => this.#ledger.size >= goal || this.#failures.length > 0);
+    await eventually('writes', () => this.#ledger.size >= goal || this.#failures.length > 0);
     assert.deepEqual(this.#failures, []);
   }
 }

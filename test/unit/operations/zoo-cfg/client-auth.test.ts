@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { configFromZooCfg, createEnsembleNode, type ZooCfgFile } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'zab-auth-'));
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
+const dir = temporaryDirectory('auth');
 
 const MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
 const PROVIDER = 'org.apache.zookeeper.server.auth';

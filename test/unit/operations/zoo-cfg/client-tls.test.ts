@@ -1,9 +1,9 @@
-import { copyFile, mkdtemp, rm, utimes, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { copyFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { configFromZooCfg, type TlsServerOptions, type ZooCfgFile } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 /* Keys for clients that connect over TLS, with the stores that test/compatibility/vectors/stores/make.sh makes. */
 
@@ -11,10 +11,9 @@ const store = (name: string): string =>
   fileURLToPath(new URL(`../../../compatibility/vectors/stores/${name}`, import.meta.url));
 
 let folder: string;
-beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-client-tls-'));
+beforeAll(() => {
+  folder = temporaryDirectory('client-tls');
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 async function read(keys: Readonly<Record<string, string>>): Promise<ZooCfgFile> {
   const all = { dataDir: folder, 'autopurge.purgeInterval': '1', ...keys };

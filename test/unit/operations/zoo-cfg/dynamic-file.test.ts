@@ -1,25 +1,14 @@
-import {
-  chmodSync,
-  lstatSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, lstatSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Long from 'long';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { configFromZooCfg, keepMembers, type ServerSpec } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-dynamic-'));
+  folder = temporaryDirectory('dynamic');
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const member = (id: number, more: Partial<ServerSpec> = {}): ServerSpec => ({
   id,

@@ -1,18 +1,17 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { findDirectories } from '../../../../src/cli/files/directories.ts';
 import { scriptLines } from '../../../../src/cli/shell/input.ts';
 import { backup, configFromZooCfg, createEnsembleNode, keepMembers } from '../../../../src/index.ts';
 import { withPasswordIn } from '../../../../src/nodejs/zoo-cfg/password-file.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-encodings-')).replaceAll('\\', '/');
+  folder = temporaryDirectory('encodings').replaceAll('\\', '/');
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 function file(name: string, content: string | Buffer): string {
   writeFileSync(`${folder}/${name}`, content);

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { configFromZooCfg, createEnsembleNode } from '../../../../src/index.ts';
 import { parseZooCfg } from '../../../../src/operations/zoo-cfg/zoo-cfg.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 /*
  * What ZooKeeper 3.8.0 makes of files of the kinds that people have, from its source and from trying them. Where a
@@ -74,10 +74,9 @@ test('server lines with a secure client port', () => {
 
 describe('files as Windows saves them', () => {
   let folder: string;
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'zab-cfg-'));
+  beforeEach(() => {
+    folder = temporaryDirectory('cfg');
   });
-  afterEach(() => rm(folder, { recursive: true, force: true }));
 
   const swapped = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
   const forms: [string, (text: string) => Buffer, string | null][] = [

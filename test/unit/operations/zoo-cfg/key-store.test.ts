@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
@@ -6,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { certificateBlocks } from '../../../../src/base/util/pem.ts';
 import { readKeyStore, readTrustStore } from '../../../../src/io/tls/key-store.ts';
+import { runChildSync } from '../../../support/children.ts';
 import { has } from '../../../support/prerequisites.ts';
 
 /* The stores are made by test/compatibility/vectors/stores/make.sh. */
@@ -68,11 +68,8 @@ const chain = certificateBlocks(server);
 /** The server's key and chain in a store that `openssl pkcs12` exports with these options. */
 function exported(password: string, options: string): Buffer {
   const pem = fileURLToPath(new URL('../../../compatibility/vectors/stores/server.pem', import.meta.url));
-  return execFileSync(
-    'openssl',
-    ['pkcs12', '-export', '-in', pem, '-passout', `pass:${password}`, ...options.split(' ')],
-    { stdio: 'pipe' },
-  );
+  const args = ['pkcs12', '-export', '-in', pem, '-passout', `pass:${password}`, ...options.split(' ')];
+  return Buffer.from(runChildSync('openssl', args, { encoding: 'hex' }).stdout, 'hex');
 }
 
 test.runIf(has('openssl')).each([

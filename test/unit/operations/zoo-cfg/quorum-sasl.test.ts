@@ -1,17 +1,16 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { configFromZooCfg, type ZooCfgOptions } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 /* Keys for logins between servers in a configuration file, with the JAAS file that it names. */
 
 let folder: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-sasl-'));
+  folder = temporaryDirectory('sasl');
   await writeFile(join(folder, 'myid'), '1');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 const MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
 const SECTIONS = `

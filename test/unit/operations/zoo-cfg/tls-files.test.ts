@@ -1,9 +1,9 @@
-import { copyFile, mkdtemp, rm, utimes, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { copyFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { configFromZooCfg, type QuorumTlsOptions, type ZooCfgOptions } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 /* Keys for TLS in a configuration file, with the stores that test/compatibility/vectors/stores/make.sh makes. */
 
@@ -12,10 +12,9 @@ const store = (name: string): string =>
 
 let folder: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-tls-'));
+  folder = temporaryDirectory('tls');
   await writeFile(join(folder, 'myid'), '1');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function optionsOf(keys: Readonly<Record<string, string>>): Promise<ZooCfgOptions> {
   const all = {

@@ -1,14 +1,13 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { configFromZooCfg } from '../../../../src/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 let folder: string;
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-cfg-'));
+beforeEach(() => {
+  folder = temporaryDirectory('cfg');
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function file(name: string, text: string | Uint8Array): Promise<string> {
   await writeFile(join(folder, name), text);

@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { within } from '../../../system/ensemble/client.ts';
+import { within } from '../../../support/waiting.ts';
 
 /** How a word is asked. */
 export interface Asking {

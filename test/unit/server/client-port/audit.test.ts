@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { Op } from '../../../../src/base/model/codes.ts';
 import { type AuditEntry, connect, OPEN_ACL, ZabError } from '../../../../src/index.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { PortRig } from './rig.ts';
 
 /* The lines are those of Apache ZooKeeper: test/compatibility/interop/audit.test.ts. */

@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { bodyOf, type RawClient } from '../../../compatibility/interop/raw.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { HostileRig } from './hostile/rig.ts';
 import { ok, PortRig } from './rig.ts';
 

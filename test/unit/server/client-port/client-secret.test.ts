@@ -21,7 +21,7 @@ import { JuteReader } from '../../../../src/io/wire/jute.ts';
 import { withSecrets } from '../../../../src/seams/secret-sockets.ts';
 import type { Sockets } from '../../../../src/seams/sockets.ts';
 import type { RawClient, RawReply } from '../../../compatibility/interop/raw.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import type { RigOptions } from '../../../system/ensemble/rig.ts';
 import { Authority } from '../../io/tls/certificates.ts';
 import { startServer, stopServers } from '../../operations/admin/http.ts';

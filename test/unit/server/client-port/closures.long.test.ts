@@ -4,7 +4,7 @@ import { Op } from '../../../../src/base/model/codes.ts';
 import { formatZxid } from '../../../../src/base/model/zxid.ts';
 import { ClosureLog } from '../../../../src/server/client-port/closure-log.ts';
 import { type AnyRequest, bodyOf, frameOf, type RawClient, requestOf } from '../../../compatibility/interop/raw.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import type { RigOptions } from '../../../system/ensemble/rig.ts';
 import { FakeClock } from '../../client/remote/fake-servers.ts';
 import { ok, PortRig } from './rig.ts';

@@ -1,12 +1,10 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { bodyOf, frameOf, requestOf } from '../../../compatibility/interop/raw.ts';
-import { eventually, within } from '../../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually, within } from '../../../support/waiting.ts';
 import { Crowd } from './crowd.ts';
 import { ok, PortRig } from './rig.ts';
 
@@ -15,14 +13,13 @@ const SESSIONS = 5000;
 
 let rig: PortRig | undefined;
 let folder: string;
-beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-crowd-'));
+beforeAll(() => {
+  folder = temporaryDirectory('crowd');
 });
 let crowd: Crowd | undefined;
 afterAll(async () => {
   await crowd?.end();
   await rig?.end();
-  await rm(folder, { recursive: true });
 });
 
 describe('many clients', () => {
@@ -54,7 +51,7 @@ describe('many clients', () => {
         'nothing is left of them',
         () => metric('clientConnections') === idle.connections && metric('clientWatches') === idle.watches,
       );
-      await eventually('nor of their sessions', () => leader.metrics().sessions === 1, 60_000);
+      await eventually('nor of their sessions', () => leader.metrics().sessions === 1);
       // The log lines are the test's own.
       rig!.log.length = 0;
       return heapUsed();

@@ -1,18 +1,19 @@
-import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { RunningChild } from '../../../support/children.ts';
 
 /** Thousands of clients in a process of their own. */
 export class Crowd {
-  readonly #child: ChildProcess;
+  readonly #child: RunningChild;
 
-  private constructor(child: ChildProcess) {
+  private constructor(child: RunningChild) {
     this.#child = child;
   }
 
   /** `ports` are those of the servers. */
   static async start(ports: readonly number[]): Promise<Crowd> {
-    const child = fork(fileURLToPath(new URL('crowd-process.ts', import.meta.url)), [JSON.stringify(ports)], {
-      execArgv: ['--import', 'tsx'],
+    const program = fileURLToPath(new URL('crowd-process.ts', import.meta.url));
+    const child = new RunningChild(process.execPath, ['--import', 'tsx', program, JSON.stringify(ports)], {
+      stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
     });
     const crowd = new Crowd(child);
     await crowd.#told('ready');
@@ -24,18 +25,18 @@ export class Crowd {
       const ended = (code: number | null) => reject(new Error(`the crowd’s process has ended with ${code}`));
       const listen = (message: { what: string; count: number }) => {
         if (message.what !== what) return;
-        this.#child.off('message', listen);
-        this.#child.off('exit', ended);
+        this.#child.process.off('message', listen);
+        this.#child.process.off('exit', ended);
         resolve(message.count);
       };
-      this.#child.on('message', listen);
-      this.#child.once('exit', ended);
+      this.#child.process.on('message', listen);
+      this.#child.process.once('exit', ended);
     });
   }
 
   /** Opens `count` sessions, spread over the servers, each with a watch on the data of `path`. */
   connect(count: number, path: string): Promise<number> {
-    this.#child.send({ order: 'connect', count, path });
+    this.#child.process.send({ order: 'connect', count, path });
     return this.#told('connected');
   }
 
@@ -46,14 +47,11 @@ export class Crowd {
 
   /** Closes all sessions. */
   leave(): Promise<number> {
-    this.#child.send({ order: 'leave' });
+    this.#child.process.send({ order: 'leave' });
     return this.#told('left');
   }
 
   async end(): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
-    const gone = new Promise((resolve) => this.#child.once('exit', resolve));
-    this.#child.kill('SIGKILL');
-    await gone;
+    await this.#child.stop();
   }
 }

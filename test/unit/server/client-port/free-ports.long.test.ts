@@ -1,12 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createConnection } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, createEnsembleNode, memoryStorage, nodeSockets, type Sockets } from '../../../../src/index.ts';
 import { listenOnEach } from '../../../../src/io/transport/listen-addresses.ts';
 import { clientOf } from '../../../../src/server/options/open-ports.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
 import { Authority } from '../../io/tls/certificates.ts';
 
@@ -14,7 +12,7 @@ const host = '127.0.0.1';
 const single = { id: 1, standalone: true, servers: [{ id: 1, host, quorumPort: 1, electionPort: 2 }] };
 
 test.runIf(has('openssl')).for([false, true])('port 0 selects free ports, with thread: %s', async (thread) => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'zab-ports-'));
+  const dataDir = temporaryDirectory('ports');
   const { key, cert } = new Authority('CA').sign({ subject: '/CN=server' });
   const lines: string[] = [];
   const node = createEnsembleNode({
@@ -31,7 +29,7 @@ test.runIf(has('openssl')).for([false, true])('port 0 selects free ports, with t
     admin: { port: 0 },
     prometheus: { port: 0 },
   });
-  onTestFinished(() => node.stop().then(() => rmSync(dataDir, { recursive: true })));
+  onTestFinished(() => node.stop());
   expect(node.ports).toEqual({});
   await node.start();
   const { client, secureClient, admin, prometheus } = node.ports;

@@ -1,7 +1,7 @@
 import Long from 'long';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { bodyOf, bytesOf, frameOf, type RawClient, requestOf } from '../../../compatibility/interop/raw.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { ok, PortRig } from './rig.ts';
 
 /** A connect request whose password has an invalid length. */

@@ -1,7 +1,5 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectTcp, createServer, Socket } from 'node:net';
-import { text } from 'node:stream/consumers';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import { queryObjects } from 'node:v8';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -14,7 +12,9 @@ import {
   type Session,
   type TlsClientOptions,
 } from '../../../../src/index.ts';
+import { RunningChild } from '../../../support/children.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { Authority } from '../../io/tls/certificates.ts';
 
 /* What goes wrong in TLS handshakes has a line in the log and no effect on other clients. */
@@ -111,8 +111,8 @@ test.runIf(has('openssl')).each(['-tls1_2', '-tls1_3'])(
     // The client's answer is there before the event loop has finished the turn of the server's own.
     const work = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20), 1);
     try {
-      const client = spawn('openssl', ['s_client', '-connect', `127.0.0.1:${port}`, '-quiet', version]);
-      expect(await text(client.stderr)).toMatch(/alert (certificate required|handshake failure)/);
+      const client = new RunningChild('openssl', ['s_client', '-connect', `127.0.0.1:${port}`, '-quiet', version]);
+      expect((await client.closed).stderr).toMatch(/alert (certificate required|handshake failure)/);
     } finally {
       clearInterval(work);
     }
@@ -147,7 +147,7 @@ test('many concurrent handshakes do not starve the event loop', async () => {
   };
   let counting = setImmediate(count);
   // Node may accept only one connection in each turn.
-  await expect.poll(() => turns).toBeGreaterThan(300);
+  await eventually('enough turns', () => turns > 300);
   turns = 0;
   const answers = connecting.map((socket) => once(socket, 'data'));
   for (const socket of connecting) socket.write(hello);
@@ -176,8 +176,9 @@ test('1,000 connections that never finish a handshake are closed without a leak'
   await Promise.all(ends.map(({ gone }) => gone));
   expect(log.join('\n')).toContain('the TLS handshake took longer than 10000 ms');
   ends.length = 0;
-  await expect
-    .poll(() => objects() <= before.objects && handshakes() <= before.handshakes, { timeout: 20_000 })
-    .toBe(true);
+  await eventually('the memory is released', () => objects() <= before.objects && handshakes() <= before.handshakes, {
+    timeout: 20_000,
+    interval: 50,
+  });
   await othersNoticeNothing();
 }, 60_000);

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { OPEN_ACL } from '../../../../src/tree/acl.ts';
 import { type AnyRequest, bodyOf, frameOf, requestOf } from '../../../compatibility/interop/raw.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { type Case, fatalCases, requestCases } from './hostile/cases.ts';
 import { handshakes, outcomeOf } from './hostile/handshakes.ts';
 import { Foe } from './hostile/play.ts';

@@ -2,7 +2,7 @@ import { afterEach, expect, it } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import type { Storage } from '../../../../src/index.ts';
 import { bodyOf, frameOf, requestOf } from '../../../compatibility/interop/raw.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { ok, PortRig } from './rig.ts';
 
 const OPEN = [{ perms: 31, scheme: 'world', id: 'anyone' }];

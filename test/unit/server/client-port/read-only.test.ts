@@ -3,7 +3,7 @@ import { afterEach, expect, it } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { sessionPassword } from '../../../../src/client/session/session-id.ts';
 import type { RawClient } from '../../../compatibility/interop/raw.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { ok, PortRig } from './rig.ts';
 
 const OPEN = [{ perms: 31, scheme: 'world', id: 'anyone' }];

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
 import { parseWord } from '../../../../src/server/client-port/four-letter.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { ask, linesOf } from './ask.ts';
 import { answersOf, expectedMetricNames, metricNames } from './four-letter-vectors.ts';
 import { PortRig } from './rig.ts';

@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { formatZxid } from '../../../../src/index.ts';
-import { within } from '../../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { within } from '../../../support/waiting.ts';
 import { type Asking, ask, linesOf } from './ask.ts';
 import { answersOf, expectedMetricNames, metricNames } from './four-letter-vectors.ts';
 import { ok, PortRig } from './rig.ts';
@@ -28,7 +26,7 @@ let begin = 0;
 const word = (id: number, text: string, asking?: Asking) => ask(rig.port(id), text, asking);
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'zab-words-'));
+  folder = temporaryDirectory('words');
   begin = Date.now();
   const environment = (): [string, string][] => [['host.name', 'test']];
   rig = await PortRig.start(
@@ -53,7 +51,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await rig.end();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 it('ruok, isro and envi', async () => {

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { freePortRanges, freePorts, loopbackServers } from '../../../../examples/support/ports.ts';
 import {
@@ -11,6 +8,7 @@ import {
   memoryStorage,
 } from '../../../../src/index.ts';
 import { openClientPorts } from '../../../../src/server/options/open-ports.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
 
 const clientSecret = '7c1f09be52a4d8e6613b';
 const closed = { clientSecret, clientPort: 0, clientHost: '127.0.0.1' };
@@ -20,14 +18,13 @@ let dataDir: string;
 let warnings: string[];
 const nodes: EnsembleNode[] = [];
 beforeEach(() => {
-  dataDir = mkdtempSync(join(tmpdir(), 'zab-secret-'));
+  dataDir = temporaryDirectory('secret');
   warnings = [];
   vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)));
 });
 afterEach(async () => {
   vi.restoreAllMocks();
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
-  rmSync(dataDir, { recursive: true });
 });
 
 async function joined(): Promise<EnsembleNode> {

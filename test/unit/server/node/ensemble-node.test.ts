@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { Op } from '../../../../src/base/model/codes.ts';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { OPEN_ACL } from '../../../../src/tree/acl.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { failure, isSettled, makeRig, openRig, startRig } from './fake-replica.ts';
 
 const create = (path: string) => ({ op: Op.create, path, data: null, acl: OPEN_ACL, flags: 0, ttl: 0 }) as const;
@@ -134,7 +135,7 @@ test('events report role, leader, serving and sessions', async () => {
   replica.serve(false);
   replica.epoch = 2;
   replica.serve(true);
-  await expect.poll(() => session.state).toBe('connected');
+  await eventually('the session connects', () => session.state === 'connected');
   await node.stop();
   expect(events).toEqual([
     ['role', 'leading'],

@@ -8,6 +8,7 @@ import {
   type Session,
   systemClock,
 } from '../../../../src/index.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { failure } from './fake-replica.ts';
 
 const clock = systemClock();
@@ -52,9 +53,9 @@ async function ensemble(): Promise<{
 
 const PATIENCE = 60_000;
 const serves = (node: EnsembleNode, serving: boolean) =>
-  expect.poll(() => node.serving, { timeout: PATIENCE }).toBe(serving);
+  eventually('the node starts or stops serving', () => node.serving === serving, { timeout: PATIENCE });
 const becomes = (session: Session, state: string) =>
-  expect.poll(() => session.state, { timeout: PATIENCE }).toBe(state);
+  eventually("the session's state", () => session.state === state, { timeout: PATIENCE });
 
 test('a session on a follower writes, reads its writes and synchronises with others', async () => {
   const { leader, follower } = await ensemble();
@@ -105,7 +106,11 @@ test('a session on a disconnected server expires, and the server learns of it on
   await leader.sync();
   network.isolate(follower.id);
   await serves(follower, false);
-  await expect.poll(() => leader.tree.exists('/mine'), { timeout: PATIENCE }).toBeUndefined();
+  await eventually(
+    'the znode is gone',
+    passes(() => expect(leader.tree.exists('/mine')).toBeUndefined()),
+    { timeout: PATIENCE },
+  );
   expect(mine.state).toBe('suspended');
   network.heal();
   await becomes(mine, 'expired');

@@ -3,8 +3,8 @@ import { createEnsembleNode, memoryStorage, type Procedure } from '../../../../s
 import { Lock, Queue, Schedule, Semaphore, SharedMap, text } from '../../../../src/recipes/index.ts';
 import { capacityOf } from '../../../../src/server/node/memory/capacity.ts';
 import { createTestEnsemble } from '../../../../src/testing/index.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { FleetRig } from '../../operations/fleet/fleet-rig.ts';
-import { until } from '../../operations/fleet/instance-process.ts';
 
 const MIB = 2 ** 20;
 const BUDGET = 200_000;
@@ -121,7 +121,7 @@ test('entries expire in a full tree', async () => {
   const map = await SharedMap.open(session, '/cache', { codec: text });
   await map.set('short', 'value', { ttl: 500 });
   await fill(() => session.create('/padding-', '', { mode: 'persistentSequential' }));
-  await until('the expiry', async () => (await session.exists('/cache/short')) === null);
+  await eventually('the expiry', async () => (await session.exists('/cache/short')) === null);
 });
 
 test('a stored tree that is over budget opens, warns, and can be emptied under a lock', async () => {

@@ -4,6 +4,7 @@ import type { SessionState } from '../../../../src/api/session.ts';
 import { Op } from '../../../../src/base/model/codes.ts';
 import { sessionPassword } from '../../../../src/client/session/session-id.ts';
 import { OPEN_ACL } from '../../../../src/tree/acl.ts';
+import { eventually } from '../../../support/waiting.ts';
 import { failure, isSettled, openRig as open } from './fake-replica.ts';
 
 test('states: losing the ensemble fails calls in flight, and the session resumes once the leader revalidates it', async () => {
@@ -84,7 +85,7 @@ test('states: a session that the leader does not know any more has expired', asy
   replica.serve(false);
   replica.alive = () => false;
   replica.serve(true);
-  await expect.poll(() => session.state).toBe('expired');
+  await eventually('the session expires', () => session.state === 'expired');
   expect(await failure(session.getData('/'))).toMatchObject({ code: 'SESSION_EXPIRED', outcome: 'not-done' });
   expect(replica.hooks.applying({ clientId: session.id, cxid: 1, zxid: session.id, time: 0, type: Op.delete })).toBe(
     false,

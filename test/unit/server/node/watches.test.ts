@@ -8,6 +8,7 @@ import { OPEN_ACL } from '../../../../src/tree/acl.ts';
 import { Preparer } from '../../../../src/tree/prepare.ts';
 import type { ZnodeTree } from '../../../../src/tree/tree.ts';
 import { TreeLoader } from '../../../../src/tree/tree-loader.ts';
+import { eventually, passes } from '../../../support/waiting.ts';
 import { failure, isSettled, makeRig, openRig, startRig } from './fake-replica.ts';
 
 const setData = (path: string, data: string): SetDataRequest => ({
@@ -316,7 +317,10 @@ test('watches that a new tree has fired leave no listener on it', async () => {
   replica.serve(false);
   replica.replaceTree(copyOf(replica.tree, (write) => write(remove('/a'))));
   replica.serve(true);
-  await expect.poll(() => seen).toEqual(['deleted /a']);
+  await eventually(
+    'the event',
+    passes(() => expect(seen).toEqual(['deleted /a'])),
+  );
   expect(replica.tree.onEvent).toBeNull();
 });
 

@@ -1,5 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -36,7 +35,8 @@ import {
 } from '../../../../src/server/options/tables.ts';
 import { FLEET_ONLY } from '../../../../src/server/options/ways-to-start.ts';
 import { sharedOptionsOf } from '../../../../src/testing/simulation-options.ts';
-import { within } from '../../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { within } from '../../../support/waiting.ts';
 import { Authority } from '../../io/tls/certificates.ts';
 
 /* Options that are misspelt, of a wrong type, undefined or without effect, at every public function. */
@@ -81,8 +81,8 @@ const call = async (name: Call, options: Options): Promise<unknown> => CALLS[nam
 let folder: string;
 let warnings: string[];
 const nodes: EnsembleNode[] = [];
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-options-'));
+beforeEach(() => {
+  folder = temporaryDirectory('options');
   warnings = [];
   vi.spyOn(process, 'emitWarning').mockImplementation((message) => void warnings.push(String(message)));
 });
@@ -90,7 +90,6 @@ afterEach(async () => {
   vi.restoreAllMocks();
   vi.unstubAllGlobals();
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
-  await rm(folder, { recursive: true });
 });
 
 const unknown = (name: string, match: string): string => `option ${name} is unknown; the closest match is ${match}`;

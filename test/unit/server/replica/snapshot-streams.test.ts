@@ -6,7 +6,7 @@ import type { QuorumLink } from '../../../../src/seams/transport.ts';
 import { defaultSlicing, LinkPacer } from '../../../../src/server/replica/link-pacer.ts';
 import { SnapshotStreams, type StreamHost } from '../../../../src/server/replica/snapshot-streams.ts';
 import { Packet, type QuorumMessage } from '../../../../src/zab/messages.ts';
-import { eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
 
 /** A link that takes everything, or holds it until it is told to drain. */
 class FakeLink implements QuorumLink {

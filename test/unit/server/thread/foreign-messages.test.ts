@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
+import { runChild } from '../../../support/children.ts';
 import { scratch } from '../../operations/archive/server.ts';
 
 test('messages that the runtime or a preloaded module posts from our threads are ignored', async () => {
@@ -20,6 +19,6 @@ test('messages that the runtime or a preloaded module posts from our threads are
     console.log((await node.session.create('/a')).path);
     await node.shutdown();`,
   );
-  const { stdout } = await promisify(execFile)(process.execPath, ['--require', preload, program]);
+  const { stdout } = await runChild(process.execPath, ['--require', preload, program]);
   expect(stdout).toBe('/a\n');
 });

@@ -12,7 +12,8 @@ import { openThread } from '../../../../src/testing/threads.ts';
 import { OPEN_ACL } from '../../../../src/tree/acl.ts';
 import { CONFIG_PATH } from '../../../../src/tree/paths.ts';
 import { ZnodeTree } from '../../../../src/tree/tree.ts';
-import { contents, eventually } from '../../../system/ensemble/client.ts';
+import { eventually } from '../../../support/waiting.ts';
+import { contents } from '../../../system/ensemble/client.ts';
 import { FakeReplica, failure, isSettled, nodeOptions } from '../node/fake-replica.ts';
 
 /** An application and its replica as in two threads, of which that of the application can be blocked. */

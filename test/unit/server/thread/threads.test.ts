@@ -1,5 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../../examples/support/ports.ts';
@@ -12,7 +10,9 @@ import {
   systemClock,
   type ZabError,
 } from '../../../../src/index.ts';
-import { eventually, failureOf, within } from '../../../system/ensemble/client.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually, within } from '../../../support/waiting.ts';
+import { failureOf } from '../../../system/ensemble/client.ts';
 import { authProviders, procedures } from './parts.ts';
 
 /* Replicas in threads of their own, as applications have them. */
@@ -21,12 +21,11 @@ const PARTS = new URL('./parts.ts', import.meta.url);
 
 let folder: string;
 const nodes: EnsembleNode[] = [];
-beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'zab-thread-'));
+beforeEach(() => {
+  folder = temporaryDirectory('thread');
 });
 afterEach(async () => {
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
-  await rm(folder, { recursive: true });
 });
 
 async function start(options: Partial<EnsembleNodeOptions> = {}, count = 1): Promise<EnsembleNode[]> {

@@ -1,9 +1,8 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loopbackServers } from '../../../../../examples/support/ports.ts';
 import { fileStorage, type Storage, type Transport, tcpTransport } from '../../../../../src/index.ts';
 import type { RawClient } from '../../../../compatibility/interop/raw.ts';
+import { temporaryDirectory } from '../../../../support/directories.ts';
 import { contents } from '../../../../system/ensemble/client.ts';
 import { ok, PortRig } from '../rig.ts';
 
@@ -21,7 +20,7 @@ export class HostileRig extends PortRig {
       maxClientCnxns: 0,
       digest: true,
     });
-    rig.#dir = await mkdtemp(join(tmpdir(), 'zab-hostile-'));
+    rig.#dir = temporaryDirectory('hostile');
     await rig.takePorts();
     await rig.startAll();
     return rig;
@@ -48,7 +47,6 @@ export class HostileRig extends PortRig {
 
   override async end(): Promise<void> {
     await super.end();
-    await rm(this.#dir, { recursive: true, force: true });
   }
 }
 
