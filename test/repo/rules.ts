@@ -144,26 +144,6 @@ export const deterministicCore: Rule = (files) =>
       }),
     );
 
-/** Configuration files whose tools require a default export. */
-const DEFAULT_EXPORT_ALLOWED = new Set([
-  'tsup.config.ts',
-  'test/vitest.config.ts',
-  'test/compatibility/interop/vitest.config.ts',
-]);
-
-export const noDefaultExports: Rule = (files) =>
-  [...files]
-    .filter(([path]) => isTypeScript(path) && !DEFAULT_EXPORT_ALLOWED.has(path))
-    .flatMap(([path, text]) =>
-      findInTree(path, text, (node) => {
-        const isDefault =
-          ts.isExportAssignment(node) ||
-          (node.kind === ts.SyntaxKind.DefaultKeyword && !ts.isDefaultClause(node.parent)) ||
-          (ts.isExportSpecifier(node) && node.name.text === 'default');
-        return isDefault ? 'default export' : undefined;
-      }),
-    );
-
 export const noBarrels: Rule = (files) =>
   [...files]
     .filter(([path]) => isSource(path) && !ENTRIES.includes(path) && !PART_OF_ENTRY.test(path))
@@ -279,6 +259,51 @@ export const mocksAreIsolated: Rule = (files) =>
     (path) => /(?<!\.long)\.test\.ts$/.test(path) && !LONG_DIRECTORIES.some((name) => path.startsWith(`test/${name}/`)),
     [/\bvi\.(?:moc[k]|doMock|resetModules|useFakeTimers)\(/],
   );
+
+/** The programs of a release stay as they were recorded, and run in a project that has only the package. */
+const FROZEN_PROGRAM = /^test\/compatibility\/releases\/[^/]+\//;
+
+/** Selects the code under `test` that must leave a job to `owner`, which is a file in test/support. */
+const testsExcept =
+  (owner: string) =>
+  (path: string): boolean =>
+    /^test\/.*\.[cm]?[jt]s$/.test(path) && path !== `test/support/${owner}` && !FROZEN_PROGRAM.test(path);
+
+/** Tests call `temporaryDirectory`, whose directories are also removed after a failure. */
+export const oneDirectoryFixture: Rule = (files) => findLines(files, testsExcept('directories.ts'), [/\bmkdtem[p]/]);
+
+/** This test checks that the simulator names the line that calls Node.js, so the call must be in the test's file. */
+const CALLS_NODE_ITSELF = 'test/unit/testing/real-waits.long.test.ts';
+
+/** Tests start processes through children.ts, so that none outlives its test or file. */
+export const oneProcessFixture: Rule = (files) =>
+  findLines(files, (path) => testsExcept('children.ts')(path) && path !== CALLS_NODE_ITSELF, [
+    /['"](?:node:)?child_proces[s]['"]/,
+    /\bnew Chil[d][(<]/,
+  ]);
+
+/** Tests poll with `eventually`. A loop counts as polling if it does nothing but sleep in real time. */
+export const oneWayToPoll: Rule = (files) => {
+  const wanted = testsExcept('waiting.ts');
+  const helpers = findLines(files, wanted, [
+    /(?:\bexpect|^\s*)\.pol[l]\(/m,
+    /\bvi\.wait(?:For|Until)\(/,
+    /\bunti[l]\b.* from '.*examples\/support\/processes\.ts'/,
+  ]);
+  const loops = [...files]
+    .filter(([path, text]) => wanted(path) && text.includes('setTimeout'))
+    .flatMap(([path, text]) =>
+      findInTree(path, text, (node) => {
+        if (!ts.isWhileStatement(node) && !ts.isDoStatement(node)) return undefined;
+        const [, call = ''] = /^\{?\s*await ([^;]*);\s*\}?$/.exec(node.statement.getText()) ?? [];
+        const sleeps =
+          /^(?:new Promise.*)?setTimeout\(/.test(call) ||
+          (call.startsWith('sleep(') && text.includes('setTimeout as sleep'));
+        return sleeps ? 'polls in a loop' : undefined;
+      }),
+    );
+  return [...helpers, ...loops];
+};
 
 function findLines(files: Files, wanted: (path: string) => boolean, patterns: readonly RegExp[]): string[] {
   return [...files]

@@ -111,15 +111,40 @@ const cases: Record<string, Case> = {
     bad: { 'src/zab/c.ts': 'export const w = async () => 1;' },
     says: /is asynchronous/,
   },
-  'no default exports': {
-    rule: rules.noDefaultExports,
-    bad: { 'src/zab/d.ts': 'export default class D {}' },
-    says: /d\.ts:1: default export/,
+  'temporary directories come from the kit': {
+    rule: rules.oneDirectoryFixture,
+    bad: { 'test/a.ts': `${'mkd'}tempSync('a');` },
+    says: /test\/a\.ts:1: /,
   },
-  'no default exports by another way': {
-    rule: rules.noDefaultExports,
-    bad: { 'test/d.ts': 'const d = 1;\nexport { d as default };' },
-    says: /d\.ts:2: default export/,
+  'child processes come from the kit': {
+    rule: rules.oneProcessFixture,
+    bad: { 'test/a.ts': `import { spawn } from 'node:${'child'}_process';` },
+    says: /test\/a\.ts:1: /,
+  },
+  'children with remote calls come from the kit': {
+    rule: rules.oneProcessFixture,
+    bad: { 'test/a.ts': `new ${'Child'}('a', url);` },
+    says: /test\/a\.ts:1: /,
+  },
+  'no polling with expect': {
+    rule: rules.oneWayToPoll,
+    bad: { 'test/a.ts': `await expect.${'poll'}(get).toBe(1);` },
+    says: /test\/a\.ts:1: /,
+  },
+  'no polling with vi': {
+    rule: rules.oneWayToPoll,
+    bad: { 'test/a.ts': `await vi.${'waitFor'}(check);` },
+    says: /test\/a\.ts:1: /,
+  },
+  'no polling with the helper of the examples': {
+    rule: rules.oneWayToPoll,
+    bad: { 'test/a.ts': `import { until } from '../${'examples'}/support/processes.ts';` },
+    says: /test\/a\.ts:1: /,
+  },
+  'no polling in a loop': {
+    rule: rules.oneWayToPoll,
+    bad: { 'test/a.ts': 'while (!isDone()) await new Promise((resolve) => setTimeout(resolve, 5));' },
+    says: /test\/a\.ts:1: /,
   },
   'no barrel files inside layers': {
     rule: rules.noBarrels,
