@@ -71,7 +71,10 @@ function createPeer(options: ResolvedOptions, slicing: Slicing, { ensemble, hist
   return new Peer(config, history, identityOf(options, out), out, machine, options.election, nonce, ROLES);
 }
 
-/** The peer calls one of these when an election or a handover has named the leader (`Peer.#startRole`). */
+/**
+ * The peer calls one of these when an election or a handover has named the leader (`Peer.#startRole`). It creates its
+ * elections itself, and also the `HistoryFetch` with which a candidate copies a longer history. Neither of them serves.
+ */
 export const ROLES: Roles = {
   leader: (context) => new Leader(context),
   follower: (context, leaderId, dialTimeout) => new Follower(context, leaderId, dialTimeout),

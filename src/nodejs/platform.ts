@@ -22,7 +22,10 @@ export const NODE_JS: Platform = {
   seamsOf,
 };
 
-/** The default seams are TCP, the files in `dataDir` and the system clock. */
+/**
+ * The default seams are TCP, the files in `dataDir` and the system clock. A standalone server gets a transport without
+ * ports. A fleet's `secret` reaches the transport when that is opened (server/replica/transport-manager.ts).
+ */
 function seamsOf(options: AnyOptions): Seams {
   const { dataDir, dataLogDir = dataDir, fileMode, standalone, clientTls, clientPortUnification } = options;
   const { listenHost, quorumTls, sslQuorum, portUnification, quorumSasl } = options;

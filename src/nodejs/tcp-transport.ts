@@ -41,6 +41,7 @@ export function tcpTransport(options: TcpTransportOptions = {}): Transport {
   return uncheckedTransport(checked);
 }
 
+/** Creates the TCP transport from options whose names and types the caller has already checked. */
 export function uncheckedTransport(options: TcpTransportOptions): Transport {
   const { listenHost, sockets, lookup, quorumSasl } = options;
   const logins = quorumSasl === undefined ? null : resolveQuorumAuth(quorumSasl, systemRandom());

@@ -7,7 +7,8 @@ import { anchorOf } from '../system/manual/anchors.ts';
 import { listFiles, readText as read, root } from './files.ts';
 
 /*
- * The manual's code compiles against the sources, and its links, commands and files exist. `test/system/manual` runs the code.
+ * The manual's code compiles against the sources, and its links, commands and files exist. `test/system/manual` runs
+ * the code.
  */
 
 const files = listFiles();

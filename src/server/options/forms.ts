@@ -53,7 +53,10 @@ export function withFleetDefaults<T extends Partial<Pick<PortableNodeOptions, 's
 
 type Timing = Pick<PortableNodeOptions, 'tickTime' | 'syncLimit' | 'leaderTimeout'>;
 
-/** Adds the defaults of a replica thread. A configuration that sets the timing keeps it. */
+/**
+ * Adds the `leaderTimeout` of a replica thread, unless the options set any of the timing. A fleet always has one by
+ * then, from {@link withFleetDefaults}.
+ */
 export function withThreadDefaults<T extends Timing>(options: T): T {
   const { tickTime, syncLimit, leaderTimeout } = options;
   return (tickTime ?? syncLimit ?? leaderTimeout) === undefined

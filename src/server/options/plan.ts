@@ -33,16 +33,17 @@ import { type AnyOptions, ownOptions } from './ways-to-start.ts';
  *
  * 1. `ways-to-start.ts` refuses the options of another way to start.
  * 2. `tables.ts` checks names and types, and `combinations.ts` checks the options against each other.
- * 3. `forms.ts` adds the defaults of a fleet or a single server, and the platform adds the seams that are missing.
- * 4. `resolve.ts` checks the ranges and fills in all other defaults, which `settings.ts` lists. The options of a fleet,
- *    of its backups, of the HTTP ports and of a thread each have a file for that step.
+ * 3. `forms.ts` adds the defaults of a fleet, a single server or a thread, and the platform adds the missing seams.
+ * 4. `resolve.ts` checks the ranges and fills in all other defaults, which `settings.ts` lists. `auth.ts`, `fleet.ts`,
+ *    `backups.ts`, `http.ts` and `thread.ts` do the same for their groups of options.
  *
  * A plan is made before any file or port is opened, and every function here throws BAD_OPTIONS. A server that first has
  * to find its ensemble gets a *provisional* plan, with a placeholder for the members. Without that, a mistyped option
  * would surface only after an instance had agreed to be a founder, and the others would wait for it.
  *
- * The built-in seams check their own credentials (TLS and `quorumSasl`) when the platform creates them, because users
- * also create them directly.
+ * There are two exceptions. The built-in seams check and default their own credentials (TLS and `quorumSasl`) when the
+ * platform creates them, because users also create them directly. The exports of `thread.module` are checked when the
+ * thread starts, because the application's thread must not load that module.
  */
 
 /** What a plan needs from the runtime. `nodejs/platform.ts` has that of Node.js. */

@@ -4,7 +4,8 @@ import { type Derived, integer, oneOf, type Setting, toggle, type ValuesOf } fro
 /*
  * The type, default, range and `zoo.cfg` key of every simple option. Validation, the resolved options and the parser of
  * `zoo.cfg` derive from these tables. docs/reference/options.md is generated from them and from the options' doc
- * comments. `forms.ts` overrides a few defaults for a fleet and a single server.
+ * comments. The default of a `oneOf` is its first word. `forms.ts` overrides a few defaults for a fleet, a single
+ * server and a replica thread.
  */
 
 type NodeSettings = { readonly [Name in keyof PortableNodeOptions]?: Setting<PortableNodeOptions[Name]> };
@@ -70,7 +71,7 @@ export const FLEET_SETTINGS = {
   allowPlaintext: toggle({ default: false }),
 };
 
-/** The defaults of the options that are nested, or have a check of their own. Any other option is off or empty. */
+/** The defaults of the options that are nested, or have a check of their own. */
 export const DEFAULTS = {
   /** Also the default of `secureClientHost`. */
   clientHost: '::',

@@ -6,10 +6,10 @@ import { apacheTarget, type Running } from './differential/servers.ts';
 import { RawClient } from './raw.ts';
 
 /*
- * The rules that hostile requests are judged by (test/unit/server/client-port/hostile/rules.ts), held against Apache ZooKeeper 3.8.0: it
- * must answer by them, but where it breaks. Left out is what would take too long or end it: an ACL of 30,000 entries,
- * which it looks at pair by pair for ten seconds, and a check outside a multi, with which it spoils its log
- * (docs/internals/protocol/transactions.md).
+ * The rules that hostile requests are judged by (test/unit/server/client-port/hostile/rules.ts), held against Apache
+ * ZooKeeper 3.8.0: it must answer by them, but where it breaks. Left out is what would take too long or end it: an ACL
+ * of 30,000 entries, which it looks at pair by pair for ten seconds, and a check outside a multi, with which it spoils
+ * its log (docs/internals/protocol/transactions.md).
  */
 
 interface Break {

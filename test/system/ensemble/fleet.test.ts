@@ -24,7 +24,10 @@ import { eventually, within } from '../../support/waiting.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
 import { failureOf } from './client.ts';
 
-/* Identical instances on real sockets and disks. test/unit/operations/fleet has their behaviour under faults, in simulated time. */
+/*
+ * Identical instances on real sockets and disks. test/unit/operations/fleet has their behaviour under faults, in
+ * simulated time.
+ */
 
 let root: string;
 const nodes: EnsembleNode[] = [];
