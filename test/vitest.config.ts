@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { configDefaults, defineConfig } from 'vitest/config';
+import { boundImports } from './support/bound-imports.ts';
 import { LONG, PACKAGE } from './support/projects.ts';
 import { SkipReporter } from './support/skip-reporter.ts';
 import { SlowFirst } from './support/slow-first.ts';
@@ -9,6 +10,7 @@ const fromRoot = (path: string) => fileURLToPath(new URL(`../${path}`, import.me
 
 export default defineConfig({
   root: fromRoot('.'),
+  plugins: [boundImports(fromRoot('src/'))],
   resolve: {
     alias: [
       { find: /^zab-ensemble$/, replacement: fromRoot('src/index.ts') },
