@@ -215,7 +215,7 @@ describe('exports that would be wrong', () => {
     [[dataDir, '/variety', '--before', 'deletion'], 1, 'the log has no deletion'],
     [[dataDir, '/zookeeper/quota'], 1, 'maintained by the servers'],
     [[address, '/variety', ...SUPER, '-o', '/dev/full'], 1, 'cannot write /dev/full'],
-  ])('refuses %j', async (args, code, text) => {
+  ])('refuses with $2', async (args, code, text) => {
     expect(await run('export', ...args)).toEqual({ code, stdout: '', stderr: expect.stringContaining(text) });
   });
 });

@@ -189,10 +189,10 @@ test('new certificates apply to new connections', async () => {
 });
 
 test.each([
-  { sslQuorum: true },
-  { portUnification: true },
-  { quorumTls: {} },
-  { quorumTls: good, sslQuorum: 'yes' as never },
-])('rejected options: %j', (options) => {
+  ['sslQuorum without quorumTls', { sslQuorum: true }],
+  ['portUnification without quorumTls', { portUnification: true }],
+  ['an empty quorumTls', { quorumTls: {} }],
+  ['sslQuorum as text', { quorumTls: good, sslQuorum: 'yes' as never }],
+])('rejected options: %s', (_name, options) => {
   expect(() => tcpTransport(options)).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS' }));
 });
