@@ -2,6 +2,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** The files that take minutes, in the order in which they start. */
 export const SLOW: readonly string[] = [
+  'test/compatibility/interop/rolling-upgrade.test.ts',
   'test/compatibility/interop/matrix/matrix.test.ts',
   'test/compatibility/interop/mixed-config.test.ts',
   'test/compatibility/interop/mixed.test.ts',
@@ -12,9 +13,14 @@ export const SLOW: readonly string[] = [
   'test/compatibility/interop/mixed-snap.test.ts',
   'test/compatibility/interop/rolling-security.test.ts',
   'test/unit/recipes/rules.long.test.ts',
+  'test/unit/recipes/capacity.long.test.ts',
   'test/unit/io/storage/crash.long.test.ts',
   'test/compatibility/package/git.test.ts',
   'test/system/manual/examples.test.ts',
+  'test/system/manual/deployment.test.ts',
+  'test/unit/testing/planted-bugs.long.test.ts',
+  'test/system/corruption/sweep.test.ts',
+  'test/simulation/mutants/hunt.long.test.ts',
 ];
 
 function rankOf(file: string): number {

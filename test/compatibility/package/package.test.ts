@@ -354,7 +354,7 @@ test('the tests in the guides run under Vitest as they are printed, as TypeScrip
   const args = ['--no-isolate', '--maxWorkers=1', '--testTimeout=60000', '--reporter=json'];
   const report = run(project, process.execPath, vitest, 'run', '--root', project, ...args);
   expect(countsOf(report)).toEqual([0, blocks.length]);
-});
+}, 400_000);
 
 /** The first test of the testing guide, with the import that the guide prescribes for another runner. */
 function firstTest(runnerImport: string): string {
