@@ -22,8 +22,8 @@ export type Rule = (files: Files) => string[];
  */
 const LAYERS: readonly (readonly string[])[] = [
   ['base/util'],
-  ['base/model', 'base/metrics'],
-  ['base/validation', 'zab', 'tree'],
+  ['base/model'],
+  ['base/validation', 'base/metrics', 'zab', 'tree'],
   ['seams'],
   ['api', 'io/async', 'io/wire', 'io/auth', 'io/tls'],
   ['io/transport', 'io/storage'],
