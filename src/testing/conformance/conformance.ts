@@ -1,8 +1,44 @@
+import { warnOnce } from '../warn-once.ts';
+
 /** One test of a conformance suite. */
 export interface ConformanceCase {
   readonly name: string;
-  /** Runs the test, and rejects if it fails. */
-  run(): Promise<void>;
+  /**
+   * Runs the test, and rejects if it fails. If the harness or the implementation lacks what the test needs, it calls
+   * `context.skip(reason)`. With `it(name, run)`, Vitest, `node:test` and Mocha supply that context. Without one, as in
+   * Jest, a process warning names the skipped test.
+   */
+  run(context?: unknown): Promise<void>;
+}
+
+class Skipped extends Error {}
+
+/** Ends a test that cannot run. `reason` says what is missing. */
+export function skip(reason: string): never {
+  throw new Skipped(reason);
+}
+
+interface SkippingContext {
+  skip(reason: string): void;
+}
+
+const canSkip = (context: unknown): context is SkippingContext =>
+  typeof (context as Partial<SkippingContext> | null | undefined)?.skip === 'function';
+
+/** Makes a case of a test that can call {@link skip}. */
+export function conformanceCase(name: string, test: () => Promise<void>): ConformanceCase {
+  // The function declares no parameter, because Jest and Mocha would pass it a `done` callback and wait for that.
+  async function run(this: unknown, ...args: unknown[]): Promise<void> {
+    try {
+      await test();
+    } catch (error) {
+      if (!(error instanceof Skipped)) throw error;
+      const context = [args[0], this].find(canSkip);
+      if (context !== undefined) context.skip(error.message);
+      else warnOnce(`the conformance test "${name}" was skipped: ${error.message}`);
+    }
+  }
+  return { name, run };
 }
 
 /* The suites fail with plain errors, which every test runner can display. */
