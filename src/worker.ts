@@ -8,6 +8,7 @@ import { servicesOf } from './nodejs/http/services.ts';
 import { hostMemoryMeter } from './nodejs/memory-meter.ts';
 import { NODE_JS } from './nodejs/platform.ts';
 import type { OptionWarning, ThreadStart } from './nodejs/thread/replica-thread.ts';
+import { withDirectoryCheck } from './nodejs/unused-directories.ts';
 import { MemberSearch, type SearchDependencies, type SearchTarget } from './server/node/joining/member-search.ts';
 import { FORMS } from './server/options/forms.ts';
 import { planReplicaThread } from './server/options/plan.ts';
@@ -64,7 +65,13 @@ async function run(start: ThreadStart): Promise<void> {
   const plan = planReplicaThread({ ...(await optionsOf(start)), logger, audit }, form, NODE_JS, warn);
   if (start.search !== undefined) return search(start.search, { ...plan.seams, logger });
   const memory = FORMS[form].hasBudget ? hostMemoryMeter(false) : undefined;
-  assembleReplicaThread(plan.resolved, { link, memory, services: servicesOf(plan), hangTimeout, lines });
+  assembleReplicaThread(withDirectoryCheck(plan, warn), {
+    link,
+    memory,
+    services: servicesOf(plan),
+    hangTimeout,
+    lines,
+  });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

@@ -81,7 +81,7 @@ const adviceFor = (dataDir: string): string =>
   'If this code runs more than once, as after a hot reload or in several bundles, share the first call: ' +
   '`await (globalThis.ensemble ??= createEnsembleNode(options))`. To replace the node, call its shutdown() first';
 
-function realPath(path: string): string {
+export function realPath(path: string): string {
   try {
     return realpathSync.native(path);
   } catch {

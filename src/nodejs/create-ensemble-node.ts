@@ -30,6 +30,7 @@ import { quorumSockets } from './net/quorum-sockets.ts';
 import { NODE_JS } from './platform.ts';
 import { startThread } from './thread/replica-thread.ts';
 import { searchInThread } from './thread/search-thread.ts';
+import { withDirectoryCheck } from './unused-directories.ts';
 import { membershipStore } from './zoo-cfg/stored-members.ts';
 
 /**
@@ -90,7 +91,8 @@ function buildNode(plan: NodePlan, warn: Warn, services: readonly Service[] = []
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
   const memory = FORMS[resolved.form].hasBudget ? hostMemoryMeter(thread !== null) : undefined;
   const parts = { sessionRecord, memory, hasAlarms: true };
-  if (thread === null) return assembleNode(resolved, { ...parts, services: [...ports, ...services] });
+  if (thread === null)
+    return assembleNode(withDirectoryCheck(plan, warn), { ...parts, services: [...ports, ...services] });
   return assembleApplication(resolved, {
     ...parts,
     services,

@@ -10,6 +10,7 @@ import { FILE_STORAGE_RULES } from '../server/options/tables.ts';
 import { withAbsolutePaths } from './disk/absolute-path.ts';
 import { nodeFileSystem, threadedFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
+import { recordingLocks } from './unused-directories.ts';
 
 /** Options of {@link fileStorage}. */
 export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gunzip'> {
@@ -36,12 +37,12 @@ export function fileStorage(options: FileStorageOptions): Storage {
   const { fs, fileMode, ...rest } = checkedOptions(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
   if (fs !== undefined) {
     warnIneffective(options, ['fileMode'], 'with the option fs, which creates the files', warnerOf());
-    return portableFileStorage({ ...rest, fs, gunzip: nodeGunzip });
+    return portableFileStorage({ ...rest, fs: recordingLocks(fs), gunzip: nodeGunzip });
   }
   const settings = withAbsolutePaths(rest, 'dataDir', 'dataLogDir');
   const access = { roots: [settings.dataDir, settings.dataLogDir ?? settings.dataDir], fileMode };
   const real = getEnvironmentData(REPLICA_THREAD) === true ? threadedFileSystem(access) : nodeFileSystem(access);
-  return portableFileStorage({ ...settings, fs: real, gunzip: nodeGunzip });
+  return portableFileStorage({ ...settings, fs: recordingLocks(real), gunzip: nodeGunzip });
 }
 
 const REPLICA_THREAD = 'zab-ensemble.replica-thread';

@@ -1,5 +1,5 @@
 /** The most similar of `names`, ignoring case. One that contains `word`, or is part of it, is preferred. */
-export function closest(word: string, names: readonly string[]): string {
+function closest(word: string, names: readonly string[]): string {
   const wanted = word.toLowerCase();
   const costs = names.map((name) => {
     const candidate = name.toLowerCase();
@@ -11,11 +11,18 @@ export function closest(word: string, names: readonly string[]): string {
 
 /** The name that `word` is probably a typo of, if any. */
 export function suggestion(word: string, names: readonly string[]): string | undefined {
-  const name = closest(word, names);
-  const [a, b] = [word.toLowerCase(), name.toLowerCase()];
-  const isPart = a.length > 2 && (b.startsWith(a) || b.endsWith(a));
-  return isPart || editDistance(a, b) <= Math.min(2, Math.floor(a.length / 2)) ? name : undefined;
+  const close = names.filter((name) => isClose(word.toLowerCase(), name.toLowerCase()));
+  return close.length === 0 ? undefined : closest(word, close);
 }
+
+/** A word is close to a name that it abbreviates, that is at least half of it, or that is a few edits away. */
+function isClose(word: string, name: string): boolean {
+  if (isEndOf(word, name) || (isEndOf(name, word) && 2 * name.length >= word.length)) return true;
+  return editDistance(word, name) <= Math.max(Math.min(2, word.length / 2), word.length / 5);
+}
+
+const isEndOf = (part: string, whole: string): boolean =>
+  part.length > 2 && (whole.startsWith(part) || whole.endsWith(part));
 
 /** The Levenshtein distance. */
 function editDistance(a: string, b: string): number {

@@ -1,4 +1,4 @@
-import { closest } from './closest.ts';
+import { suggestion } from './closest.ts';
 import { emitHostWarning } from './host-warning.ts';
 
 /** Data that is passed as options by mistake can have any number of keys. */
@@ -29,8 +29,8 @@ export function warnOfUnknown(
     if (known.includes(key) || (options as Readonly<Record<string, unknown>>)[key] === undefined) continue;
     const name = /^[\w$.-]{1,100}$/.test(key) ? key : JSON.stringify(key.slice(0, MAX_NAME));
     const instead = advice !== undefined && Object.hasOwn(advice, key) ? advice[key] : undefined;
-    warnOnce(
-      `${call} ignores the option ${name}: ${instead ?? `the closest match is ${closest(name, known)}, of ${known.join(', ')}`}`,
-    );
+    const meant = suggestion(name, known);
+    const lead = meant === undefined ? 'its options are' : `the closest match is ${meant}, of`;
+    warnOnce(`${call} ignores the option ${name}: ${instead ?? `${lead} ${known.join(', ')}`}`);
   }
 }

@@ -1,5 +1,5 @@
 import { ZabError } from '../model/errors.ts';
-import { closest } from '../util/closest.ts';
+import { suggestion } from '../util/closest.ts';
 
 /*
  * Validates an options object against a table of rules. An error names the type of an invalid value but never the
@@ -44,7 +44,9 @@ export function fields<Options>(
     for (const key of Object.keys(given)) {
       if (Object.hasOwn(rules, key) || given[key] === undefined) continue;
       const shown = /^[\w$.-]+$/.test(key) ? key : JSON.stringify(key);
-      warn(`option ${prefix}${shown} is unknown; the closest match is ${prefix}${closest(key, known)}`);
+      const meant = suggestion(key, known);
+      const match = meant === undefined ? '' : `; the closest match is ${prefix}${meant}`;
+      warn(`option ${prefix}${shown} is unknown${match}`);
       if (keepsUnknown) copy.push([key, given[key]]);
     }
     for (const key of known) {
@@ -63,7 +65,7 @@ export function typed(expected: string, accepts: (value: unknown) => boolean): O
   };
 }
 
-function typeName(value: unknown): string {
+export function typeName(value: unknown): string {
   if (value === undefined || value === null) return String(value);
   if (value === '') return 'an empty string';
   if (typeof value !== 'object') return `a ${typeof value}`;
@@ -87,9 +89,30 @@ export const record: OptionRule = typed('an object', isRecord);
 
 /** An implementation of a seam. */
 export function withMethods(...methods: readonly string[]): OptionRule {
-  const has = (value: unknown, method: string): boolean =>
-    typeof (value as Record<string, unknown> | null)?.[method] === 'function';
-  return typed(`an object with ${methods.join(', ')}`, (value) => methods.every((method) => has(value, method)));
+  return (value, name) => {
+    const problem = methodsProblem(value, methods);
+    if (problem === undefined) return value;
+    throw new ZabError('BAD_OPTIONS', `option ${name}: ${problem}`);
+  };
+}
+
+const hasMethod = (value: unknown, method: string): boolean =>
+  typeof (value as Record<string, unknown> | null | undefined)?.[method] === 'function';
+
+export const isThenable = (value: unknown): value is PromiseLike<unknown> => hasMethod(value, 'then');
+
+export const missingMethods = (value: unknown, methods: readonly string[]): string[] =>
+  methods.filter((method) => !hasMethod(value, method));
+
+/** Says why `value` is not an object with these methods. Undefined if it is one. */
+export function methodsProblem(value: unknown, methods: readonly string[]): string | undefined {
+  const missing = missingMethods(value, methods);
+  if (missing.length === 0) return undefined;
+  const rule = `must be an object with ${methods.join(', ')}`;
+  if (typeof value === 'function') return `${rule}, not a function: if it creates one, pass its result`;
+  if (isThenable(value)) return `${rule}, not a promise: await it first`;
+  if (hasMethod(value, 'transport')) return `${rule}, not a network: pass network.transport() as the option transport`;
+  return isRecord(value) ? `${rule}, but it lacks ${missing.join(', ')}` : `${rule}, not ${typeName(value)}`;
 }
 
 const list: OptionRule = typed('a list', Array.isArray);

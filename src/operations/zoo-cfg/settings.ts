@@ -1,5 +1,5 @@
 import { parseZxidHex } from '../../base/model/zxid.ts';
-import { closest } from '../../base/util/closest.ts';
+import { suggestion } from '../../base/util/closest.ts';
 import { parseFileMode } from '../../base/util/file-mode.ts';
 import { MAX_INT, parseInteger } from '../../base/util/integer.ts';
 import { readRole } from '../../server/membership/server-line.ts';
@@ -139,9 +139,9 @@ export function settingOf(key: string): Setting | undefined {
   );
 }
 
-/** The known key that is most similar to `key`. */
-export const closestKey = (key: string): string =>
-  closest(key, [
+/** The known key that `key` is probably a typo of, if any. */
+export const closestKey = (key: string): string | undefined =>
+  suggestion(key, [
     ...FILE_KEYS.keys(),
     ...SYSTEM_PROPERTIES.keys(),
     ...ADMIN_SETTINGS.keys(),

@@ -154,7 +154,8 @@ function applySetting(property: LocatedProperty, draft: ConfigDraft, found: Diag
   }
   if (setting === undefined) {
     // A line without a value might be the continuation of a secret, so its key is not shown.
-    const match = property.value === '' ? '' : `; the closest match is ${closestKey(property.key)}`;
+    const meant = property.value === '' ? undefined : closestKey(property.key);
+    const match = meant === undefined ? '' : `; the closest match is ${meant}`;
     return found.warn(property, `is unknown and has no effect${match}`);
   }
   found.check(property, () => setting(property.value, draft, (text) => found.warn(property, text)));

@@ -22,8 +22,7 @@ export function warnOfCombinations(options: AnyOptions, given: AnyOptions, warn:
     warnIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport', warn);
   else if (standalone === true)
     warnIneffective(options, security, 'on a standalone server, which has no port for other servers', warn);
-  if (options.storage && options.dataDir === undefined)
-    warnIneffective(options, ['fileMode'], 'with the option storage: pass it to fileStorage', warn);
+  if (options.dataDir === undefined) warnIfFileModeIsUnused(options, warn);
   if (options.leaderTimeout && options.election === 'basic' && !reconfigEnabled && join === undefined)
     warn("option leaderTimeout has no effect with election: 'basic'");
   if (join !== undefined && reconfigEnabled === false)
@@ -37,6 +36,11 @@ export function warnOfCombinations(options: AnyOptions, given: AnyOptions, warn:
     warn(
       `option clientSecret is undefined, so anyone who reaches ${open.join(' or ')} can use the tree. Set its variable`,
     );
+}
+
+/** For a node that writes no files of its own. One that joins or discovers keeps its id in `dataDir`. */
+export function warnIfFileModeIsUnused(options: AnyOptions, warn: Warn): void {
+  if (options.storage) warnIneffective(options, ['fileMode'], 'with the option storage: pass it to fileStorage', warn);
 }
 
 /** A client proves its secret on `clientPort`. The secure port has only certificates. */
@@ -65,7 +69,7 @@ export function checkClientTls(options: Partial<EnsembleNodeOptions>): void {
 
 /** Rejects options from which no storage follows. */
 export function checkDirectories({ storage, dataDir, dataLogDir = dataDir }: AnyOptions): void {
-  if (storage !== undefined && storage !== null) return;
+  if (storage !== undefined) return;
   for (const [name, directory] of Object.entries({ dataDir, dataLogDir })) {
     if (!directory)
       throw new ZabError('BAD_OPTIONS', `option ${name}: must be the path of a directory, unless storage is given`);

@@ -16,6 +16,7 @@ import {
   checkClientTls,
   checkDirectories,
   checkOtherPorts,
+  warnIfFileModeIsUnused,
   warnIfSecretHasNoPort,
   warnOfCombinations,
 } from './combinations.ts';
@@ -33,6 +34,7 @@ import { type AnyOptions, ownOptions } from './ways-to-start.ts';
  *
  * 1. `ways-to-start.ts` refuses the options of another way to start.
  * 2. `tables.ts` checks names and types, and `combinations.ts` checks the options against each other.
+ *    `seams.ts` puts the application's own seams behind a guard.
  * 3. `forms.ts` adds the defaults of a fleet, a single server or a thread, and the platform adds the missing seams.
  * 4. `resolve.ts` checks the ranges and fills in all other defaults, which `settings.ts` lists. `auth.ts`, `fleet.ts`,
  *    `backups.ts`, `http.ts` and `thread.ts` do the same for their groups of options.
@@ -115,11 +117,14 @@ export function planPortableNode(given: PortableNodeOptions, warn: Warn): Resolv
 }
 
 export function planMember(given: EnsembleNodeOptions, platform: Platform, warn: Warn): NodePlan {
-  return planNode(check(ownOptions(given, 'member', warn), platform, warn), 'member', platform);
+  const checked = check(ownOptions(given, 'member', warn), platform, warn);
+  warnIfFileModeIsUnused(checked, warn);
+  return planNode(checked, 'member', platform);
 }
 
 export function planSingleServer(given: SingleServerOptions, platform: Platform, warn: Warn): NodePlan {
   const checked = check(ownOptions(given, 'single', warn), platform, warn);
+  warnIfFileModeIsUnused(checked, warn);
   return planNode({ ...FORMS.single.defaults, ...checked, ...SOLE_MEMBER }, 'single', platform);
 }
 

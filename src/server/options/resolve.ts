@@ -4,6 +4,7 @@ import type { Procedure } from '../../api/procedures.ts';
 import { ServerMetrics } from '../../base/metrics/server-metrics.ts';
 import { longOf, ZXID_NONE } from '../../base/model/zxid.ts';
 import { MAX_INT } from '../../base/util/integer.ts';
+import { withMethods } from '../../base/validation/rules.ts';
 import { badOption, integerOption } from '../../base/validation/values.ts';
 import { Audit } from '../../client/session/audit.ts';
 import { silent } from '../../client/session/listeners.ts';
@@ -23,6 +24,7 @@ import { isEnsembleId } from '../../zab/identity.ts';
 import { type ResolvedServer, resolveServers } from '../membership/resolve-servers.ts';
 import { type ResolvedAuth, resolveAuth } from './auth.ts';
 import { FORMS, type Form } from './forms.ts';
+import { SEAM_METHODS } from './seams.ts';
 import { type ValuesOf, valuesOf } from './setting.ts';
 import { CLIENT_PORT_SETTINGS, DEFAULTS, derivedDefaults, REPLICA_SETTINGS } from './settings.ts';
 
@@ -89,10 +91,8 @@ export interface ResolvedPort extends ValuesOf<typeof CLIENT_PORT_SETTINGS> {
 const NO_METER: ProcessMeter = { start: () => {}, stop: () => {}, gauges: () => [], families: () => [] };
 
 /** Checks that `value` has the methods of a seam. Their types are checked by the compiler. */
-function seam<T extends object>(option: string, value: T | undefined, methods: readonly (keyof T)[]): T {
-  if (typeof value === 'object' && value !== null && methods.every((name) => typeof value[name] === 'function'))
-    return value;
-  throw badOption(option, `must be an object with ${methods.join(', ')}`, value);
+function seam<T extends object>(kind: keyof typeof SEAM_METHODS, value: T | undefined, option: string = kind): T {
+  return withMethods(...SEAM_METHODS[kind])(value, option, () => {}) as T;
 }
 
 /**
@@ -121,16 +121,13 @@ export function resolveOptions(options: PortableNodeOptions, form: Form = 'membe
     sessionIds: 'all',
     form,
     transparentFailover: FORMS[form].transparentFailover,
-    transport: seam('transport', options.transport, ['open']),
-    storage: seam('storage', options.storage, ['open', 'recover', 'append']),
-    clock: seam('clock', options.clock, ['now', 'wall', 'setTimer', 'clearTimer', 'defer']),
-    random: seam('random', options.random, ['below']),
+    transport: seam('transport', options.transport),
+    storage: seam('storage', options.storage),
+    clock: seam('clock', options.clock),
+    random: seam('random', options.random),
     logger,
     metrics: new ServerMetrics(),
-    processMeter:
-      options.processMeter === undefined
-        ? NO_METER
-        : seam('processMeter', options.processMeter, ['start', 'stop', 'gauges', 'families']),
+    processMeter: options.processMeter === undefined ? NO_METER : seam('processMeter', options.processMeter),
     ...settings,
     memoryBudget: resolveBudget(options.memoryBudget),
     initTime: settings.initLimit * settings.tickTime,
@@ -217,7 +214,7 @@ function resolveAddress(
   return {
     host: address,
     port: integerOption(port, options[port], 0, 65535),
-    sockets: seam(sockets, options[sockets], ['connect', 'listen', 'lookup']),
+    sockets: seam('sockets', options[sockets], sockets),
   };
 }
 

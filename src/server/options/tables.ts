@@ -27,11 +27,20 @@ import { type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
 import type { QuorumSaslOptions, QuorumSecurity, QuorumTlsOptions } from '../../seams/quorum-security.ts';
 import type { TlsClientOptions, TlsOptions, TlsServerOptions } from '../../seams/tls.ts';
+import { customClientSockets, customFileSystem, customSockets, customStorage, customTransport } from './seams.ts';
 import { NODE_SETTINGS } from './settings.ts';
 
-const BACKUP_STORE = typed('a directory, or an object with list, write, read, remove', (value) =>
-  ['list', 'write', 'read', 'remove'].every((method) => typeof Object(value)[method] === 'function'),
+const BACKUP_METHODS = ['list', 'write', 'read', 'remove'];
+const backupDirectory: OptionRule = typed(
+  `a directory, or an object with ${BACKUP_METHODS.join(', ')}`,
+  (value) => typeof value === 'string' && value !== '',
 );
+const backupTarget: OptionRule = (value, name, warn) =>
+  (Object(value) === value && !(value instanceof URL) ? withMethods(...BACKUP_METHODS) : backupDirectory)(
+    value,
+    name,
+    warn,
+  );
 
 /*
  * Every option of the public functions, with the rule for its type. The compiler compares a table with its type of
@@ -133,8 +142,6 @@ const clientSecret: OptionRule = (value, name, warn) => {
   return checked;
 };
 
-const sockets: OptionRule = withMethods('connect', 'listen', 'lookup');
-
 const SIMPLE_RULES = Object.fromEntries(
   Object.keys(NODE_SETTINGS).map((name) => [name, checkedWithRange]),
 ) as OptionRules<typeof NODE_SETTINGS>;
@@ -146,8 +153,8 @@ export const NODE_RULES = {
   servers: listOf(fields<ServerSpec>({ id: checkedWithRange, ...SERVER })),
   configVersion: checkedWithRange,
   reconfigEnabled: orNull(boolean),
-  transport: checkedWithRange,
-  storage: checkedWithRange,
+  transport: orNull(customTransport),
+  storage: orNull(customStorage),
   clock: checkedWithRange,
   random: checkedWithRange,
   logger: checkedWithRange,
@@ -164,10 +171,10 @@ export const NODE_RULES = {
   procedures: orNull(record),
   clientPort: checkedWithRange,
   clientHost: checkedWithRange,
-  sockets: orNull(sockets),
+  sockets: orNull(customSockets),
   secureClientPort: checkedWithRange,
   secureClientHost: checkedWithRange,
-  secureSockets: orNull(sockets),
+  secureSockets: orNull(customSockets),
   fourLetterWords: checkedWithRange,
   environment: checkedWithRange,
   processMeter: checkedWithRange,
@@ -230,7 +237,7 @@ export const ENSEMBLE_NODE_RULES = {
   zone: string,
   backups: fields(
     {
-      to: (value, name, warn) => (typeof value === 'string' && value !== '' ? value : BACKUP_STORE(value, name, warn)),
+      to: backupTarget,
       every: number,
       keep: number,
       restore: boolean,
@@ -254,7 +261,7 @@ export const SESSION_RULES = {
 /** The options of `connectSession`. */
 export const CONNECT_SESSION_RULES = {
   ...SESSION_RULES,
-  sockets: withMethods('connect'),
+  sockets: customClientSockets,
   clock: withMethods('now', 'setTimer', 'clearTimer'),
   random: withMethods('below'),
   logger: orNull(typed(LOGGER_FORMS, isLogger)),
@@ -281,7 +288,7 @@ export const CONNECT_RULES = {
 
 // ---- implementations of seams ----
 
-export const TCP_TRANSPORT_RULES = { ...QUORUM_SECURITY, listenHost: string, lookup: callback, sockets };
+export const TCP_TRANSPORT_RULES = { ...QUORUM_SECURITY, listenHost: string, lookup: callback, sockets: customSockets };
 
 export const NODE_SOCKETS_RULES = {
   lookup: callback,
@@ -297,5 +304,5 @@ export const FILE_STORAGE_RULES = {
   preAllocSize: number,
   logSizeLimit: number,
   fsync: boolean,
-  fs: withMethods('open', 'readdir'),
+  fs: customFileSystem,
 };

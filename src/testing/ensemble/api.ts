@@ -2,6 +2,10 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import type { Session, SessionOptions } from '../../api/session.ts';
 import type { LongInput } from '../../base/model/zxid.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Random } from '../../seams/random.ts';
+import type { Storage } from '../../seams/storage.ts';
+import type { Transport } from '../../seams/transport.ts';
 
 /**
  * Options of `createTestEnsemble`. The node options among them apply to every node.
@@ -41,6 +45,19 @@ export interface TestEnsembleOptions
   readonly observers?: number | undefined;
   /** Gives every node a client port on 127.0.0.1. See {@link TestEnsemble.connectString}. @default false */
   readonly clientPorts?: boolean | undefined;
+  /** Creates the storage of a node, once: a restart opens the same object again. @default `memoryStorage()` */
+  readonly storage?: ((node: { readonly id: number; readonly clock: Clock }) => Storage) | undefined;
+  /**
+   * Creates the transport of a node, once. It must find its peers by their ids, because their addresses are
+   * placeholders. {@link TestEnsemble.isolate} cannot cut it.
+   *
+   * @default a transport of one `MemoryNetwork`
+   */
+  readonly transport?: ((node: { readonly id: number; readonly clock: Clock }) => Transport) | undefined;
+  /** The clock of all nodes. It must advance while a method of the ensemble waits. @default `systemClock()` */
+  readonly clock?: Clock | undefined;
+  /** The random numbers of all nodes. @default `systemRandom()` */
+  readonly random?: Random | undefined;
 }
 
 /**
@@ -88,7 +105,10 @@ export interface TestEnsemble<Procedures = any> extends AsyncDisposable {
   stop(id: number): Promise<void>;
   /** Starts a node with its data and its client port, after stopping it if it runs. Resolves with the new object. */
   restart(id: number): Promise<EnsembleNode<Procedures>>;
-  /** Cuts a node off from all other nodes until {@link heal}, even across restarts. Clients still reach its port. */
+  /**
+   * Cuts a node off from all other nodes until {@link heal}, even across restarts. Clients still reach its port.
+   * Rejects with BAD_OPTIONS if the option `transport` is set.
+   */
   isolate(id: number): Promise<void>;
   /** Reconnects all isolated nodes. */
   heal(): Promise<void>;

@@ -1,6 +1,16 @@
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
-import { boolean, checkedOptions, checkedWithRange, fields, type OptionRules } from '../../base/validation/rules.ts';
+import {
+  boolean,
+  checkedOptions,
+  checkedWithRange,
+  fields,
+  type OptionRule,
+  type OptionRules,
+  orNull,
+  type Warn,
+  withMethods,
+} from '../../base/validation/rules.ts';
 import { badOption, integerOption } from '../../base/validation/values.ts';
 import { warnerOf } from '../../client/session/logging.ts';
 import { memoryStorage } from '../../io/storage/memory-storage.ts';
@@ -9,30 +19,43 @@ import { specOf } from '../../operations/fleet/status.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
 import { PORTS_PER_INSTANCE } from '../../server/membership/instance-address.ts';
 import type { ResolvedFleet } from '../../server/options/fleet.ts';
+import { customStorage, customTransport, SEAM_METHODS } from '../../server/options/seams.ts';
 import { NODE_RULES } from '../../server/options/tables.ts';
 import type { TestEnsemble, TestEnsembleOptions } from './api.ts';
 import { MemoryEnsemble } from './ensemble.ts';
 import { MemoryFleet, testFleetOptions } from './fleet.ts';
 import { LOOPBACK, LoopbackPort } from './loopback-port.ts';
 import { Member } from './member.ts';
+import { withoutUnusable } from './node-options.ts';
+import { StartWatch } from './start-watch.ts';
+
+const USE_PORTS = 'use clientPorts';
+const NO_TLS = 'its client ports have no TLS';
 
 /** The node options that the ensemble sets itself. The compiler checks that the list is complete. */
-const OWN_OPTIONS: Record<Exclude<keyof PortableNodeOptions, keyof TestEnsembleOptions>, true> = {
-  id: true,
-  servers: true,
-  standalone: true,
-  autocreate: true,
-  transport: true,
-  storage: true,
-  clock: true,
-  random: true,
-  sockets: true,
-  clientPort: true,
-  clientHost: true,
-  secureSockets: true,
-  secureClientPort: true,
-  secureClientHost: true,
+const OWN_OPTIONS: Record<Exclude<keyof PortableNodeOptions, keyof TestEnsembleOptions>, string> = {
+  id: 'the ids start at 1',
+  servers: 'use size and observers',
+  standalone: 'use size: 1',
+  autocreate: 'it founds its own ensemble',
+  sockets: USE_PORTS,
+  clientPort: USE_PORTS,
+  clientHost: USE_PORTS,
+  secureSockets: NO_TLS,
+  secureClientPort: NO_TLS,
+  secureClientHost: NO_TLS,
 };
+
+/** A seam in another form only causes a warning, so that a test can pass the options of a production node. */
+const seamAs = (type: 'function' | 'object', advice: string, rule: OptionRule = checkedWithRange): OptionRule =>
+  orNull((value, name, warn) =>
+    typeof value === type
+      ? rule(value, name, warn)
+      : void warn(`option ${name} has no effect in createTestEnsemble unless it is ${advice}`),
+  );
+const PER_NODE: OptionRule = seamAs('function', 'a function that creates one for each node: ({ id, clock }) => ...');
+const forAllNodes = (methods: readonly string[]): OptionRule =>
+  seamAs('object', 'one object for all nodes', withMethods(...methods));
 
 const FLEET_RULE = fields({ voters: checkedWithRange });
 
@@ -42,14 +65,18 @@ const RULES = {
   size: checkedWithRange,
   observers: checkedWithRange,
   clientPorts: boolean,
+  storage: PER_NODE,
+  transport: PER_NODE,
+  clock: forAllNodes(SEAM_METHODS.clock),
+  random: forAllNodes(SEAM_METHODS.random),
 } as OptionRules<TestEnsembleOptions>;
 
 /**
  * Starts an ensemble in this process for a test, and resolves when all its nodes serve. The argument is the number of
  * nodes, by default 3, or an options object. Close the ensemble when the test ends.
  *
- * Rejects with BAD_OPTIONS, and with PORT_UNAVAILABLE if `clientPorts` is set and a port cannot be opened. Nothing is
- * left running after a rejection.
+ * Rejects with BAD_OPTIONS, with PORT_UNAVAILABLE if `clientPorts` is set and a port cannot be opened, and with
+ * CONNECTION_LOSS if the ensemble does not form on custom seams. Nothing is left running after a rejection.
  *
  * @typeParam Procedures The type of the `procedures` option, which makes `session.call` type-safe.
  */
@@ -58,21 +85,24 @@ export async function createTestEnsemble<Procedures = any>(
   options: number | TestEnsembleOptions = {},
 ): Promise<TestEnsemble<Procedures>> {
   const given = typeof options === 'number' ? { size: options } : options;
-  const checked = checkedOptions(given, RULES, warnerOf(given));
+  const warn = warnerOf(given);
+  const checked = checkedOptions(withoutUnusable(given, 'createTestEnsemble', OWN_OPTIONS, warn), RULES, warn);
   const { size = 3, observers = 0, clientPorts = false, fleet: form, ...shared } = checked;
   integerOption('size', size, 1, 31);
   integerOption('observers', observers, 0, 100);
   const fleet = form ? fleetOf(size, observers, form === true ? undefined : form.voters) : undefined;
   const servers = fleet ? instancesOf(size, fleet.voters) : serversOf(size, observers);
   const ports: LoopbackPort[] = [];
+  const custom = (['storage', 'transport', 'clock'] as const).filter((seam) => shared[seam] !== undefined);
+  const watch = new StartWatch(custom);
   let ensemble: MemoryEnsemble | undefined;
   try {
     while (clientPorts && ports.length < servers.length) ports.push(await LoopbackPort.open());
-    ensemble = ensembleOf(servers, ports, shared, fleet);
-    await ensemble.start();
+    ensemble = ensembleOf(servers, ports, shared, fleet, watch, warn);
+    await watch.started(ensemble.start(), ensemble.nodes);
     return ensemble;
   } catch (error) {
-    await (ensemble?.close() ?? Promise.all(ports.map((port) => port.close())));
+    await watch.closed(ensemble?.close() ?? Promise.all(ports.map((port) => port.close())));
     throw error;
   }
 }
@@ -118,10 +148,11 @@ function shortTicks({ minSessionTimeout, maxSessionTimeout }: TestEnsembleOption
 function ensembleOf(
   addresses: readonly ServerSpec[],
   ports: readonly LoopbackPort[],
-  shared: TestEnsembleOptions,
+  { storage = memoryStorage, transport, clock = systemClock(), random, ...shared }: TestEnsembleOptions,
   fleetOptions: ResolvedFleet | undefined,
+  watch: StartWatch,
+  warn: Warn,
 ): MemoryEnsemble {
-  const clock = systemClock();
   const network = new MemoryNetwork(clock);
   const servers = addresses.map((server, i) => ({
     ...server,
@@ -139,14 +170,16 @@ function ensembleOf(
     id,
     servers,
     clock,
-    random: systemRandom(),
-    transport: network.transport(),
-    storage: memoryStorage(),
+    random: random ?? systemRandom(),
+    transport: transport
+      ? watch.observe(id, customTransport(transport({ id, clock }), 'transport()', warn))
+      : network.transport(),
+    storage: customStorage(storage({ id, clock }), 'storage()', warn),
   });
   const fleet = fleetOptions && new MemoryFleet(fleetOptions, servers, clock, shared.ensembleId);
   return new MemoryEnsemble({
     fleet,
-    network,
+    network: transport ? undefined : network,
     ports,
     members: (changed) => servers.map((server, i) => new Member(optionsOf(server, i), changed, fleet)),
   });

@@ -19,7 +19,8 @@ const DRAIN_TIMEOUT = 250;
 const POLL_PERIOD = 10;
 
 export interface EnsembleParts {
-  readonly network: MemoryNetwork;
+  /** Undefined with the option `transport`. */
+  readonly network: MemoryNetwork | undefined;
   readonly fleet: MemoryFleet | undefined;
   /** Empty without the option `clientPorts`. */
   readonly ports: readonly LoopbackPort[];
@@ -119,8 +120,14 @@ export class MemoryEnsemble implements TestEnsemble {
 
   async isolate(id: number): Promise<void> {
     const member = this.#member(id);
+    const { network } = this.#parts;
+    if (network === undefined)
+      throw new ZabError(
+        'BAD_OPTIONS',
+        'option transport: isolate cannot cut a custom transport, so nothing was cut. Use stop, or createSimulation',
+      );
     member.isIsolated = true;
-    for (const other of this.#members) if (other !== member) this.#parts.network.cut(id, other.id);
+    for (const other of this.#members) if (other !== member) network.cut(id, other.id);
     this.#changed();
     await this.#settled();
   }
@@ -128,7 +135,7 @@ export class MemoryEnsemble implements TestEnsemble {
   async heal(): Promise<void> {
     this.#checkOpen();
     for (const member of this.#members) member.isIsolated = false;
-    this.#parts.network.heal();
+    this.#parts.network?.heal();
     this.#changed();
     await this.#settled();
   }

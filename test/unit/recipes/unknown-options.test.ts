@@ -91,7 +91,7 @@ test.each(Object.entries(CALLS))('%s warns once of an unknown option', async (na
   const option = `of_${name.replaceAll(/\W/g, '_')}`;
   expect(await warningsOf(() => call({ [option]: undefined }))).toEqual([]);
   expect(await warningsOf(() => call({ [option]: 1 }))).toEqual([
-    expect.stringContaining(`ignores the option ${option}: the closest match is `),
+    expect.stringContaining(`ignores the option ${option}: its options are `),
   ]);
   expect(await warningsOf(() => call({ [option]: 1 }))).toEqual([]);
 });

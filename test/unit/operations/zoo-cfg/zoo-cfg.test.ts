@@ -371,7 +371,7 @@ describe('warnings', () => {
       'enforce.auth.enable=true',
       'line 4: enforce.auth.enable is unknown and has no effect; the closest match is enforce.auth.enabled',
     ],
-    ['toString=1', 'line 4: toString is unknown and has no effect; the closest match is electionAlg'],
+    ['toString=1', 'line 4: toString is unknown and has no effect'],
     [
       'dataLogDir="/log"',
       'line 4: dataLogDir="/log" is used verbatim: quotation marks and trailing comments are part of the path',

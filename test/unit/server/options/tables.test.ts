@@ -153,6 +153,11 @@ describe('a misspelt option', () => {
 });
 
 describe('an unknown option', () => {
+  test.each(['database', 'retries', 'passports'])('gets no suggestion if none is close: %s', async (name) => {
+    await call('createEnsembleNode', { [name]: 1 });
+    expect(warnings).toEqual([`option ${name} is unknown`]);
+  });
+
   test('may have the name of a property that every object has', async () => {
     await call('createEnsembleNode', { toString: 1 });
     expect(warnings).toEqual([expect.stringMatching(/^option toString is unknown/)]);
@@ -337,7 +342,7 @@ describe('a value of a wrong type', () => {
     ['join', 'option self: must be an object, not undefined', { self: undefined }],
     ['join', 'option standalone: must be false with join', { standalone: true }],
     ['connect', 'option tls: must be an object, not an instance of Promise', { tls: async () => tls }],
-    ['connectSession', 'option sockets: must be an object with connect, not undefined', { sockets: undefined }],
+    ['connectSession', 'option sockets: must be an object with connect, lookup, not undefined', { sockets: undefined }],
     ['fileStorage', 'option fsync: must be true or false, not null', { fsync: null }],
     ['fileStorage', 'option dataDir: must be a string, not undefined', { dataDir: undefined }],
   ])('%s: %s', async (name, message, options) => {

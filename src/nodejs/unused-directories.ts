@@ -1,0 +1,64 @@
+import { readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { acrossCopies } from '../base/util/across-copies.ts';
+import type { Warn } from '../base/validation/rules.ts';
+import type { FileSystem } from '../seams/file-system.ts';
+import type { Transport } from '../seams/transport.ts';
+import type { NodePlan } from '../server/options/plan.ts';
+import type { ResolvedOptions } from '../server/options/resolve.ts';
+import { realPath } from './claimed-directories.ts';
+
+/*
+ * The option `storage` replaces the files in `dataDir`, unless it is or wraps a `fileStorage` of that directory. A
+ * wrapper hides what it wraps, so the evidence is the directory's lock, once the storage is open.
+ */
+
+const HISTORY_FILE = /^(?:log|snapshot|install)\.[0-9a-f]+(?:\.gz|\.snappy)?$/;
+
+/** The real paths of the directories that a `fileStorage` of this thread has open. */
+const openDirectories = (): Set<string> => acrossCopies('open-directories', () => new Set<string>());
+
+/** A file system that records which directories it has locked. */
+export function recordingLocks(fs: FileSystem): FileSystem {
+  const lock: FileSystem['lock'] = (path, done, notes) => {
+    const locked: typeof done = (error, unlock) => {
+      if (error !== null) return done(error);
+      const directory = realPath(dirname(path));
+      openDirectories().add(directory);
+      done(null, (released) => {
+        openDirectories().delete(directory);
+        unlock!(released);
+      });
+    };
+    fs.lock(path, locked, notes);
+  };
+  return Object.create(fs, { lock: { value: lock } });
+}
+
+/** The options for the replica of a plan, with which its start warns of directories that `storage` does not use. */
+export function withDirectoryCheck({ options, resolved }: NodePlan, warn: Warn): ResolvedOptions {
+  const { storage, dataDir, dataLogDir } = options;
+  if (storage === undefined || (dataDir ?? dataLogDir) === undefined) return resolved;
+  // A replica opens its transport right after its recovery, even if it never finds a quorum.
+  const open: Transport['open'] = (...args) => {
+    for (const [name, directory] of Object.entries({ dataDir, ...(dataLogDir !== dataDir && { dataLogDir }) })) {
+      if (directory === undefined || openDirectories().has(realPath(directory))) continue;
+      if (holdsHistory(directory))
+        warn(
+          `option ${name}: ${directory} holds a transaction log or snapshots, which this node does not read because storage is set. Omit storage to serve that data, or move its folder version-2 away`,
+        );
+      else if (name === 'dataLogDir')
+        warn('option dataLogDir has no effect with the option storage: pass it to fileStorage');
+    }
+    resolved.transport.open(...args);
+  };
+  return { ...resolved, transport: { open } };
+}
+
+function holdsHistory(directory: string): boolean {
+  try {
+    return readdirSync(join(directory, 'version-2')).some((name) => HISTORY_FILE.test(name));
+  } catch {
+    return false;
+  }
+}

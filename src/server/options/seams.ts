@@ -1,0 +1,154 @@
+import type { ErrorCode } from '../../base/model/errors.ts';
+import { methodsProblem, missingMethods, typeName, type Warn, withMethods } from '../../base/validation/rules.ts';
+import { OpenableStorage } from '../../io/storage/openable-storage.ts';
+import type { FileSystem } from '../../seams/file-system.ts';
+import type { Sockets } from '../../seams/sockets.ts';
+import type { Storage } from '../../seams/storage.ts';
+import type { Transport } from '../../seams/transport.ts';
+import { type Call, type Calls, SeamGuard } from './seam-guard.ts';
+
+/* The rules through which an application's seams enter. The seams that the platform supplies do not pass them. */
+
+/** The methods without which a seam is refused. */
+export const SEAM_METHODS = {
+  storage: ['open', 'recover', 'append'],
+  transport: ['open'],
+  sockets: ['connect', 'listen', 'lookup'],
+  fs: ['open', 'readdir'],
+  clock: ['now', 'wall', 'setTimer', 'clearTimer', 'defer'],
+  random: ['below'],
+  processMeter: ['start', 'stop', 'gauges', 'families'],
+} as const;
+
+type ResultCheck = NonNullable<Call['problemOf']>;
+
+const result =
+  (expected: string, accepts: (value: unknown) => boolean): ResultCheck =>
+  (value) =>
+    accepts(value) ? undefined : `must be ${expected}, not ${typeName(value)}`;
+const ofType = (type: string): ResultCheck => result(`a ${type}`, (value) => typeof value === type);
+const having =
+  (...methods: string[]): ResultCheck =>
+  (value) =>
+    methodsProblem(value, methods);
+const anyResult: ResultCheck = () => undefined;
+
+const recovered: ResultCheck = (value) => {
+  if (typeof value !== 'object') return `must be a Recovered object, not ${typeName(value)}`;
+  const found = value as Readonly<Record<string, unknown>>;
+  for (const field of ['lastZxid', 'snapshotZxid'])
+    if (typeof Object(found[field]).high !== 'number') return `needs a Long as ${field}, not ${typeName(found[field])}`;
+  const epoch = ['acceptedEpoch', 'currentEpoch'].find((field) => typeof found[field] !== 'number');
+  return epoch && `needs a number as ${epoch}, not ${typeName(found[epoch])}`;
+};
+
+const WRITE: Call = { done: 1, isWrite: true };
+const CLOSE: Call = { done: 0, cannotFail: true };
+
+const STORAGE: Calls = {
+  open: {
+    done: 1,
+    bringsClock: true,
+    problemOf: result(
+      'the text from keepConfig, or undefined',
+      (text) => text === undefined || typeof text === 'string',
+    ),
+  },
+  recover: { done: 1, problemOf: recovered },
+  append: WRITE,
+  truncate: WRITE,
+  setAcceptedEpoch: WRITE,
+  setCurrentEpoch: WRITE,
+  installSnapshot: WRITE,
+  saveSnapshot: { done: 1 },
+  readLog: { done: 4 },
+  purge: { done: 1 },
+  close: CLOSE,
+};
+
+const OPTIONAL_STORAGE: Calls = {
+  keepConfig: { ...WRITE, isUnawaited: true },
+  keepIdentity: WRITE,
+  quarantine: { done: 1, problemOf: anyResult },
+  usage: { done: 0, problemOf: anyResult },
+};
+
+const TRANSPORT: Calls = {
+  open: {
+    done: 2,
+    bringsClock: true,
+    isUrgent: true,
+    problemOf: having('sendElection', 'reconnectElection', 'dial', 'close'),
+    resultCalls: { close: CLOSE },
+  },
+};
+
+const SOCKETS: Calls = {
+  listen: { done: 3, problemOf: having('close'), resultCalls: { close: CLOSE } },
+  lookup: { done: 1, problemOf: ofType('string') },
+};
+
+const OPEN_FILE: Calls = {
+  read: { done: 4, problemOf: ofType('number') },
+  write: { done: 3, isWrite: true },
+  truncate: WRITE,
+  datasync: { done: 0, isWrite: true },
+  close: { done: 0 },
+};
+
+const FILE_SYSTEM: Calls = {
+  open: { done: 2, problemOf: having('close'), resultCalls: OPEN_FILE },
+  readdir: { done: 1, problemOf: result('a list', Array.isArray) },
+  stat: { done: 1, problemOf: ofType('number') },
+  rename: { done: 2 },
+  unlink: { done: 1 },
+  mkdir: { done: 1 },
+  fsyncDir: WRITE,
+  lock: { done: 1, problemOf: ofType('function'), resultCall: { done: 0 } },
+};
+
+const OPTIONAL_FILE_SYSTEM: Calls = {
+  mtime: { done: 1, problemOf: anyResult },
+  space: { done: 1, problemOf: anyResult },
+  rmdir: { done: 1 },
+};
+
+/** Checks the methods of the option `name`, and returns it behind a {@link SeamGuard}. Throws BAD_OPTIONS. */
+type SeamRule<T> = (value: unknown, name: string, warn: Warn) => T;
+
+function guarded<T extends object>(
+  required: readonly string[],
+  code: ErrorCode,
+  calls: Calls,
+  optional?: Calls,
+): SeamRule<T> {
+  const expected = [...new Set([...required, ...Object.keys(calls)])];
+  return (value, name, warn) => {
+    if (missingMethods(value, required).length > 0) withMethods(...expected)(value, name, warn);
+    // A node can run for long without the other methods, so their absence is no error yet.
+    const missing = missingMethods(value, expected);
+    if (missing.length > 0) warn(`option ${name} lacks ${missing.join(', ')}; a call of a missing method will fail`);
+    return new SeamGuard(code, warn).view(value as T, name, { ...calls, ...optional }, expected);
+  };
+}
+
+const guardedStorage: SeamRule<Storage> = guarded(SEAM_METHODS.storage, 'STORAGE_FAILED', STORAGE, OPTIONAL_STORAGE);
+
+/** Whether this is a storage of this library, none of whose methods was replaced. */
+const isBuiltIn = (value: unknown): value is Storage =>
+  value instanceof OpenableStorage &&
+  Object.keys({ ...STORAGE, ...OPTIONAL_STORAGE }).every(
+    (key) => Reflect.get(value, key) === Object.getPrototypeOf(value)[key],
+  );
+
+export const customStorage: SeamRule<Storage> = (value, name, warn) =>
+  isBuiltIn(value) ? value : guardedStorage(value, name, warn);
+export const customTransport: SeamRule<Transport> = guarded(SEAM_METHODS.transport, 'BAD_OPTIONS', TRANSPORT);
+export const customSockets: SeamRule<Sockets> = guarded(SEAM_METHODS.sockets, 'BAD_OPTIONS', SOCKETS);
+export const customClientSockets: SeamRule<Sockets> = guarded(['connect'], 'BAD_OPTIONS', { lookup: SOCKETS.lookup });
+export const customFileSystem: SeamRule<FileSystem> = guarded(
+  SEAM_METHODS.fs,
+  'STORAGE_FAILED',
+  FILE_SYSTEM,
+  OPTIONAL_FILE_SYSTEM,
+);

@@ -1,0 +1,233 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import {
+  createEnsembleNode,
+  fileStorage,
+  MemoryNetwork,
+  memoryStorage,
+  nodeSockets,
+  type Storage,
+  systemClock,
+} from '../../../../src/index.ts';
+import { withSecrets } from '../../../../src/seams/secret-sockets.ts';
+import { customFileSystem, customSockets, customStorage } from '../../../../src/server/options/seams.ts';
+import { createTestEnsemble } from '../../../../src/testing/index.ts';
+import { temporaryDirectory } from '../../../support/directories.ts';
+import { eventually } from '../../../support/waiting.ts';
+
+/* Mistakes with an application's own seams. */
+
+type Callback = (...args: unknown[]) => void;
+type Method = (argument: unknown, done: Callback) => unknown;
+
+const clock = systemClock();
+const member = { id: 1, servers: [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }] };
+
+let warnings: string[];
+const warn = (message: unknown): void => void warnings.push(String(message));
+beforeEach(() => {
+  warnings = [];
+  vi.spyOn(process, 'emitWarning').mockImplementation(warn);
+});
+afterEach(() => void vi.restoreAllMocks());
+
+function changed(name: keyof Storage, change: (real: Method) => Method, storage = memoryStorage()): Storage {
+  return Object.freeze(Object.assign(storage, { [name]: change((storage[name] as Method).bind(storage)) }));
+}
+
+async function write(options: object): Promise<void> {
+  const node = createEnsembleNode({ ...member, standalone: true, storage: memoryStorage(), ...options });
+  try {
+    await node.start();
+    await node.session.set('/a', 'x');
+  } finally {
+    await node.stop();
+  }
+}
+
+const failure = (code: string, text: string): object => ({ code, message: expect.stringContaining(text) });
+const raise = (): never => {
+  throw new Error('boom');
+};
+
+describe('a node with a custom storage', () => {
+  test.each<[string, (real: Method) => Method]>([
+    ['passes undefined for null', (real) => (a, done) => real(a, (_, result) => done(undefined, result ?? null))],
+    ['calls done after its promise', (real) => async (a, done) => real(a, done)],
+    [
+      'has rest parameters',
+      (real) =>
+        async (a, ...rest) =>
+          real(a, ...rest),
+    ],
+    [
+      'has a default for done',
+      (real) =>
+        async (a, done = raise) =>
+          real(a, done),
+    ],
+    ['is bound', (real) => (async (...all: Parameters<Method>) => real(...all)).bind(null)],
+  ])('works with a method that %s', async (_, change) => {
+    for (const name of ['open', 'recover', 'append'] as const) await write({ storage: changed(name, change) });
+    expect(warnings).toEqual([]);
+  });
+
+  test.each<[keyof Storage, string, Method]>([
+    ['open', 'called done with "full" as its first argument', (_, done) => done('full')],
+    ['recover', 'called done with an object as its first argument', (_, done) => done({})],
+    ['recover', 'called done(null, result), but the result must be a Recovered', (_, done) => done(null)],
+    ['recover', 'called done(null, result), but the result needs a Long', (_, done) => done(null, { lastZxid: 0 })],
+    ['open', 'threw instead of calling done(error): boom', raise],
+    ['saveSnapshot', 'returned a promise that rejected', async () => raise()],
+    ['open', 'returned a promise and takes no callback', async (_) => {}],
+  ])('fails if its %s %s', async (name, text, method) => {
+    await expect(write({ storage: changed(name, () => method) })).rejects.toMatchObject(
+      failure('STORAGE_FAILED', `storage.${name} ${text}`),
+    );
+  });
+});
+
+describe('a storage', () => {
+  test('causes a warning while done is overdue, and can still call it', async () => {
+    const hasty = { ...clock, setTimer: (_: number, fn: () => void) => clock.setTimer(0, fn) };
+    let finish!: Callback;
+    const storage = customStorage(
+      changed('open', () => async (_, done) => void (finish = done)),
+      'storage',
+      warn,
+    );
+    const opened = new Promise((done) => storage.open({ serverId: 1, clock: hasty, logger() {} }, done));
+    await eventually('the warning', () => warnings.length > 0);
+    expect(warnings).toEqual([expect.stringContaining('storage.open has not called done')]);
+    finish();
+    expect(await opened).toBeNull();
+  });
+
+  test('has its callbacks run later, once and in order, and a late failure fails the next write', async () => {
+    const dones: Callback[] = [];
+    const storage = customStorage(
+      changed('append', () => (_, done) => dones.push(done) !== 2 && done()),
+      'storage',
+      warn,
+    );
+    const seen: number[] = [];
+    for (const call of [1, 2]) storage.append([], () => seen.push(call));
+    dones[1]();
+    dones[1]();
+    expect(seen).toEqual([]);
+    await new Promise((done) => storage.append([], done));
+    expect([seen, warnings]).toEqual([[1, 2], [expect.stringContaining('storage.append called done more than once')]]);
+    dones[1](new Error('no commit'));
+    expect(await new Promise((done) => storage.append([], done))).toMatchObject(failure('STORAGE_FAILED', 'no commit'));
+  });
+
+  test('whose close takes no callback lets the node stop', async () => {
+    await write({ storage: changed('close', () => async () => {}) });
+    expect(warnings).toEqual([expect.stringContaining('storage.close returned a promise')]);
+  });
+
+  test('of this library gets no guard', () => {
+    for (const storage of [memoryStorage(), fileStorage({ dataDir: 'unopened' })])
+      expect(customStorage(storage, 'storage', warn)).toBe(storage);
+  });
+
+  test('can be null in a fleet', async () => {
+    const options = { discover: '127.0.0.1', dataDir: temporaryDirectory('seams'), signal: AbortSignal.abort() };
+    await expect(createEnsembleNode({ ...options, storage: null as never })).rejects.toMatchObject({ code: 'ABORTED' });
+  });
+});
+
+test('a transport can open and close synchronously', async () => {
+  const open = { sendElection() {}, reconnectElection() {}, dial: raise, close: (done: Callback) => done() };
+  await write({ transport: { open: (_: unknown, __: unknown, done: Callback) => done(undefined, open) } });
+  expect(warnings).toEqual([]);
+});
+
+test.each<[string, object]>([
+  ['but it lacks defer', { clock: { ...clock, defer: undefined } }],
+  ['but it lacks recover, append, truncate', { storage: { open() {} } }],
+  ['not a function: if it creates one', { storage: memoryStorage }],
+  ['not a promise', { storage: Promise.resolve() }],
+  ['pass network.transport()', { transport: new MemoryNetwork(clock) }],
+  ['transport.open returned a promise', { transport: { async open() {} } }],
+  ['transport.open called done(null, result), but', { transport: { open: (...all: Callback[]) => all[2](null) } }],
+])('a wrong seam is told: %s', async (text, options) => {
+  await expect(write(options)).rejects.toMatchObject(failure('BAD_OPTIONS', text));
+});
+
+test('sockets are guarded, also with a secret', async () => {
+  const plain = customSockets({ ...nodeSockets(), lookup: raise }, 'sockets', warn);
+  for (const sockets of [plain, withSecrets(plain, { scope: 'test', secrets: ['secret'] })])
+    expect(await new Promise((done) => sockets.lookup('localhost', done))).toMatchObject(
+      failure('BAD_OPTIONS', 'sockets.lookup threw'),
+    );
+});
+
+test('a file system keeps its error codes, and its missing methods are named', async () => {
+  const fs = customFileSystem({ open() {}, readdir: () => Promise.reject({ code: 'ENOENT' }) }, 'fs', warn);
+  expect(warnings).toEqual([expect.stringContaining('option fs lacks stat, rename')]);
+  expect(await new Promise((done) => fs.readdir('/', done))).toMatchObject(failure('ENOENT', 'fs.readdir'));
+  expect(await new Promise((done) => fs.stat('/', done))).toMatchObject(
+    failure('STORAGE_FAILED', 'fs.stat is missing'),
+  );
+});
+
+describe('a directory beside storage', () => {
+  test('causes a warning only if it holds a history that the storage does not use', async () => {
+    const dataDir = temporaryDirectory('seams');
+    mkdirSync(join(dataDir, 'version-2'));
+    writeFileSync(join(dataDir, 'log.db'), '');
+    await write({ dataDir });
+    const files = (): Storage => fileStorage({ dataDir: `${dataDir}/.`, fsync: false, preAllocSize: 0 });
+    await write({ dataDir, storage: files() });
+    await write({ dataDir, storage: changed('open', (real) => real, files()) });
+    expect(warnings).toEqual([]);
+    await write({ dataDir });
+    await write({ dataLogDir: dataDir });
+    expect(warnings).toEqual(
+      ['dataDir', 'dataLogDir'].map((name) => expect.stringContaining(`${name}: ${dataDir} holds a transaction log`)),
+    );
+  });
+
+  test('does not make dataLogDir or fileMode effective', async () => {
+    await write({ dataDir: temporaryDirectory('seams'), dataLogDir: temporaryDirectory('log'), fileMode: 0o640 });
+    expect(warnings).toEqual(
+      ['fileMode', 'dataLogDir'].map((name) => expect.stringContaining(`${name} has no effect`)),
+    );
+  });
+});
+
+describe('a test ensemble', () => {
+  test.each([false, true])('runs on custom seams, with fleet %s', async (fleet) => {
+    const own = { ...clock, wall: () => 1e12 };
+    const network = new MemoryNetwork(own);
+    const storage = vi.fn(() =>
+      changed('append', (real) => (entries, done) => real(entries, (error) => done(error ?? undefined))),
+    );
+    await using ensemble = await createTestEnsemble({
+      fleet,
+      clock: own,
+      storage,
+      transport: () => network.transport(),
+    });
+    await ensemble.node(1).session.create('/a');
+    expect(Number((await ensemble.restart(2)).tree.exists('/a')?.ctime)).toBe(1e12);
+    expect(storage.mock.calls).toEqual([1, 2, 3].map((id) => [{ id, clock: own }]));
+    await expect(ensemble.isolate(1)).rejects.toMatchObject(failure('BAD_OPTIONS', 'nothing was cut'));
+    expect(warnings).toEqual([]);
+  });
+
+  test('says which node options it cannot use', async () => {
+    const unusable = { clientPort: 1, dataDir: 'unused', thread: true, storage: memoryStorage() };
+    await (await createTestEnsemble({ size: 1, ...(unusable as object) })).close();
+    expect(warnings).toEqual(
+      Object.keys(unusable).map((name) => expect.stringContaining(`${name} has no effect in createTestEnsemble`)),
+    );
+  });
+
+  test('explains transports that do not reach each other', async () => {
+    const started = createTestEnsemble({ transport: ({ clock }) => new MemoryNetwork(clock).transport() });
+    await expect(started).rejects.toMatchObject(failure('CONNECTION_LOSS', 'no message reached the nodes 1, 2, 3'));
+  });
+});
