@@ -16,11 +16,11 @@ export { Workload, type WorkloadOptions, type WorkloadStatistics } from './clien
 // Test suites for the seams.
 export { type ClockHarness, clockConformance } from './conformance/clock-conformance.ts';
 export type { ConformanceCase } from './conformance/conformance.ts';
-export type { SocketsHarness } from './conformance/sockets-bench.ts';
-export { socketsConformance } from './conformance/sockets-conformance.ts';
+export type { SocketsHarness } from './conformance/sockets/bench.ts';
+export { socketsConformance } from './conformance/sockets/suite.ts';
 export { type StorageHarness, storageConformance } from './conformance/storage-conformance.ts';
-export type { TransportHarness } from './conformance/transport-bench.ts';
-export { type TransportAbilities, transportConformance } from './conformance/transport-conformance.ts';
+export type { TransportHarness } from './conformance/transport/bench.ts';
+export { type TransportAbilities, transportConformance } from './conformance/transport/suite.ts';
 export { type DiskImage, type DiskLatency, type Remains, SimDisk } from './disk/disk.ts';
 export type { CrashMoment, DiskCounts, DiskFault, StepPattern } from './disk/disk-faults.ts';
 // An ensemble in real time.

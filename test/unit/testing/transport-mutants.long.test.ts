@@ -8,8 +8,8 @@ import type {
   Transport,
   TransportHandler,
 } from '../../../src/seams/transport.ts';
-import type { TransportHarness } from '../../../src/testing/conformance/transport-bench.ts';
-import { transportConformance } from '../../../src/testing/conformance/transport-conformance.ts';
+import type { TransportHarness } from '../../../src/testing/conformance/transport/bench.ts';
+import { transportConformance } from '../../../src/testing/conformance/transport/suite.ts';
 import { Kernel } from '../../../src/testing/time/kernel.ts';
 import { Machine } from '../../../src/testing/time/machine.ts';
 import { Trace } from '../../../src/testing/time/trace.ts';

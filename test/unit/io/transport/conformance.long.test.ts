@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { MemoryNetwork } from '../../../../src/io/transport/memory.ts';
 import { tcpTransport } from '../../../../src/io/transport/tcp.ts';
 import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
-import { TransportBench, type TransportHarness } from '../../../../src/testing/conformance/transport-bench.ts';
+import { TransportBench, type TransportHarness } from '../../../../src/testing/conformance/transport/bench.ts';
 import {
   type TransportAbilities,
   transportConformance,
-} from '../../../../src/testing/conformance/transport-conformance.ts';
-import { acks } from '../../../../src/testing/conformance/transport-samples.ts';
+} from '../../../../src/testing/conformance/transport/suite.ts';
+import { acks } from '../../../../src/testing/conformance/transport/samples.ts';
 import { Kernel } from '../../../../src/testing/time/kernel.ts';
 import { Machine } from '../../../../src/testing/time/machine.ts';
 import { Trace } from '../../../../src/testing/time/trace.ts';

@@ -2,8 +2,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MemoryNetwork } from '../../../../src/io/transport/memory.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
 import type { ServerAddress } from '../../../../src/seams/transport.ts';
-import { type LinkLog, openStation, Referee, Station } from '../../../../src/testing/conformance/transport-kit.ts';
-import { ack, counters } from '../../../../src/testing/conformance/transport-samples.ts';
+import { type LinkLog, openStation, Referee, Station } from '../../../../src/testing/conformance/transport/kit.ts';
+import { ack, counters } from '../../../../src/testing/conformance/transport/samples.ts';
 import type { ElectionMessage } from '../../../../src/zab/messages.ts';
 
 /** Time that moves only when told to. */

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
 import type { ByteSocket, Listener } from '../../../../src/seams/sockets.ts';
-import type { SocketsHarness } from '../../../../src/testing/conformance/sockets-bench.ts';
-import { socketsConformance } from '../../../../src/testing/conformance/sockets-conformance.ts';
+import type { SocketsHarness } from '../../../../src/testing/conformance/sockets/bench.ts';
+import { socketsConformance } from '../../../../src/testing/conformance/sockets/suite.ts';
 import { eventually } from '../../../support/waiting.ts';
 
 /** As the machine's own one, it has an answer for `localhost` and for no name at all. */

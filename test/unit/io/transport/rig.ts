@@ -2,7 +2,7 @@ import { freePorts } from '../../../../examples/support/ports.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
 import type { ServerAddress, Transport, TransportOptions } from '../../../../src/seams/transport.ts';
-import { openStation, Referee, Station } from '../../../../src/testing/conformance/transport-kit.ts';
+import { openStation, Referee, Station } from '../../../../src/testing/conformance/transport/kit.ts';
 
 export const clock = systemClock();
 

@@ -5,7 +5,7 @@ import { JuteWriter } from '../../../../src/io/wire/jute.ts';
 import { encodeQuorumMessage } from '../../../../src/io/wire/quorum.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
 import type { ByteSocket } from '../../../../src/seams/sockets.ts';
-import { ack } from '../../../../src/testing/conformance/transport-samples.ts';
+import { ack } from '../../../../src/testing/conformance/transport/samples.ts';
 
 const SIZE = ((): number => {
   const w = new JuteWriter();

@@ -6,8 +6,8 @@ import { encodeElectionHeader, encodeElectionMessage } from '../../../../src/io/
 import { JuteWriter } from '../../../../src/io/wire/jute.ts';
 import { encodeQuorumMessage } from '../../../../src/io/wire/quorum.ts';
 import type { ServerAddress, TransportOptions } from '../../../../src/seams/transport.ts';
-import type { LinkLog, Station } from '../../../../src/testing/conformance/transport-kit.ts';
-import { ack, vote } from '../../../../src/testing/conformance/transport-samples.ts';
+import type { LinkLog, Station } from '../../../../src/testing/conformance/transport/kit.ts';
+import { ack, vote } from '../../../../src/testing/conformance/transport/samples.ts';
 import { LogEntry } from '../../../../src/zab/entry.ts';
 import { type ElectionMessage, Packet, type QuorumMessage } from '../../../../src/zab/messages.ts';
 import { has } from '../../../support/prerequisites.ts';

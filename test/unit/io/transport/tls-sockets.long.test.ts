@@ -3,8 +3,8 @@ import { freePorts } from '../../../../examples/support/ports.ts';
 import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
 import { withSecrets } from '../../../../src/seams/secret-sockets.ts';
 import type { Sockets } from '../../../../src/seams/sockets.ts';
-import type { SocketsHarness } from '../../../../src/testing/conformance/sockets-bench.ts';
-import { socketsConformance } from '../../../../src/testing/conformance/sockets-conformance.ts';
+import type { SocketsHarness } from '../../../../src/testing/conformance/sockets/bench.ts';
+import { socketsConformance } from '../../../../src/testing/conformance/sockets/suite.ts';
 import { Authority } from '../tls/certificates.ts';
 
 const authority = new Authority('authority');

@@ -1,6 +1,6 @@
-import type { Sockets } from '../../seams/sockets.ts';
-import { check, same } from './conformance.ts';
-import { End, Port, Watch } from './sockets-kit.ts';
+import type { Sockets } from '../../../seams/sockets.ts';
+import { check, same } from '../conformance.ts';
+import { End, Port, Watch } from './kit.ts';
 
 /** The sockets under test, with no open connection. */
 export interface SocketsHarness {

@@ -1,7 +1,7 @@
-import { same } from './conformance.ts';
-import type { TransportBench, TransportCases } from './transport-bench.ts';
-import type { Station } from './transport-kit.ts';
-import { ack, leaders, vote } from './transport-samples.ts';
+import { same } from '../conformance.ts';
+import type { TransportBench, TransportCases } from './bench.ts';
+import type { Station } from './kit.ts';
+import { ack, leaders, vote } from './samples.ts';
 
 /** Waits until the newest vote from server `from` has arrived at `to`. */
 const newest = (bench: TransportBench, to: Station, from: number, leader: number): Promise<void> =>

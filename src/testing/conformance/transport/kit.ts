@@ -1,4 +1,4 @@
-import type { Clock } from '../../seams/clock.ts';
+import type { Clock } from '../../../seams/clock.ts';
 import type {
   OpenTransport,
   QuorumLink,
@@ -7,8 +7,8 @@ import type {
   Transport,
   TransportHandler,
   TransportOptions,
-} from '../../seams/transport.ts';
-import type { ElectionMessage, QuorumMessage } from '../../zab/messages.ts';
+} from '../../../seams/transport.ts';
+import type { ElectionMessage, QuorumMessage } from '../../../zab/messages.ts';
 
 /*
  * Tools for tests of transports: handlers that record their calls and check the rules that hold for

@@ -1,7 +1,7 @@
-import { type ConformanceCase, check, fails, same } from './conformance.ts';
-import { Bench, type SocketsHarness, sameBytes } from './sockets-bench.ts';
-import { type End, sampleBytes } from './sockets-kit.ts';
-import { PAUSE_CASES } from './sockets-pause-cases.ts';
+import { type ConformanceCase, check, fails, same } from '../conformance.ts';
+import { Bench, type SocketsHarness, sameBytes } from './bench.ts';
+import { type End, sampleBytes } from './kit.ts';
+import { PAUSE_CASES } from './pause-cases.ts';
 
 /**
  * The conformance suite for `Sockets`, for any test runner. `make` is called once per test.

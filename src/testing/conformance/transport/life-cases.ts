@@ -1,6 +1,6 @@
-import { check, same } from './conformance.ts';
-import type { TransportCases } from './transport-bench.ts';
-import { ack, leaders, vote } from './transport-samples.ts';
+import { check, same } from '../conformance.ts';
+import type { TransportCases } from './bench.ts';
+import { ack, leaders, vote } from './samples.ts';
 
 /** A transport from its opening to its close. */
 export const LIFE_CASES: TransportCases = {

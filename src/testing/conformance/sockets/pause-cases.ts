@@ -1,6 +1,6 @@
-import { check, same } from './conformance.ts';
-import { type Bench, sameBytes } from './sockets-bench.ts';
-import { sampleBytes } from './sockets-kit.ts';
+import { check, same } from '../conformance.ts';
+import { type Bench, sameBytes } from './bench.ts';
+import { sampleBytes } from './kit.ts';
 
 /** More bytes than the network can buffer between two sides. */
 const FLOOD = 12_000_000;

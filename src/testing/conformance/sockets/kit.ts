@@ -1,5 +1,5 @@
-import type { ByteSocket, Listener, SocketHandler, Sockets } from '../../seams/sockets.ts';
-import { check } from './conformance.ts';
+import type { ByteSocket, Listener, SocketHandler, Sockets } from '../../../seams/sockets.ts';
+import { check } from '../conformance.ts';
 
 /*
  * Tools for tests of sockets: both ends of a connection record their calls and compare them with

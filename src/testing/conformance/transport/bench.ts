@@ -1,7 +1,7 @@
-import type { Clock } from '../../seams/clock.ts';
-import type { ServerAddress, Transport } from '../../seams/transport.ts';
-import { check } from './conformance.ts';
-import { type LinkLog, openStation, poll, Referee, Station, type StationOptions } from './transport-kit.ts';
+import type { Clock } from '../../../seams/clock.ts';
+import type { ServerAddress, Transport } from '../../../seams/transport.ts';
+import { check } from '../conformance.ts';
+import { type LinkLog, openStation, poll, Referee, Station, type StationOptions } from './kit.ts';
 
 /** The transports under test, on a fresh network for each test. */
 export interface TransportHarness {

@@ -1,8 +1,8 @@
-import { Packet, type QuorumMessage } from '../../zab/messages.ts';
-import { same } from './conformance.ts';
-import { sampleEntry } from './storage-kit.ts';
-import type { TransportBench, TransportCases } from './transport-bench.ts';
-import type { LinkLog } from './transport-kit.ts';
+import { Packet, type QuorumMessage } from '../../../zab/messages.ts';
+import { same } from '../conformance.ts';
+import { sampleEntry } from '../storage-kit.ts';
+import type { TransportBench, TransportCases } from './bench.ts';
+import type { LinkLog } from './kit.ts';
 import {
   ack,
   acks,
@@ -14,7 +14,7 @@ import {
   requestsWithRecord,
   shown,
   snapshotStream,
-} from './transport-samples.ts';
+} from './samples.ts';
 
 /** Sends all messages at once and waits until they have arrived unchanged, after the earlier ones. */
 async function carries(

@@ -1,7 +1,7 @@
-import { check, same } from './conformance.ts';
-import type { TransportCases } from './transport-bench.ts';
-import type { LinkLog } from './transport-kit.ts';
-import { ack, acks, counters } from './transport-samples.ts';
+import { check, same } from '../conformance.ts';
+import type { TransportCases } from './bench.ts';
+import type { LinkLog } from './kit.ts';
+import { ack, acks, counters } from './samples.ts';
 
 const numbers = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, i) => from + i);
 

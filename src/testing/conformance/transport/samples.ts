@@ -1,11 +1,11 @@
 import Long from 'long';
-import { Op } from '../../base/model/codes.ts';
-import type { Request, SyncRequest, WriteRequest, ZnodeRecord } from '../../base/model/records.ts';
-import { formatZxid, makeZxid, ZXID_NONE } from '../../base/model/zxid.ts';
-import { octetsFromBytes, octetsFromText } from '../../base/util/bytes.ts';
-import { JuteWriter } from '../../io/wire/jute.ts';
-import { encodeRequestBody } from '../../io/wire/requests.ts';
-import { LogEntry } from '../../zab/entry.ts';
+import { Op } from '../../../base/model/codes.ts';
+import type { Request, SyncRequest, WriteRequest, ZnodeRecord } from '../../../base/model/records.ts';
+import { formatZxid, makeZxid, ZXID_NONE } from '../../../base/model/zxid.ts';
+import { octetsFromBytes, octetsFromText } from '../../../base/util/bytes.ts';
+import { JuteWriter } from '../../../io/wire/jute.ts';
+import { encodeRequestBody } from '../../../io/wire/requests.ts';
+import { LogEntry } from '../../../zab/entry.ts';
 import {
   type ElectionMessage,
   NON_VOTER,
@@ -13,8 +13,8 @@ import {
   PeerState,
   PROTOCOL_VERSION,
   type QuorumMessage,
-} from '../../zab/messages.ts';
-import { SampleSource, sampleEntry } from './storage-kit.ts';
+} from '../../../zab/messages.ts';
+import { SampleSource, sampleEntry } from '../storage-kit.ts';
 
 /*
  * Messages to send through a transport, and the form in which what arrives is compared with what

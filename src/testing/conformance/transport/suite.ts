@@ -1,11 +1,11 @@
-import type { ConformanceCase } from './conformance.ts';
-import { TransportBench, type TransportCases, type TransportHarness } from './transport-bench.ts';
-import { CUT_CASES, STALL_CASES } from './transport-break-cases.ts';
-import { CHANGE_CASES } from './transport-change-cases.ts';
-import { ELECTION_CASES } from './transport-election-cases.ts';
-import { LIFE_CASES } from './transport-life-cases.ts';
-import { LINK_CASES } from './transport-link-cases.ts';
-import { MESSAGE_CASES } from './transport-message-cases.ts';
+import type { ConformanceCase } from '../conformance.ts';
+import { TransportBench, type TransportCases, type TransportHarness } from './bench.ts';
+import { CUT_CASES, STALL_CASES } from './break-cases.ts';
+import { CHANGE_CASES } from './change-cases.ts';
+import { ELECTION_CASES } from './election-cases.ts';
+import { LIFE_CASES } from './life-cases.ts';
+import { LINK_CASES } from './link-cases.ts';
+import { MESSAGE_CASES } from './message-cases.ts';
 
 /** What a harness can do beyond opening transports. */
 export interface TransportAbilities {

@@ -1,8 +1,8 @@
-import type { ElectionMessage } from '../../zab/messages.ts';
-import { check, same } from './conformance.ts';
-import type { TransportBench, TransportCases } from './transport-bench.ts';
-import type { Station } from './transport-kit.ts';
-import { basicMessages, leaders, notifications, shownElection, vote } from './transport-samples.ts';
+import type { ElectionMessage } from '../../../zab/messages.ts';
+import { check, same } from '../conformance.ts';
+import type { TransportBench, TransportCases } from './bench.ts';
+import type { Station } from './kit.ts';
+import { basicMessages, leaders, notifications, shownElection, vote } from './samples.ts';
 
 /** Messages can be duplicated after a reconnect. Otherwise they arrive in order, the newest last. */
 function checkOrder(station: Station, from: number, newest: number): void {

@@ -1,6 +1,6 @@
-import { check, same } from './conformance.ts';
-import type { TransportCases } from './transport-bench.ts';
-import { ack, acks, counters, leaders, vote } from './transport-samples.ts';
+import { check, same } from '../conformance.ts';
+import type { TransportCases } from './bench.ts';
+import { ack, acks, counters, leaders, vote } from './samples.ts';
 
 /** Connections that break or cannot be established. */
 export const CUT_CASES: TransportCases = {
