@@ -1,5 +1,5 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { describe, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { systemClock, type Transport } from 'zab-ensemble';
 import { type TransportHarness, transportConformance } from 'zab-ensemble/testing';
 import { portTransport } from './port-transport.ts';
@@ -33,6 +33,19 @@ async function make(): Promise<TransportHarness> {
   };
 }
 
+/** These are the reasons for which a test cannot run here. A plain `it(name, run)` reports such a test as skipped. */
+const EXPECTED_SKIPS = [
+  'the harness has no cut',
+  'the harness has no stall',
+  'the links have no bytesSent',
+  'the transport has no setServers',
+  'the transport has no dropElection',
+  'the transport has no backOffElection',
+  'the transport does not wait for an address that is in use',
+  'the servers of the harness do not compete for ports',
+];
+
 describe('a transport over MessagePorts', () => {
-  for (const { name, run } of transportConformance(make)) it(name, run);
+  const skip = (reason: string): void => expect(EXPECTED_SKIPS).toContain(reason);
+  for (const { name, run } of transportConformance(make)) it(name, () => run({ skip }));
 });

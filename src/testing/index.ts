@@ -19,8 +19,8 @@ export type { ConformanceCase } from './conformance/conformance.ts';
 export type { SocketsHarness } from './conformance/sockets/bench.ts';
 export { socketsConformance } from './conformance/sockets/suite.ts';
 export { type StorageHarness, storageConformance } from './conformance/storage-conformance.ts';
-export type { TransportHarness } from './conformance/transport/bench.ts';
-export { type TransportAbilities, transportConformance } from './conformance/transport/suite.ts';
+export type { TransportAbilities, TransportHarness } from './conformance/transport/bench.ts';
+export { transportConformance } from './conformance/transport/suite.ts';
 export { type DiskImage, type DiskLatency, type Remains, SimDisk } from './disk/disk.ts';
 export type { CrashMoment, DiskCounts, DiskFault, StepPattern } from './disk/disk-faults.ts';
 // An ensemble in real time.

@@ -197,7 +197,7 @@ class ElectionPair {
         if (this.network.endpoint(from) !== endpoint) {
           // The server that requested it has left, but the other side might still want the connection.
           this.retry();
-        } else if (there === undefined || this.network.barrier(from, to) !== undefined) {
+        } else if (!there?.admits(from) || this.network.barrier(from, to) !== undefined) {
           endpoint.handler.electionLink(to, false);
         } else {
           this.#establish();
@@ -266,7 +266,7 @@ class MemoryEndpoint implements OpenTransport, MemoryLinkOwner {
   readonly connectTimeout: number;
   readonly maxPacket: number;
   readonly #network: Hub;
-  #peers: ReadonlySet<number> = new Set();
+  #peers: ReadonlySet<number>;
   #acceptsOthers: boolean;
   /** The last message to each peer. A new link sends it first. */
   readonly #last = new Map<number, ElectionMessage>();
@@ -278,13 +278,24 @@ class MemoryEndpoint implements OpenTransport, MemoryLinkOwner {
     this.connectTimeout = options.connectTimeout;
     this.maxPacket = options.maxPacket;
     this.handler = handler;
-    this.setServers(options.servers);
+    this.#peers = this.#peersIn(options.servers);
     this.#acceptsOthers = options.acceptsOthers ?? false;
   }
 
   setServers(servers: readonly ServerAddress[]): void {
-    this.#peers = new Set(servers.map((server) => server.id).filter((id) => id !== this.id));
+    this.#peers = this.#peersIn(servers);
+    if (this.#acceptsOthers || this.#closed) return;
     this.#acceptsOthers = true;
+    this.#network.retryElections();
+  }
+
+  #peersIn(servers: readonly ServerAddress[]): ReadonlySet<number> {
+    return new Set(servers.map((server) => server.id).filter((id) => id !== this.id));
+  }
+
+  /** Whether it accepts an election link from `peer`. */
+  admits(peer: number): boolean {
+    return this.#acceptsOthers || this.#peers.has(peer);
   }
 
   #reaches(peer: number): boolean {
@@ -322,8 +333,8 @@ class MemoryEndpoint implements OpenTransport, MemoryLinkOwner {
 
   dial(peer: number, handler: QuorumLinkHandler): QuorumLink {
     const link = new MemoryLink(this.#network, this, peer, handler);
-    if (this.#closed) {
-      link.fail('the transport is closed');
+    if (this.#closed || !(this.#peers.has(peer) || peer === this.id)) {
+      link.fail(this.#closed ? 'the transport is closed' : `server ${peer} is not in the ensemble`);
       return link;
     }
     const network = this.#network;

@@ -1,5 +1,5 @@
 import type { Clock } from '../../seams/clock.ts';
-import { type ConformanceCase, check, same } from './conformance.ts';
+import { type ConformanceCase, check, conformanceCase, same } from './conformance.ts';
 
 /** A clock under test. */
 export interface ClockHarness {
@@ -19,14 +19,13 @@ export interface ClockHarness {
  * With Vitest: `for (const { name, run } of clockConformance(() => ({ clock }))) it(name, run);`
  */
 export function clockConformance(make: () => ClockHarness): readonly ConformanceCase[] {
-  return Object.entries(CASES).map(([name, test]) => ({
-    name,
-    async run() {
+  return Object.entries(CASES).map(([name, test]) =>
+    conformanceCase(name, async () => {
       const harness = make();
       const work = test(new Bench(harness.clock));
       await (harness.drive === undefined ? work : harness.drive(work));
-    },
-  }));
+    }),
+  );
 }
 
 /** The clock under test. */
@@ -303,5 +302,17 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     await bench.turn();
     failures.check();
     same(runs, 300, 'timers that ran');
+  },
+
+  async 'a function that is passed several times runs once for each'(bench) {
+    const { clock } = bench;
+    let runs = 0;
+    const count = (): void => void runs++;
+    const handles = [1, 1, 1].map((ms) => clock.setTimer(ms, count));
+    clock.clearTimer(handles[1]);
+    clock.defer(count);
+    clock.defer(count);
+    await bench.settle(10, () => runs >= 4);
+    same(runs, 4, 'runs of two timers and two deferred calls');
   },
 };

@@ -374,16 +374,18 @@ export class SimNetwork implements Switchboard, NetworkSettings {
   #listen(
     host: Host,
     at: string,
-    port: number,
+    wanted: number,
     accept: (socket: ByteSocket) => SocketHandler,
     done: (error: Error | null, listener?: Listener) => void,
   ): void {
     if (!this.#isRunning(host)) return;
     const { machine, ports } = host;
+    let port = wanted === 0 ? FIRST_CLIENT_PORT : wanted;
+    while (wanted === 0 && ports.has(port)) port++;
     const refusal = (code: string, text: string): Error =>
       Object.assign(new Error(`listen ${code}: ${text} ${at}:${port}`), { code });
     const problem = (): Error | null => {
-      if (!isPort(port)) return new RangeError(`port should be from 1 to 65535, not ${port}`);
+      if (!isPort(port)) return new RangeError(`port should be from 0 to 65535, not ${port}`);
       if (!EVERY_ADDRESS.has(at) && this.#find(host, at)[0] !== host)
         return refusal('EADDRNOTAVAIL', 'address not available');
       const isTaken = ports.has(port) || (host.taken.get(port) ?? 0) > this.kernel.now;
@@ -397,6 +399,7 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     const own: Port = { life: machine.life, accept };
     ports.set(port, own);
     const listener: Listener = {
+      port,
       close: (closed) => {
         if (!machine.up || machine.life !== own.life) return;
         if (ports.get(port) === own) ports.delete(port);

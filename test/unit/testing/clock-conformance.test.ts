@@ -4,6 +4,7 @@ import { type ClockHarness, clockConformance } from '../../../src/testing/confor
 import { Kernel } from '../../../src/testing/time/kernel.ts';
 import { Machine } from '../../../src/testing/time/machine.ts';
 import { Trace } from '../../../src/testing/time/trace.ts';
+import { itConforms } from '../../support/conformance.ts';
 
 /** A machine that has been up for a while, so that its time is not a round number. */
 function machine(base: number, rate: number, began: number): () => ClockHarness {
@@ -32,7 +33,7 @@ const kinds: Record<string, () => ClockHarness> = {
 
 for (const [kind, make] of Object.entries(kinds)) {
   describe(kind, () => {
-    for (const { name, run } of clockConformance(make)) it(name, run);
+    itConforms(clockConformance(make));
   });
 }
 

@@ -2,12 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { makeZxid } from '../../../src/base/model/zxid.ts';
 import { tcpTransport } from '../../../src/io/transport/tcp.ts';
 import type { ServerAddress } from '../../../src/seams/transport.ts';
-import type { TransportHarness } from '../../../src/testing/conformance/transport/bench.ts';
-import { transportConformance } from '../../../src/testing/conformance/transport/suite.ts';
 import type { LinkLog, Station } from '../../../src/testing/conformance/transport/kit.ts';
+import { transportConformance } from '../../../src/testing/conformance/transport/suite.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { Packet, type QuorumMessage } from '../../../src/zab/messages.ts';
+import { itConforms } from '../../support/conformance.ts';
 import { start } from '../io/transport/rig.ts';
+import { tcpHarness } from './contracts/simulated-harnesses.ts';
 import { Rig } from './network-kit.ts';
 
 const IDS = [1, 2, 3, 4];
@@ -16,33 +17,30 @@ function serversOf(ids: readonly number[]): ServerAddress[] {
   return ids.map((id) => ({ id, host: `host${id}`, quorumPort: 2888, electionPort: 3888 }));
 }
 
-function harness(rig: Rig): TransportHarness {
-  return {
-    clock: rig.machines[0].clock,
-    addresses: async (ids) => serversOf(ids),
-    transport: (id) => tcpTransport({ sockets: rig.sockets[id] }),
-    until: (condition, what) => rig.until(condition, what, 10_000),
-    // A partition that is never healed in time: established connections time out.
-    cut: (a, b) => rig.network.partition([a], [b]),
-    stall: (a, b) => rig.network.partition([a], [b]),
-    heal: () => rig.network.heal(),
-  };
-}
-
 describe('the TCP transport over simulated sockets satisfies the transport contract', () => {
   const torn = { latency: { min: 0.1, max: 5 }, tear: 1, segment: 2000, window: 30_000, bytesPerMs: 10_000 };
   const kinds = {
     'fast network whose connections break when they are cut': {
-      make: async () => harness(new Rig(9, 1, { breakAfter: 300 })),
+      make: async () => tcpHarness(new Rig(9, 1, { breakAfter: 300 })),
       cuts: true,
     },
     'network that fragments everything': {
-      make: async () => harness(new Rig(9, 2, { ...torn, breakAfter: Infinity })),
+      make: async () => tcpHarness(new Rig(9, 2, { ...torn, breakAfter: Infinity })),
       stalls: true,
     },
   };
   for (const [kind, { make, ...abilities }] of Object.entries(kinds))
-    for (const { name, run } of transportConformance(make, abilities)) it(`${kind}: ${name}`, run);
+    describe(kind, () => {
+      const unused = 'cuts' in abilities ? 'stall' : 'cut';
+      // The largest cases take seconds in small segments. The long tests run them on simulated and real sockets.
+      const cases = transportConformance(make, abilities).filter(
+        ({ name }) => !/backpressure|65,536|builds up/.test(name),
+      );
+      itConforms(cases, [
+        `the harness has ${unused}, but the suite was not given { ${unused}s: true }`,
+        'the servers of the harness do not compete for ports',
+      ]);
+    });
 });
 
 /** The two numbers of a message in a storm: of its link, and of itself. */

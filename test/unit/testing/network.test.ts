@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { SocketsHarness } from '../../../src/testing/conformance/sockets/bench.ts';
 import { socketsConformance } from '../../../src/testing/conformance/sockets/suite.ts';
+import { itConforms } from '../../support/conformance.ts';
+import { socketsHarness } from './contracts/simulated-harnesses.ts';
 import { Rig, type Side, sample } from './network-kit.ts';
 
 const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1);
@@ -9,26 +10,18 @@ const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1);
 const isPrefix = (part: Uint8Array, whole: Uint8Array): boolean => part.every((byte, i) => byte === whole[i]);
 
 describe('simulated sockets satisfy the socket contract', () => {
-  const make = (seed: number, settings: ConstructorParameters<typeof Rig>[2]) => async (): Promise<SocketsHarness> => {
-    const rig = new Rig(2, seed, settings);
-    let port = 1000;
-    return {
-      near: rig.sockets[1],
-      far: rig.sockets[2],
-      address: '10.0.0.2',
-      name: 'host2',
-      unknownName: 'nobody',
-      foreignAddress: '10.0.0.1',
-      freePort: async () => port++,
-      sleep: (ms) => rig.pass(ms),
-      dispose: async () => {},
-    };
-  };
-  for (const { name, run } of socketsConformance(make(1, {}))) it(name, run);
-  for (const { name, run } of socketsConformance(
-    make(2, { latency: { min: 0.1, max: 3 }, tear: 1, window: 20_000, segment: 3000, loss: 0.001 }),
-  ))
-    it(`fragmented, delayed and with a small window: ${name}`, run);
+  const make = (seed: number, settings: ConstructorParameters<typeof Rig>[2]) => async () =>
+    socketsHarness(new Rig(2, seed, settings));
+  const skips = ['the sockets have no localAddress'];
+  itConforms(socketsConformance(make(1, {})), skips);
+  describe('fragmented, delayed and with a small window', () => {
+    itConforms(
+      socketsConformance(
+        make(2, { latency: { min: 0.1, max: 3 }, tear: 1, window: 20_000, segment: 3000, loss: 0.001 }),
+      ),
+      skips,
+    );
+  });
 });
 
 describe('delivery', () => {

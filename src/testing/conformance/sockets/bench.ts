@@ -1,5 +1,6 @@
 import type { Sockets } from '../../../seams/sockets.ts';
-import { check, same } from '../conformance.ts';
+import { check } from '../conformance.ts';
+import { bytesDifference } from '../noise.ts';
 import { End, Port, Watch } from './kit.ts';
 
 /** The sockets under test, with no open connection. */
@@ -69,9 +70,9 @@ export class Bench {
     await this.#settled(port.close(), 'the callback of close');
   }
 
-  dial(port: number, host = this.#harness.address): End {
+  dial(port: number, host = this.#harness.address, name?: string, source?: string): End {
     const end = new End(this.#watch, 'dialled');
-    end.socket = this.#watch.call('connect', () => this.#harness.near.connect(host, port, end));
+    end.socket = this.#watch.call('connect', () => this.#harness.near.connect(host, port, end, name, source));
     this.#dialled.push(end);
     return end;
   }
@@ -88,9 +89,11 @@ export class Bench {
     const found = new Promise<string>((resolve, reject) => {
       let done = 0;
       this.#watch.call('lookup', () =>
-        this.#harness.near.lookup(host, (error, address) => {
+        this.#harness.near.lookup(host, (error, address, all) => {
           this.#watch.reported('the callback of lookup');
           if (++done > 1) this.#watch.breach('the callback of lookup was called twice');
+          if (error === null && all !== undefined && all[0] !== address)
+            this.#watch.breach(`lookup listed ${all[0]} first instead of ${address}`);
           if (error !== null) reject(error);
           else resolve(address ?? '');
         }),
@@ -136,7 +139,6 @@ export class Bench {
 
 /** Compares bytes that are too many to print. */
 export function sameBytes(actual: Uint8Array, expected: Uint8Array, what: string): void {
-  same(actual.length, expected.length, `${what}: bytes`);
-  const wrong = actual.findIndex((byte, i) => byte !== expected[i]);
-  check(wrong < 0, `${what}: mismatch at byte ${wrong}`);
+  const wrong = bytesDifference(actual, expected);
+  check(wrong === undefined, `${what}: ${wrong}`);
 }

@@ -6,15 +6,7 @@ import { check } from '../conformance.ts';
  * the contract.
  */
 
-/**
- * `length` bytes that change with every shift or swap of pieces. `mark` distinguishes two of the
- * same length.
- */
-export function sampleBytes(length: number, mark = 0): Uint8Array {
-  const bytes = new Uint8Array(length);
-  for (let i = 0; i < length; i++) bytes[i] = (i * 31 + (i >>> 8) * 7 + mark) & 0xff;
-  return bytes;
-}
+const MAX_CHUNK = 128 * 1024;
 
 /** Monitors one test: whether a call is running, and which calls broke the contract. */
 export class Watch {
@@ -67,6 +59,8 @@ export class End implements SocketHandler {
   reason = '';
   /** Called for each piece of bytes. */
   receiving: () => void = () => {};
+  /** Called inside `opened`, `ended` and `closed`. */
+  reacting: (event: string) => void = () => {};
 
   constructor(watch: Watch, name: string) {
     this.#watch = watch;
@@ -139,6 +133,7 @@ export class End implements SocketHandler {
     this.#report('data');
     if (this.#name === 'dialled' && !this.isOpen) this.#watch.breach('data came before opened');
     if (this.hasEnded) this.#watch.breach('data came after ended');
+    if (chunk.length > MAX_CHUNK) this.#watch.breach(`a chunk of ${chunk.length} bytes exceeds 128 KiB`);
     this.#chunks.push(new Uint8Array(chunk));
     this.count += chunk.length;
     this.receiving();
@@ -148,7 +143,8 @@ export class End implements SocketHandler {
     this.#event('ended');
   }
 
-  closed(reason: string): void {
+  closed(reason: string, code?: string): void {
+    if (reason === '' && code !== undefined) this.#watch.breach(`a close without an error had the code ${code}`);
     this.#destroyed = false;
     this.#event('closed');
     this.reason = reason;
@@ -158,6 +154,8 @@ export class End implements SocketHandler {
     this.#report(what);
     if (this.events.includes(what)) this.#watch.breach(`${what} was called twice`);
     this.events.push(what);
+    if (this.socket?.remote === '') this.#watch.breach(`remote was empty in ${what}`);
+    this.reacting(what);
   }
 
   #report(what: string): void {
@@ -178,6 +176,11 @@ export class Port {
     readonly port: number,
   ) {
     this.#listener = null;
+  }
+
+  /** The port that the listener reports. */
+  get reported(): number | undefined {
+    return this.#listener?.port;
   }
 
   /** Rejects with the error of `listen`. `accepting` is called inside each `accept`. */

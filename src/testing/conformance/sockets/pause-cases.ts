@@ -1,6 +1,6 @@
 import { check, same } from '../conformance.ts';
+import { noise } from '../noise.ts';
 import { type Bench, sameBytes } from './bench.ts';
-import { sampleBytes } from './kit.ts';
 
 /** More bytes than the network can buffer between two sides. */
 const FLOOD = 12_000_000;
@@ -9,16 +9,18 @@ const FLOOD = 12_000_000;
 export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   async 'a paused side gets no data and applies backpressure, then receives everything in order'(bench) {
     const [near, far] = await bench.pair();
-    const bytes = sampleBytes(FLOOD, 5);
+    const bytes = noise(FLOOD, 5);
     near.pause();
-    for (let at = 0; at < FLOOD; at += 100_000) far.write(bytes.subarray(at, at + 100_000));
+    let taken = 0;
+    for (let at = 0; at < FLOOD; at += 100_000) far.write(bytes.subarray(at, at + 100_000), () => taken++);
     far.end();
-    near.write(sampleBytes(50));
+    near.write(noise(50));
     await bench.until(() => far.count === 50, 'bytes of the side that is paused');
     await bench.settle();
     same([near.count, near.events], [0, ['opened']], 'events');
     const { pending } = far.socket;
     check(pending > 0, 'the network took all data although the receiver is paused');
+    check(taken < FLOOD / 100_000, `every write was taken although ${pending} bytes are pending`);
     await bench.settle();
     same(far.socket.pending, pending, 'pending a while later');
     near.resume();
@@ -31,7 +33,7 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
 
   async 'a side can pause in its data callback, repeatedly'(bench) {
     const [near, far] = await bench.pair();
-    const bytes = sampleBytes(400_000, 6);
+    const bytes = noise(400_000, 6);
     near.resume();
     near.receiving = () => {
       near.pause();
@@ -79,7 +81,7 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
     for (const [i, what] of ['nothing', 'bytes', 'end', 'end', 'end of both', 'end of both'].entries()) {
       const [near, far] = await bench.pair();
       near.pause();
-      if (what === 'bytes') far.write(sampleBytes(300_000));
+      if (what === 'bytes') far.write(noise(300_000));
       if (what === 'end of both') near.end();
       if (what.startsWith('end')) far.end();
       await bench.settle();
@@ -94,11 +96,11 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
     for (const size of [0, 1000, FLOOD]) {
       const [near, far] = await bench.pair();
       near.pause();
-      if (size > 0) far.write(sampleBytes(size));
+      if (size > 0) far.write(noise(size));
       await bench.settle();
       far.destroy();
       const writes = (): boolean => {
-        if (!near.isClosed) near.write(sampleBytes(1));
+        if (!near.isClosed) near.write(noise(1));
         return near.isClosed;
       };
       await bench.until(writes, 'closed');
@@ -110,11 +112,11 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
   async 'a connection can be paused while connecting, and while it is accepted'(bench) {
     const port = await bench.listen(undefined, undefined, (end) => {
       end.pause();
-      end.write(sampleBytes(2000));
+      end.write(noise(2000));
     });
     const near = bench.dial(port.port);
     near.pause();
-    near.write(sampleBytes(3000));
+    near.write(noise(3000));
     await bench.until(() => near.isOpen && port.accepted.length === 1, 'a connection');
     await bench.settle();
     const [far] = port.accepted;
@@ -137,5 +139,17 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
     far.resume();
     far.pause();
     await bench.settle();
+  },
+
+  async 'one resume undoes every pause, and an earlier one undoes none'(bench) {
+    const [near, far] = await bench.pair();
+    far.resume();
+    far.pause();
+    near.write(noise(10));
+    await bench.settle();
+    far.pause();
+    far.pause();
+    far.resume();
+    await bench.until(() => far.count === 10, 'the bytes');
   },
 };

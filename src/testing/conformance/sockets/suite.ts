@@ -1,6 +1,7 @@
-import { type ConformanceCase, check, fails, same } from '../conformance.ts';
+import { type ConformanceCase, check, conformanceCase, fails, same, skip } from '../conformance.ts';
+import { noise } from '../noise.ts';
 import { Bench, type SocketsHarness, sameBytes } from './bench.ts';
-import { type End, sampleBytes } from './kit.ts';
+import type { End } from './kit.ts';
 import { PAUSE_CASES } from './pause-cases.ts';
 
 /**
@@ -9,9 +10,8 @@ import { PAUSE_CASES } from './pause-cases.ts';
  * With Vitest: `for (const { name, run } of socketsConformance(make)) it(name, run);`
  */
 export function socketsConformance(make: () => Promise<SocketsHarness>): readonly ConformanceCase[] {
-  return Object.entries({ ...CASES, ...PAUSE_CASES }).map(([name, test]) => ({
-    name,
-    async run() {
+  return Object.entries({ ...CASES, ...PAUSE_CASES }).map(([name, test]) =>
+    conformanceCase(name, async () => {
       const harness = await make();
       const bench = new Bench(harness);
       try {
@@ -21,8 +21,8 @@ export function socketsConformance(make: () => Promise<SocketsHarness>): readonl
         bench.drop();
         await harness.dispose();
       }
-    },
-  }));
+    }),
+  );
 }
 
 const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => Promise<void>>> = {
@@ -36,7 +36,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
 
   async 'bytes arrive in order in both directions, for any write size'(bench) {
     const [near, far] = await bench.pair();
-    const [there, back] = [sampleBytes(3_000_000, 1), sampleBytes(2_000_000, 2)];
+    const [there, back] = [noise(3_000_000, 1), noise(2_000_000, 2)];
     let size = 1;
     for (let at = 0; at < there.length; at += size) {
       size = (size * 7 + 1) % 90_001;
@@ -52,7 +52,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
   async 'data written before a connection opens is pending, and is sent first'(bench) {
     const port = await bench.listen();
     const near = bench.dial(port.port);
-    const bytes = sampleBytes(1000);
+    const bytes = noise(1000);
     near.write(bytes.subarray(0, 400));
     near.write(bytes.subarray(400, 700));
     same(near.socket.pending, 700, 'pending');
@@ -66,7 +66,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
   async 'taken is called once per write, in order, and then nothing is pending'(bench) {
     const [near, far] = await bench.pair();
     const order: number[] = [];
-    for (let i = 0; i < 100; i++) near.write(sampleBytes(i * 1000, i), i % 3 === 0 ? undefined : () => order.push(i));
+    for (let i = 0; i < 100; i++) near.write(noise(i * 1000, i), i % 3 === 0 ? undefined : () => order.push(i));
     await bench.until(() => order.length === 66, 'taken of every write');
     await bench.until(() => near.socket.pending === 0 && far.count === 4_950_000, 'all bytes');
     await bench.settle();
@@ -93,11 +93,11 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
 
   async 'end follows all written data, and the other direction stays open'(bench) {
     const [near, far] = await bench.pair();
-    const [there, back] = [sampleBytes(800_000, 3), sampleBytes(700_000, 4)];
+    const [there, back] = [noise(800_000, 3), noise(700_000, 4)];
     near.write(there);
     near.end();
     near.end();
-    near.write(sampleBytes(10), bench.never('taken of a write after end'));
+    near.write(noise(10), bench.never('taken of a write after end'));
     await bench.until(() => far.hasEnded, 'ended');
     sameBytes(far.bytes, there, 'there');
     await bench.settle();
@@ -120,10 +120,10 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
   async 'a client can write and end before the connection opens'(bench) {
     const port = await bench.listen();
     const near = bench.dial(port.port);
-    near.write(sampleBytes(100));
+    near.write(noise(100));
     near.end();
     await bench.until(() => port.accepted[0]?.hasEnded, 'ended');
-    sameBytes(port.accepted[0].bytes, sampleBytes(100), 'received');
+    sameBytes(port.accepted[0].bytes, noise(100), 'received');
     port.accepted[0].end();
     await bench.until(() => near.isClosed && port.accepted[0].isClosed, 'closed');
     same([near.events, near.reason], [['opened', 'ended', 'closed'], ''], 'events of the dialling side');
@@ -133,7 +133,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     for (const who of ['dialled', 'accepted']) {
       const [near, far] = await bench.pair();
       const [own, other] = who === 'dialled' ? [near, far] : [far, near];
-      other.write(sampleBytes(100_000));
+      other.write(noise(100_000));
       own.destroy();
       own.destroy();
       await bench.until(() => own.isClosed, 'closed of the side that destroyed it');
@@ -147,17 +147,17 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
   async 'nothing is taken after destroy, and later calls have no effect'(bench) {
     const [near, far] = await bench.pair();
     const taken = bench.never('taken after the end');
-    near.write(sampleBytes(10), taken);
+    near.write(noise(10), taken);
     near.destroy();
-    near.write(sampleBytes(10), taken);
+    near.write(noise(10), taken);
     near.end();
     await bench.until(() => near.isClosed, 'closed');
-    near.write(sampleBytes(10), taken);
+    near.write(noise(10), taken);
     near.end();
     near.destroy();
     far.destroy();
     await bench.until(() => far.isClosed, 'closed');
-    far.write(sampleBytes(10), taken);
+    far.write(noise(10), taken);
     far.end();
     await bench.settle();
   },
@@ -167,7 +167,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
       end.receiving = () => end.destroy();
     });
     const near = bench.dial(port.port);
-    for (let i = 0; i < 50; i++) near.write(sampleBytes(10_000, i));
+    for (let i = 0; i < 50; i++) near.write(noise(10_000, i));
     near.end();
     await bench.until(() => port.accepted[0]?.isClosed && near.isClosed, 'closed');
     same(port.accepted[0].events, ['closed'], 'events of the side that ended it');
@@ -188,7 +188,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
 
   async 'a refused connection closes with a reason'(bench, { freePort }) {
     const near = bench.dial(await freePort());
-    near.write(sampleBytes(100), bench.never('taken without a connection'));
+    near.write(noise(100), bench.never('taken without a connection'));
     await bench.until(() => near.isClosed, 'closed');
     same(near.events, ['closed'], 'events');
     check(near.reason !== '', 'a refused connection has no reason');
@@ -196,7 +196,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
 
   async 'an invalid address or an unknown name closes with a reason'(bench, { unknownName }) {
     const port = (await bench.listen()).port;
-    const attempts = [70_000, -1, 1.5, Number.NaN].map((none) => bench.dial(none));
+    const attempts = [70_000, -1, 1.5, Number.NaN, port + 0.5, port + 65_536].map((none) => bench.dial(none));
     attempts.push(bench.dial(port, ''), bench.dial(port, unknownName));
     await bench.until(() => attempts.every((end) => end.isClosed), 'closed');
     for (const [i, end] of attempts.entries()) {
@@ -222,10 +222,11 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     const [near, far, port] = await bench.pair();
     await fails(bench.listen(port.port), 'listening on a port in use');
     await fails(bench.listen(70_000), 'listening on port 70000');
+    await fails(bench.listen((await freePort()) + 0.5), 'listening on a fractional port');
     await fails(bench.listen(-1), 'listening on port -1');
     await fails(bench.listen(await freePort(), foreignAddress), 'listening on a foreign address');
     await fails(bench.listen(await freePort(), ''), 'listening on no address');
-    near.write(sampleBytes(5));
+    near.write(noise(5));
     const second = bench.dial(port.port);
     await bench.until(() => far.count === 5 && second.isOpen, 'the first listener still works');
   },
@@ -236,13 +237,13 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     const late = bench.dial(port.port);
     await bench.until(() => late.isClosed, 'the end of a late connection');
     same([late.events, port.accepted.length], [['closed'], 1], 'events of a late connection');
-    near.write(sampleBytes(10));
-    far.write(sampleBytes(20));
+    near.write(noise(10));
+    far.write(noise(20));
     await bench.until(() => far.count === 10 && near.count === 20, 'bytes over the old connection');
     const again = await bench.listen(port.port);
     const next = bench.dial(port.port);
     await bench.until(() => next.isOpen && again.accepted.length === 1, 'a connection to the new listener');
-    near.write(sampleBytes(10));
+    near.write(noise(10));
     await bench.until(() => far.count === 20, 'bytes over the old connection alongside the new one');
   },
 
@@ -255,16 +256,16 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
   },
 
   async 'a side may write while it accepts'(bench) {
-    const port = await bench.listen(undefined, undefined, (end) => end.write(sampleBytes(300)));
+    const port = await bench.listen(undefined, undefined, (end) => end.write(noise(300)));
     const near = bench.dial(port.port);
     await bench.until(() => near.count === 300, 'the greeting');
-    sameBytes(near.bytes, sampleBytes(300), 'received');
+    sameBytes(near.bytes, noise(300), 'received');
   },
 
   async 'many connections stay independent'(bench) {
     const ports = [await bench.listen(), await bench.listen()];
     const ends = Array.from({ length: 60 }, (_, i) => bench.dial(ports[i % 2].port));
-    for (const [i, end] of ends.entries()) end.write(sampleBytes(5000 + i, i));
+    for (const [i, end] of ends.entries()) end.write(noise(5000 + i, i));
     const all = (): End[] => ports.flatMap(({ accepted }) => accepted);
     await bench.until(() => all().reduce((sum, { count }) => sum + count, 0) === 60 * 5000 + 1770, 'all bytes');
     same(
@@ -272,10 +273,61 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
       [30, 30],
       'connections per port',
     );
-    for (const end of all())
-      sameBytes(end.bytes, sampleBytes(end.count, end.count - 5000), `connection ${end.count - 5000}`);
+    for (const end of all()) sameBytes(end.bytes, noise(end.count, end.count - 5000), `connection ${end.count - 5000}`);
     for (const end of all()) end.write(end.bytes.subarray(0, 7));
     await bench.until(() => ends.every(({ count }) => count === 7), 'answers');
-    for (const [i, end] of ends.entries()) sameBytes(end.bytes, sampleBytes(5000 + i, i).subarray(0, 7), `answer ${i}`);
+    for (const [i, end] of ends.entries()) sameBytes(end.bytes, noise(5000 + i, i).subarray(0, 7), `answer ${i}`);
+  },
+
+  async 'an empty write is taken in its turn'(bench) {
+    const port = await bench.listen();
+    const near = bench.dial(port.port);
+    const order: number[] = [];
+    for (const [i, size] of [0, 300_000, 0, 1].entries()) near.write(noise(size), () => order.push(i));
+    await bench.until(() => order.length === 4 && port.accepted[0]?.count === 300_001, 'taken of every write');
+    near.write(noise(0), () => order.push(4));
+    await bench.until(() => order.length === 5, 'taken of an empty write on an idle connection');
+    same(order, [0, 1, 2, 3, 4], 'order');
+  },
+
+  async 'a socket can be used from inside each of its events'(bench) {
+    const port = await bench.listen(undefined, undefined, (end) => {
+      end.reacting = () => {
+        end.write(end.bytes);
+        end.end();
+      };
+    });
+    const near = bench.dial(port.port);
+    const bytes = noise(300);
+    near.write(bytes.subarray(0, 100));
+    near.reacting = (event) => {
+      if (event === 'opened') near.write(bytes.subarray(100), () => near.end());
+      else near.destroy();
+    };
+    await bench.until(() => near.isClosed, 'closed');
+    sameBytes(near.bytes, bytes, 'the echo');
+    same([near.events, near.reason], [['opened', 'ended', 'closed'], ''], 'events');
+  },
+
+  async 'a listener reports its port, and port 0 asks for a free one'(bench) {
+    const fixed = await bench.listen();
+    same(fixed.reported ?? fixed.port, fixed.port, 'the port of a listener');
+    for (const free of [await bench.listen(0), await bench.listen(0)]) {
+      check((free.reported ?? 0) > 0, `a listener on port 0 reports the port ${free.reported}`);
+      const near = bench.dial(free.reported ?? 0);
+      await bench.until(() => near.isOpen && free.accepted.length === 1, 'a connection to the reported port');
+    }
+  },
+
+  async 'a connection can be given the name of its address, and a source'(bench, { address, name }) {
+    const [first, , port] = await bench.pair();
+    const near = bench.dial(port.port, address, name, first.socket.localAddress);
+    await bench.until(() => near.isOpen && port.accepted.length === 2, 'a connection');
+  },
+
+  async 'localAddress is the address of this end'(bench, { address }) {
+    const [, far] = await bench.pair();
+    if (far.socket.localAddress === undefined) skip('the sockets have no localAddress');
+    same(far.socket.localAddress, address, 'localAddress of the accepting side');
   },
 };

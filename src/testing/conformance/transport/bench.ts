@@ -1,13 +1,13 @@
 import type { Clock } from '../../../seams/clock.ts';
 import type { ServerAddress, Transport } from '../../../seams/transport.ts';
-import { check } from '../conformance.ts';
+import { check, skip } from '../conformance.ts';
 import { type LinkLog, openStation, poll, Referee, Station, type StationOptions } from './kit.ts';
 
 /** The transports under test, on a fresh network for each test. */
 export interface TransportHarness {
   /** The clock of the test, which is also passed to the transports. */
   readonly clock: Clock;
-  /** Unused addresses for servers with these ids. Called once, before any other method. */
+  /** Unused addresses for servers with these ids, from 0 to 4294967295. Called once, before any other method. */
   addresses(ids: readonly number[]): Promise<readonly ServerAddress[]>;
   /** A transport for that server, not open. It may be called again for the same server. */
   transport(server: number): Transport;
@@ -34,14 +34,42 @@ export interface TransportHarness {
   dispose?(): Promise<void>;
 }
 
+/** What a harness can do beyond opening transports. */
+export interface TransportAbilities {
+  /**
+   * It has `cut` and `heal`.
+   * @default false
+   */
+  readonly cuts?: boolean | undefined;
+  /**
+   * It has `stall` and `heal`.
+   * @default false
+   */
+  readonly stalls?: boolean | undefined;
+}
+
+/** A call of `open`. Its `outcome` is undefined until it calls back, and null if it has succeeded. */
+export interface Opening {
+  readonly station: Station;
+  outcome?: Error | null;
+  returnedPromise?: boolean;
+}
+
+/** An `open` that returns a promise has this many ms to call back, so that a test runner does not time out first. */
+const PROMISE_PATIENCE = 3000;
+
 /** The servers of one test, and how the test waits. */
 export class TransportBench {
   readonly referee = new Referee();
   readonly #harness: TransportHarness;
+  readonly #abilities: TransportAbilities;
+  /** Ends the calls of `open` that a failed test leaves waiting. */
+  readonly #ending = new AbortController();
   readonly #stations: Station[] = [];
   #servers: readonly ServerAddress[] = [];
 
-  constructor(harness: TransportHarness) {
+  constructor(harness: TransportHarness, abilities: TransportAbilities = {}) {
+    this.#abilities = abilities;
     this.#harness = harness;
   }
 
@@ -50,48 +78,63 @@ export class TransportBench {
   }
 
   /** Declares the servers. Not needed for the ids 1 to 3. */
-  async ensemble(ids: readonly number[]): Promise<void> {
+  async ensemble(ids: readonly number[]): Promise<readonly ServerAddress[]> {
     this.#servers = await this.#harness.addresses(ids);
     check(
       ids.every((id, i) => this.#servers[i]?.id === id),
       'the harness returned addresses for the wrong ids',
     );
+    return this.#servers;
   }
 
   /** A transport for server `id`, opened. */
   async open(id: number, options: Partial<StationOptions> = {}, transport?: Transport): Promise<Station> {
-    const [station, error] = await this.#open(id, options, transport);
-    if (error !== null) throw error;
-    this.#stations.push(station);
-    return station;
-  }
-
-  /** Opens a transport for server `id`, which has to end with an error. */
-  async refused(id: number): Promise<void> {
-    const [station, error] = await this.#open(id, {});
-    if (error === null) this.#stations.push(station);
-    check(
-      error instanceof Error && error.message !== '',
-      `a transport for server ${id} was opened, or failed without a reason`,
-    );
-  }
-
-  async #open(id: number, options: Partial<StationOptions>, transport?: Transport): Promise<[Station, Error | null]> {
     if (this.#servers.length === 0) await this.ensemble([1, 2, 3]);
-    const self = this.#servers.find((server) => server.id === id);
+    return this.opened(this.begin(id, options, transport));
+  }
+
+  /** Calls `open` for server `id` without waiting. */
+  begin(id: number, options: Partial<StationOptions> = {}, transport: Transport = this.transport(id)): Opening {
+    const self = options.self ?? this.#servers.find((server) => server.id === id);
     if (self === undefined) throw new Error(`no server ${id} in this test`);
-    const station = new Station(self, this.referee);
-    let outcome: Error | null | undefined;
-    openStation(
-      transport ?? this.#harness.transport(id),
-      station,
-      { servers: this.#servers, clock: this.clock, ...options },
-      (error) => {
-        outcome = error;
-      },
+    const opening: Opening = { station: new Station(self, this.referee) };
+    const signal = options.electionPortBindRetry === 0 ? this.#ending.signal : undefined;
+    const all = { servers: this.#servers, clock: this.clock, signal, ...options };
+    const result = openStation(transport, opening.station, all, (error) => {
+      opening.outcome = error;
+      if (error !== null) return;
+      if (this.#ending.signal.aborted) void opening.station.close();
+      else this.#stations.push(opening.station);
+    }) as Partial<PromiseLike<unknown>> | undefined;
+    opening.returnedPromise = typeof result?.then === 'function';
+    result?.then?.(undefined, (error) =>
+      this.referee.breach(`open must pass an error to done, but returned a promise that rejected with ${error}`),
     );
-    await this.until(() => outcome !== undefined, 'open has called back');
-    return [station, outcome ?? null];
+    return opening;
+  }
+
+  /** Waits for an `open` that must succeed. */
+  async opened(opening: Opening): Promise<Station> {
+    const timer = this.clock.setTimer(PROMISE_PATIENCE, () => {
+      if (opening.returnedPromise && opening.outcome === undefined)
+        this.referee.breach('open returned a promise and has not called back: it must call done(null, transport)');
+    });
+    try {
+      await this.until(() => opening.outcome !== undefined, 'open has called back');
+    } finally {
+      this.clock.clearTimer(timer);
+    }
+    if (opening.outcome !== null) throw opening.outcome;
+    return opening.station;
+  }
+
+  /** Waits for an `open` that must fail. */
+  async failed(opening: Opening): Promise<void> {
+    await this.until(() => opening.outcome !== undefined, 'open has called back with an error');
+    check(
+      Boolean(opening.outcome?.message),
+      `a transport for server ${opening.station.self.id} was opened, or failed without a reason`,
+    );
   }
 
   transport(id: number): Transport {
@@ -107,7 +150,8 @@ export class TransportBench {
   async link(a: Station, b: Station): Promise<[LinkLog, LinkLog]> {
     const before = b.accepted.length;
     const out = a.dial(b.self.id);
-    await this.until(() => b.accepted.length > before, 'the dialled link is accepted');
+    await this.until(() => b.accepted.length > before || out.ends.length > 0, 'the dialled link is accepted');
+    check(b.accepted.length > before, `${out.name} was not accepted: ${out.ends[0]}`);
     return [out, b.accepted[before]];
   }
 
@@ -143,6 +187,13 @@ export class TransportBench {
     return this.until(() => over, 'the turn has ended');
   }
 
+  /** Skips the test unless the caller of the suite has declared the ability. */
+  needs(method: 'cut' | 'stall'): void {
+    if (this.#abilities[`${method}s`]) return;
+    if (this.#harness[method] === undefined) skip(`the harness has no ${method}`);
+    skip(`the harness has ${method}, but the suite was not given { ${method}s: true }`);
+  }
+
   cut(a: number, b: number): void {
     if (this.#harness.cut === undefined) throw new Error('the harness has no cut');
     this.#harness.cut(a, b);
@@ -160,6 +211,7 @@ export class TransportBench {
 
   /** Closes everything and checks that no further call comes. */
   async end(): Promise<void> {
+    this.#ending.abort();
     const open = this.#stations.filter((station) => !station.closed);
     let left = open.length;
     for (const station of open) station.close(() => left--);

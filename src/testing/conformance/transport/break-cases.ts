@@ -2,9 +2,10 @@ import { check, same } from '../conformance.ts';
 import type { TransportCases } from './bench.ts';
 import { ack, acks, counters, leaders, vote } from './samples.ts';
 
-/** Connections that break or cannot be established. */
-export const CUT_CASES: TransportCases = {
+/** Connections that break, stall or cannot be established. */
+export const BREAK_CASES: TransportCases = {
   async 'a broken link is reported once on each side, and delivers nothing afterwards'(bench) {
+    bench.needs('cut');
     const [a, b] = await bench.pair();
     const c = await bench.open(3);
     const [out, inn] = await bench.link(a, b);
@@ -42,6 +43,7 @@ export const CUT_CASES: TransportCases = {
   },
 
   async 'a link that is closed before its break is reported stays silent'(bench) {
+    bench.needs('cut');
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);
     bench.cut(1, 2);
@@ -52,6 +54,7 @@ export const CUT_CASES: TransportCases = {
   },
 
   async 'an election link that breaks reconnects automatically, and resends the newest message'(bench) {
+    bench.needs('cut');
     const [a, b] = await bench.pair();
     a.sendElection(2, vote(1));
     b.sendElection(1, vote(1));
@@ -70,6 +73,7 @@ export const CUT_CASES: TransportCases = {
   },
 
   async 'a transport closes during a partition'(bench) {
+    bench.needs('cut');
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);
     a.sendElection(2, vote(1));
@@ -82,11 +86,9 @@ export const CUT_CASES: TransportCases = {
     await bench.open(1);
     await bench.until(() => inn.ends.length === 1, 'nothing more is reported');
   },
-};
 
-/** Stalls: nothing breaks and nothing arrives. */
-export const STALL_CASES: TransportCases = {
   async 'an unanswered connection attempt times out'(bench) {
+    bench.needs('stall');
     const connectTimeout = 300;
     const [a] = await bench.pair({ connectTimeout });
     bench.stall(1, 2);
@@ -96,11 +98,15 @@ export const STALL_CASES: TransportCases = {
     a.sendElection(2, vote(1));
     await bench.until(() => out.ends.length > 0 && a.ups.includes('2 down'), 'both attempts have timed out');
     const took = bench.clock.now() - start;
-    check(took < 5 * connectTimeout, `an attempt timed out after ${took} ms instead of ${connectTimeout}`);
+    check(
+      took > connectTimeout / 2 && took < 5 * connectTimeout,
+      `an attempt timed out after ${took} ms instead of ${connectTimeout}`,
+    );
     bench.heal();
   },
 
   async 'delayed messages arrive in order when a stall ends'(bench) {
+    bench.needs('stall');
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);
     out.send(ack(1));
@@ -120,6 +126,7 @@ export const STALL_CASES: TransportCases = {
   },
 
   async 'a transport closes during a stall'(bench) {
+    bench.needs('stall');
     const [a, b] = await bench.pair({ connectTimeout: 300 });
     const [out, inn] = await bench.link(a, b);
     bench.stall(1, 2);

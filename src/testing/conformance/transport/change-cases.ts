@@ -1,53 +1,104 @@
-import { same } from '../conformance.ts';
+import { same, skip } from '../conformance.ts';
 import type { TransportBench, TransportCases } from './bench.ts';
+import { carries, newest, staysUp } from './delivery.ts';
 import type { Station } from './kit.ts';
-import { ack, leaders, vote } from './samples.ts';
+import { ack, vote } from './samples.ts';
 
-/** Waits until the newest vote from server `from` has arrived at `to`. */
-const newest = (bench: TransportBench, to: Station, from: number, leader: number): Promise<void> =>
-  bench.until(
-    () => leaders(to.from(from)).at(-1) === leader,
-    `the vote for ${leader} from server ${from} has arrived at ${to.self.id}`,
-  );
+/** Dials, and returns whether the link was accepted. */
+async function reaches(bench: TransportBench, from: Station, to: Station): Promise<boolean> {
+  const before = to.accepted.length;
+  const out = from.dial(to.self.id);
+  await bench.until(() => to.accepted.length > before || out.ends.length > 0, 'the link is accepted or has failed');
+  return to.accepted.length > before;
+}
 
-/** Reconfiguration while a transport is open. A transport without `setServers` passes, and is reopened instead. */
+/** These cases cover servers outside the ensemble, and reconfiguration while a transport is open. */
 export const CHANGE_CASES: TransportCases = {
   async 'a server outside the ensemble finds one that accepts others, whichever has the larger id'(bench) {
+    const [first, , last] = await bench.ensemble([1, 2, 3]);
     for (const [member, other] of [
-      [1, 3],
-      [3, 1],
+      [first, last],
+      [last, first],
     ]) {
-      const all = await bench.open(other);
-      const inside = await bench.open(member, { servers: [{ ...all.self, id: member }], acceptsOthers: true });
-      if (inside.open.setServers === undefined) return;
-      all.sendElection(member, vote(7));
-      await newest(bench, inside, other, 7);
-      inside.sendElection(other, vote(8));
-      await newest(bench, all, member, 8);
+      const all = await bench.open(other.id);
+      const inside = await bench.open(member.id, { servers: [member], acceptsOthers: true });
+      all.sendElection(member.id, vote(7));
+      await newest(bench, inside, other.id, 7);
+      inside.sendElection(other.id, vote(8));
+      await newest(bench, all, member.id, 8);
       for (const station of [inside, all]) await bench.close(station);
     }
   },
 
+  async 'a server outside the ensemble is ignored until setServers enables acceptsOthers'(bench) {
+    const [, self] = await bench.ensemble([1, 2, 3]);
+    const inside = await bench.open(2, { servers: [self] });
+    inside.needs('setServers');
+    const others = [await bench.open(1), await bench.open(3)];
+    for (const other of others) {
+      other.sendElection(2, vote(1));
+      inside.sendElection(other.self.id, vote(1));
+    }
+    await bench.settle(100);
+    same([inside.ups, inside.elections, others.flatMap((other) => other.elections)], [[], [], []], 'events');
+    inside.setServers([self]);
+    for (const other of others) {
+      other.sendElection(2, vote(2));
+      await newest(bench, inside, other.self.id, 2);
+    }
+  },
+
   async 'links survive a reconfiguration, and new links go to the new servers'(bench) {
-    const [a, b] = await bench.pair();
-    const c = await bench.open(3);
-    const [out, inn] = await bench.link(a, b);
+    const servers = await bench.ensemble([1, 2, 3]);
+    const a = await bench.open(1, { servers: servers.slice(0, 2) });
+    a.needs('setServers');
+    const [b, c] = [await bench.open(2), await bench.open(3)];
+    const links = [await bench.link(a, b), await bench.link(b, a)];
     a.sendElection(2, vote(1));
-    await newest(bench, b, 1, 1);
-    if (a.open.setServers === undefined) return;
-    // Server 2 leaves the ensemble that server 1 knows, and server 3 stays.
-    a.open.setServers([a.self, c.self], a.self);
-    out.send(ack(1));
-    await bench.until(() => inn.got.length === 1, 'the link to the server that has left still works');
+    // Server 3 replaces server 2 in the ensemble that server 1 knows.
+    await staysUp(bench, a, b, () => a.setServers([a.self, c.self]));
+    for (const [out, inn] of links) await carries(bench, out, inn, [ack(1)]);
     a.sendElection(2, vote(2));
     await newest(bench, b, 1, 2);
+    same([await reaches(bench, a, b), await reaches(bench, a, c)], [false, true], 'new links to servers 2 and 3');
     a.sendElection(3, vote(3));
     await newest(bench, c, 1, 3);
-    await bench.link(a, c);
-    // And back.
-    a.open.setServers([a.self, b.self, c.self], a.self);
+    a.setServers(servers);
     a.sendElection(2, vote(4));
     await newest(bench, b, 1, 4);
-    same([out.ends, inn.ends], [[], []], 'close events');
+    await bench.link(a, b);
+    same(
+      links.flat().flatMap((log) => log.ends),
+      [],
+      'close events',
+    );
+  },
+
+  async 'a server moves to other ports, and keeps its links'(bench) {
+    const [first, second, { quorumPort, electionPort }] = await bench.ensemble([1, 2, 3]);
+    const self = { ...first, quorumPort, electionPort };
+    const servers = [self, second];
+    // A harness with a proxy for each server might not follow a move, even across a restart.
+    const trial = [await bench.open(2, { servers })];
+    trial[0].needs('setServers');
+    if (quorumPort === first.quorumPort) skip('the harness gives every server the same ports');
+    trial.push(await bench.open(1, { self, servers }));
+    if (!(await reaches(bench, trial[0], trial[1]))) skip('the harness cannot move a server to other ports');
+    for (const station of trial) await bench.close(station);
+
+    const [a, b] = await bench.pair({ servers: [first, second] });
+    const [out, inn] = await bench.link(b, a);
+    a.setServers(servers, self);
+    b.setServers(servers);
+    b.sendElection(1, vote(1));
+    await newest(bench, a, 2, 1);
+    await bench.settle();
+    await bench.link(b, a);
+    await carries(bench, out, inn, [ack(1)]);
+    // Neither the old ports nor a move after the close may leave a listener behind.
+    await bench.close(a);
+    a.setServers([first, second]);
+    await bench.settle();
+    await bench.open(1, { electionPortBindRetry: 1 });
   },
 };

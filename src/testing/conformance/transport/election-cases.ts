@@ -1,51 +1,28 @@
 import type { ElectionMessage } from '../../../zab/messages.ts';
 import { check, same } from '../conformance.ts';
 import type { TransportBench, TransportCases } from './bench.ts';
+import { difference } from './compare.ts';
+import { bothUp, carries, newest, staysUp } from './delivery.ts';
 import type { Station } from './kit.ts';
-import { basicMessages, leaders, notifications, shownElection, vote } from './samples.ts';
-
-/** Messages can be duplicated after a reconnect. Otherwise they arrive in order, the newest last. */
-function checkOrder(station: Station, from: number, newest: number): void {
-  const seen = leaders(station.from(from));
-  check(
-    seen.every((leader, i) => i === 0 || leader >= seen[i - 1]),
-    `messages in the order ${seen.join(', ')}`,
-  );
-  same(seen.at(-1), newest, 'the last message');
-}
-
-/** Waits until the newest message from one server is there. */
-async function newest(bench: TransportBench, station: Station, from: number, leader: number): Promise<void> {
-  await bench.until(
-    () => leaders(station.from(from)).at(-1) === leader,
-    `the newest message from ${from} has arrived at ${station.self.id}`,
-  );
-  checkOrder(station, from, leader);
-}
-
-async function bothUp(bench: TransportBench, a: Station, b: Station): Promise<void> {
-  await bench.until(() => a.isUp(b.self.id) && b.isUp(a.self.id), 'the election link is up on both sides');
-  for (const [one, other] of [
-    [a, b],
-    [b, a],
-  ])
-    await bench.until(() => one.ups.includes(`${other.self.id} up`), 'the link is reported as up');
-}
+import { ack, basicMessages, leaders, notifications, vote } from './samples.ts';
 
 /** Sends each message only after the previous one has arrived. */
-async function carries(
+async function carriesVotes(
   bench: TransportBench,
   from: Station,
   to: Station,
   messages: readonly ElectionMessage[],
 ): Promise<void> {
-  for (const [i, line] of shownElection(messages).entries()) {
-    from.sendElection(to.self.id, messages[i]);
-    const came = (): string[] => shownElection(to.from(from.self.id));
-    await bench.until(
-      () => to.from(from.self.id).length > 0 && came().at(-1) === line,
-      `message ${i} has arrived: ${line.slice(0, 200)}`,
-    );
+  for (const [i, message] of messages.entries()) {
+    const before = to.elections.length;
+    from.sendElection(to.self.id, message);
+    // A new link repeats the previous message.
+    const fresh = (): Station['elections'] =>
+      to.elections.slice(before).filter((got) => difference(got.message, messages[i - 1]) !== undefined);
+    await bench.until(() => fresh().length > 0, `election message ${i} has arrived and differs from the previous one`);
+    same(fresh()[0].from, from.self.id, 'the sender');
+    const wrong = difference(fresh()[0].message, message);
+    check(wrong === undefined, `election message ${i} was changed: ${wrong}`);
   }
 }
 
@@ -69,7 +46,8 @@ export const ELECTION_CASES: TransportCases = {
 
   async 'a link that either side drops is re-established'(bench) {
     const [a, b] = await bench.pair();
-    if (a.open.dropElection === undefined) return;
+    a.needs('dropElection');
+    const [out, inn] = await bench.link(a, b);
     a.sendElection(2, vote(1));
     b.sendElection(1, vote(2));
     for (const [one, other] of [
@@ -78,23 +56,27 @@ export const ELECTION_CASES: TransportCases = {
     ]) {
       await bothUp(bench, a, b);
       const before = one.ups.length;
-      one.referee.call(() => one.open.dropElection?.(other.self.id));
+      const heard = other.elections.length;
+      one.dropElection(other.self.id);
       await bench.until(() => one.ups.slice(before).includes(`${other.self.id} down`), 'the link is reported as down');
+      await bench.until(() => other.elections.length > heard, 'a new link has repeated the last message');
       one.sendElection(other.self.id, vote(9));
       await newest(bench, other, one.self.id, 9);
     }
+    await carries(bench, out, inn, [ack(1)]);
   },
 
   async 'notifications of every form arrive as they were sent'(bench) {
-    const [a, b] = await bench.pair();
-    await carries(bench, a, b, notifications());
-    await carries(bench, b, a, notifications());
+    // The limit for a learner's packets does not apply to votes.
+    const [a, b] = await bench.pair({ maxPacket: 50_000 });
+    await carriesVotes(bench, a, b, notifications());
+    await carriesVotes(bench, b, a, notifications());
   },
 
   async 'the messages of the basic election arrive as they were sent'(bench) {
     const [a, b] = await bench.pair({ election: 'basic' });
-    await carries(bench, a, b, basicMessages());
-    await carries(bench, b, a, basicMessages());
+    await carriesVotes(bench, a, b, basicMessages());
+    await carriesVotes(bench, b, a, basicMessages());
   },
 
   async 'without a link only the newest message is kept, and is sent when the peer starts'(bench) {
@@ -151,6 +133,8 @@ export const ELECTION_CASES: TransportCases = {
     ]) {
       const stays = await bench.open(own);
       const goes = await bench.open(other);
+      stays.sendElection(other, vote(6));
+      await newest(bench, goes, own, 6);
       stays.sendElection(other, vote(7));
       await newest(bench, goes, own, 7);
       await bothUp(bench, stays, goes);
@@ -231,5 +215,76 @@ export const ELECTION_CASES: TransportCases = {
     same([reported, a.elections, b.elections], [[], [], []], 'events');
     a.sendElection(2, vote(2));
     await newest(bench, b, 1, 2);
+  },
+
+  async 'each peer has its own queued message'(bench) {
+    const b = await bench.open(2);
+    for (const peer of [1, 3]) b.sendElection(peer, vote(10 + peer));
+    for (const peer of [1, 3]) await newest(bench, await bench.open(peer), 2, 10 + peer);
+  },
+
+  async 'an election message that is sent again arrives again, and only at its peer'(bench) {
+    const [a, b] = await bench.pair();
+    const c = await bench.open(3);
+    b.reconnectElection();
+    await bothUp(bench, b, c);
+    const message = vote(1);
+    await staysUp(bench, a, b, async () => {
+      for (let count = 1; count <= 3; count++) {
+        b.sendElection(1, message);
+        await bench.until(() => a.elections.length >= count, `the message has arrived ${count} times`);
+      }
+    });
+    same(
+      [a, b, c].map((station) => station.elections.length),
+      [3, 0, 0],
+      'messages at each server',
+    );
+  },
+
+  async 'a small election message does not overtake a large one'(bench) {
+    const [a, b] = await bench.pair();
+    b.sendElection(1, vote(0));
+    await staysUp(bench, a, b, async () => {
+      for (let i = 1; i <= 8; i++) {
+        b.sendElection(1, { ...vote(i), config: 'ü'.repeat(i % 2 === 0 ? 1 : 40_000) });
+        if (i > 4) await bench.turn();
+      }
+      await newest(bench, a, 2, 8);
+    });
+    await newest(bench, a, 2, 8);
+  },
+
+  async 'reconnectElection connects to the peers in `only`, and keeps the links that are up'(bench) {
+    await bench.ensemble([1, 2, 3, 4]);
+    const [a, b] = await bench.pair();
+    const [c, d] = [await bench.open(3), await bench.open(4)];
+    c.reconnectElection([2]);
+    await staysUp(bench, b, c, async () => {
+      c.reconnectElection([4, 9, 3, 1]);
+      for (const peer of [a, d]) await bothUp(bench, c, peer);
+      for (const only of [[], [2, 3], undefined]) for (const station of [b, c]) station.reconnectElection(only);
+    });
+  },
+
+  async 'dropElection does nothing without a link'(bench) {
+    const [a, b] = await bench.pair();
+    b.needs('dropElection');
+    b.sendElection(1, vote(1));
+    await staysUp(bench, a, b, () => {
+      for (const peer of [2, 3, 9]) b.dropElection(peer);
+    });
+  },
+
+  async 'backOffElection keeps the link, and does not prevent the next one'(bench) {
+    const [a, b] = await bench.pair();
+    b.needs('backOffElection');
+    b.sendElection(1, vote(1));
+    await staysUp(bench, a, b, () => {
+      for (const peer of [1, 2, 3, 9]) b.backOffElection(peer);
+    });
+    await bench.close(a);
+    await bench.until(() => !b.isUp(1), 'the link is down');
+    await newest(bench, await bench.open(1), 2, 1);
   },
 };

@@ -9,6 +9,7 @@ import type {
   TransportOptions,
 } from '../../../seams/transport.ts';
 import type { ElectionMessage, QuorumMessage } from '../../../zab/messages.ts';
+import { skip } from '../conformance.ts';
 
 /*
  * Tools for tests of transports: handlers that record their calls and check the rules that hold for
@@ -62,6 +63,9 @@ export interface Reactions {
 export class LinkLog implements QuorumLinkHandler {
   link!: QuorumLink;
   readonly got: QuorumMessage[] = [];
+  readonly sent: QuorumMessage[] = [];
+  /** Whether something was sent since the last `drained`. */
+  awaitsDrain = false;
   /** Calls of `messages`. */
   batches = 0;
   drains = 0;
@@ -81,9 +85,17 @@ export class LinkLog implements QuorumLinkHandler {
   }
 
   send(...messages: readonly QuorumMessage[]): void {
-    this.referee.call(() => {
-      for (const message of messages) this.link.send(message);
-    });
+    for (const message of messages) this.#send(message);
+  }
+
+  sendUrgent(message: QuorumMessage): void {
+    this.#send(message, true);
+  }
+
+  #send(message: QuorumMessage, isUrgent?: boolean): void {
+    this.sent.push(message);
+    this.awaitsDrain = true;
+    this.referee.call(() => this.link.send(message, isUrgent));
   }
 
   close(reason = 'a test'): void {
@@ -94,7 +106,7 @@ export class LinkLog implements QuorumLinkHandler {
   messages(batch: readonly QuorumMessage[]): void {
     this.#report('messages');
     if (batch.length === 0) this.referee.breach(`${this.name}: a batch without messages`);
-    this.got.push(...batch);
+    for (const message of batch) this.got.push(message);
     this.batches++;
     this.react.messages?.(this);
   }
@@ -103,6 +115,8 @@ export class LinkLog implements QuorumLinkHandler {
     this.#report('drained');
     if (this.link?.buffered !== 0)
       this.referee.breach(`${this.name}: drained with ${this.link.buffered} bytes buffered`);
+    if (!this.awaitsDrain) this.referee.breach(`${this.name}: drained although nothing more was sent`);
+    this.awaitsDrain = false;
     this.drains++;
     this.react.drained?.(this);
   }
@@ -184,8 +198,25 @@ export class Station implements TransportHandler {
     this.referee.call(() => this.open.sendElection(peer, message));
   }
 
-  reconnectElection(): void {
-    this.referee.call(() => this.open.reconnectElection());
+  reconnectElection(only?: readonly number[]): void {
+    this.referee.call(() => this.open.reconnectElection(only));
+  }
+
+  /** Skips the test if the transport omits an optional method. */
+  needs(method: 'setServers' | 'dropElection' | 'backOffElection'): void {
+    if (this.open[method] === undefined) skip(`the transport has no ${method}`);
+  }
+
+  setServers(servers: readonly ServerAddress[], self: ServerAddress = this.self): void {
+    this.referee.call(() => this.open.setServers?.(servers, self));
+  }
+
+  dropElection(peer: number): void {
+    this.referee.call(() => this.open.dropElection?.(peer));
+  }
+
+  backOffElection(peer: number): void {
+    this.referee.call(() => this.open.backOffElection?.(peer));
   }
 
   isUp(peer: number): boolean {
@@ -228,13 +259,13 @@ export class Station implements TransportHandler {
 /** What a test may choose; the rest is common to all. */
 export type StationOptions = Pick<TransportOptions, 'servers' | 'clock'> & Partial<TransportOptions>;
 
-/** Opens a transport. `done` gets an error or null, at most once whatever the transport does. */
+/** Calls `open` and returns its result. `done` gets an error or null, at most once whatever the transport does. */
 export function openStation(
   transport: Transport,
   station: Station,
   options: StationOptions,
   done: (error: Error | null) => void,
-): void {
+): unknown {
   const all: TransportOptions = {
     self: station.self,
     logger: () => {},
@@ -246,15 +277,22 @@ export function openStation(
   const { referee } = station;
   let returned = false;
   let called = 0;
-  referee.call(() =>
+  const result: unknown = referee.call(() =>
     transport.open(all, station, (error, open) => {
       if (!returned) referee.breach('the callback of open was called synchronously');
       if (++called > 1) return referee.breach('the callback of open was called twice');
-      if (error === null && open !== undefined) station.opened(open);
-      done(error ?? (open === undefined ? new Error('open returned neither an error nor a transport') : null));
+      if (error !== null && error !== undefined) return done(error);
+      if (open === undefined) {
+        const mistake = 'open called back with neither an error nor a transport';
+        referee.breach(mistake);
+        return done(new Error(mistake));
+      }
+      station.opened(open);
+      done(null);
     }),
   );
   returned = true;
+  return result;
 }
 
 /** How long a condition may take to come true, ms on the clock of the harness. */

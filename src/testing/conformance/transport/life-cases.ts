@@ -1,6 +1,26 @@
+import type { Clock, TimerHandle } from '../../../seams/clock.ts';
 import { check, same } from '../conformance.ts';
 import type { TransportCases } from './bench.ts';
 import { ack, leaders, vote } from './samples.ts';
+
+/** Returns a clock that keeps its pending timers in `timers`, with their delays. */
+const recording = (clock: Clock, timers: Map<TimerHandle, number>): Clock => ({
+  now: () => clock.now(),
+  wall: () => clock.wall(),
+  defer: (fn) => clock.defer(fn),
+  setTimer(ms, fn) {
+    const handle = clock.setTimer(ms, () => {
+      timers.delete(handle);
+      fn();
+    });
+    timers.set(handle, ms);
+    return handle;
+  },
+  clearTimer(handle) {
+    timers.delete(handle);
+    clock.clearTimer(handle);
+  },
+});
 
 /** A transport from its opening to its close. */
 export const LIFE_CASES: TransportCases = {
@@ -13,7 +33,7 @@ export const LIFE_CASES: TransportCases = {
 
   async 'a second transport at the same address fails, and the first still works'(bench) {
     const first = await bench.open(1);
-    await bench.refused(1);
+    await bench.failed(bench.begin(1));
     const other = await bench.open(2);
     const [out, inn] = await bench.link(other, first);
     out.send(ack(1));
@@ -65,6 +85,8 @@ export const LIFE_CASES: TransportCases = {
       check(!a.isUp(2), 'an election link is up after the close');
       a.sendElection(2, vote(5));
       a.reconnectElection();
+      a.dropElection(2);
+      a.backOffElection(2);
       out.send(ack(9));
       out.close();
       const dead = a.dial(2);
@@ -133,5 +155,18 @@ export const LIFE_CASES: TransportCases = {
       await bench.until(() => call === 'closed' || inn.ends.length === 1, 'the other side is notified');
       await bench.settle(10);
     }
+  },
+
+  async 'a close leaves no timer behind'(bench) {
+    const timers = new Map<TimerHandle, number>();
+    const [a, b] = await bench.pair({ clock: recording(bench.clock, timers) });
+    await bench.link(a, b);
+    for (const peer of [2, 3]) a.sendElection(peer, vote(1));
+    await bench.until(() => b.elections.length > 0, 'the election link works');
+    await bench.settle(100);
+    for (const peer of [2, 3]) a.dial(peer);
+    for (const station of [a, b]) await bench.close(station);
+    await bench.settle();
+    same([...timers.values()], [], 'the delays of the timers that are still set');
   },
 };

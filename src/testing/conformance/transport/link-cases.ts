@@ -1,14 +1,11 @@
-import { check, same } from '../conformance.ts';
+import { check, same, skip } from '../conformance.ts';
 import type { TransportCases } from './bench.ts';
+import { carries, checkPrefix } from './delivery.ts';
+import { AWKWARD_TEXT } from './extension-samples.ts';
 import type { LinkLog } from './kit.ts';
 import { ack, acks, counters } from './samples.ts';
 
 const numbers = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, i) => from + i);
-
-/** Checks that the received messages are a prefix of those sent. */
-function checkPrefix(log: LinkLog, what: string): void {
-  same(counters(log.got), numbers(1, log.got.length), what);
-}
 
 /** Quorum links: ordering, events and closing. */
 export const LINK_CASES: TransportCases = {
@@ -34,7 +31,7 @@ export const LINK_CASES: TransportCases = {
   async 'if a link counts its bytes, the counts of both ends agree'(bench) {
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);
-    if (out.link.bytesSent === undefined) return;
+    if (out.link.bytesSent === undefined) skip('the links have no bytesSent');
     const before = out.link.bytesSent;
     out.send(...acks(1, 100));
     inn.send(ack(1));
@@ -53,8 +50,8 @@ export const LINK_CASES: TransportCases = {
     out.react = { messages: () => out.got.length < 100 && out.send(ack(out.got.length)) };
     await bench.until(() => out.got.length >= 100, '100 messages have been exchanged');
     await bench.settle();
-    checkPrefix(out, 'answers');
-    checkPrefix(b.accepted[0], 'questions');
+    checkPrefix(acks(1, 100), out);
+    checkPrefix(acks(1, 99), b.accepted[0]);
   },
 
   async 'drained is reported when everything has been sent, and only then'(bench) {
@@ -106,7 +103,7 @@ export const LINK_CASES: TransportCases = {
       out.close();
       out.send(ack(601));
       await bench.until(() => inn.ends.length > 0, 'the close is reported');
-      checkPrefix(inn, 'messages before the close');
+      checkPrefix(acks(1, 600), inn);
       await bench.settle();
     }
   },
@@ -136,7 +133,7 @@ export const LINK_CASES: TransportCases = {
     const refused = a.dial(2);
     refused.send(ack(1));
     await bench.until(() => refused.ends.length > 0, 'a link closed in `incoming` has ended');
-    checkPrefix(refused, 'what was sent in `incoming`');
+    checkPrefix([ack(1)], refused);
     b.react = {};
     const closeInside = { messages: (log: LinkLog) => log.close(), drained: (log: LinkLog) => log.close() };
     for (const call of ['messages', 'drained'] as const) {
@@ -216,7 +213,35 @@ export const LINK_CASES: TransportCases = {
 
   async 'a link reports its remote address'(bench) {
     const [a, b] = await bench.pair();
-    for (const log of [...(await bench.link(a, b)), a.dial(9)])
+    for (const log of [...(await bench.link(a, b)), a.dial(2), a.dial(3), a.dial(9)])
       check(typeof log.link.remote === 'string' && log.link.remote !== '', 'an empty `remote`');
+  },
+
+  async 'a link can be closed with any reason'(bench) {
+    const [a, b] = await bench.pair();
+    for (const reason of ['', `${AWKWARD_TEXT}\r\n\0`, '東'.repeat(100), 'long '.repeat(14_000)])
+      for (const side of [0, 1]) {
+        const ends = await bench.link(a, b);
+        await carries(bench, ...ends, [ack(1)]);
+        ends[side].close(reason);
+        await bench.until(() => ends[1 - side].ends.length > 0, `a close with ${reason.length} characters is reported`);
+      }
+  },
+
+  async 'links that are dialled in one turn are separate'(bench) {
+    const [a, b] = await bench.pair();
+    const c = await bench.open(3);
+    b.react.incoming = (log) => {
+      log.react.messages = () => log.send(...log.got);
+    };
+    const links = numbers(0, 11).map((i) => (i % 2 === 0 ? a : c).dial(2));
+    for (const [i, log] of links.entries()) log.send(ack(i));
+    await bench.until(() => links.every((log) => log.got.length > 0), 'every link has its answer');
+    same(
+      links.flatMap((log) => counters(log.got)),
+      numbers(0, 11),
+      'answers',
+    );
+    same(b.accepted.length, 12, 'accepted links');
   },
 };

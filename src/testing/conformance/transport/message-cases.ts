@@ -1,37 +1,17 @@
-import { Packet, type QuorumMessage } from '../../../zab/messages.ts';
 import { same } from '../conformance.ts';
-import { sampleEntry } from '../storage-kit.ts';
-import type { TransportBench, TransportCases } from './bench.ts';
-import type { LinkLog } from './kit.ts';
+import type { TransportCases } from './bench.ts';
+import { carries, delivered } from './delivery.ts';
 import {
   ack,
   acks,
   counters,
-  countShown,
   fromLeader,
   fromLearner,
+  proposal,
   rawRequest,
   requestsWithRecord,
-  shown,
   snapshotStream,
 } from './samples.ts';
-
-/** Sends all messages at once and waits until they have arrived unchanged, after the earlier ones. */
-async function carries(
-  bench: TransportBench,
-  from: LinkLog,
-  to: LinkLog,
-  messages: readonly QuorumMessage[],
-): Promise<void> {
-  const before = countShown(to.got);
-  const sent = shown(messages);
-  from.send(...messages);
-  await bench.until(() => countShown(to.got) >= before + sent.length, `${messages.length} messages have arrived`);
-  await bench.turn();
-  const came = shown(to.got).slice(before);
-  same(came.length, sent.length, 'messages');
-  for (const [i, line] of came.entries()) same(line, sent[i], `message ${i}`);
-}
 
 /** The messages of the quorum protocol. The one that dials is the learner. */
 export const MESSAGE_CASES: TransportCases = {
@@ -39,14 +19,22 @@ export const MESSAGE_CASES: TransportCases = {
     const [a, b] = await bench.pair();
     const [learner, leader] = await bench.link(a, b);
     await carries(bench, learner, leader, fromLearner());
-    for (const message of fromLearner()) await carries(bench, learner, leader, [message]);
+    for (const message of fromLearner()) {
+      learner.sendUrgent(message);
+      await bench.turn();
+    }
+    await delivered(bench, learner, leader);
   },
 
   async 'every packet of a leader arrives as it was sent'(bench) {
     const [a, b] = await bench.pair();
     const [learner, leader] = await bench.link(a, b);
     await carries(bench, leader, learner, fromLeader());
-    for (const message of fromLeader()) await carries(bench, leader, learner, [message]);
+    for (const message of fromLeader()) {
+      leader.sendUrgent(message);
+      await bench.turn();
+    }
+    await delivered(bench, leader, learner);
   },
 
   async 'in-process requests arrive, with a record or a body'(bench) {
@@ -74,25 +62,24 @@ export const MESSAGE_CASES: TransportCases = {
       other.send(ack(i + 1));
       await bench.turn();
     }
-    await bench.until(() => learner.got.at(-1)?.type === Packet.NEWLEADER, 'the end of the snapshot has arrived');
-    same(shown(learner.got).join('\n'), shown(stream).join('\n'), 'the snapshot');
-    await bench.until(() => otherLeader.got.length === stream.length, 'the other link has carried all');
+    await delivered(bench, leader, learner);
+    await delivered(bench, other, otherLeader);
   },
 
   async 'a leader may send far more than a learner'(bench) {
     const [a, b] = await bench.pair({ maxPacket: 100_000 });
     const [learner, leader] = await bench.link(a, b);
-    const large: QuorumMessage = { type: Packet.PROPOSAL, entry: sampleEntry(1, 2, 'large', 3_000_000) };
     await carries(bench, leader, learner, [
-      { type: Packet.COMMIT, zxid: sampleEntry(1, 1).zxid },
-      large,
+      ack(1),
+      proposal(2, 3_000_000),
+      ...snapshotStream(1, 1, 200_000),
       ...fromLeader(),
     ]);
   },
 
   async 'a packet that is too large for a learner closes its link, and no other'(bench) {
     const maxPacket = 100_000;
-    const [a, b] = await bench.pair({ maxPacket });
+    const [a, b] = [await bench.open(1), await bench.open(2, { maxPacket })];
     const [learner, leader] = await bench.link(a, b);
     const [other, otherLeader] = await bench.link(a, b);
     // A request has 16 bytes of its own before the body.
@@ -104,5 +91,15 @@ export const MESSAGE_CASES: TransportCases = {
     await bench.until(() => otherLeader.got.length === 1, 'the other link works');
     const [again, leaderAgain] = await bench.link(a, b);
     await carries(bench, again, leaderAgain, fromLearner());
+  },
+
+  async 'maxPacket can be raised, and limits each packet, not their sum'(bench) {
+    const maxPacket = 2_200_001;
+    const [a, b] = await bench.pair({ maxPacket });
+    const [learner, leader] = await bench.link(a, b);
+    await carries(bench, learner, leader, [rawRequest(1, maxPacket - 16), rawRequest(2, 500_000)]);
+    learner.sendUrgent(rawRequest(3, maxPacket - 15));
+    await bench.until(() => learner.ends.length > 0 && leader.ends.length > 0, 'the link has closed on both sides');
+    same(leader.got.length, 2, 'messages');
   },
 };

@@ -1,54 +1,40 @@
-import type { ConformanceCase } from '../conformance.ts';
-import { TransportBench, type TransportCases, type TransportHarness } from './bench.ts';
-import { CUT_CASES, STALL_CASES } from './break-cases.ts';
+import { type ConformanceCase, conformanceCase } from '../conformance.ts';
+import { type TransportAbilities, TransportBench, type TransportCases, type TransportHarness } from './bench.ts';
+import { BREAK_CASES } from './break-cases.ts';
 import { CHANGE_CASES } from './change-cases.ts';
 import { ELECTION_CASES } from './election-cases.ts';
 import { LIFE_CASES } from './life-cases.ts';
 import { LINK_CASES } from './link-cases.ts';
+import { LOAD_CASES } from './load-cases.ts';
 import { MESSAGE_CASES } from './message-cases.ts';
+import { OPEN_CASES } from './open-cases.ts';
 
-/** What a harness can do beyond opening transports. */
-export interface TransportAbilities {
-  /**
-   * It has `cut` and `heal`.
-   * @default false
-   */
-  readonly cuts?: boolean | undefined;
-  /**
-   * It has `stall` and `heal`.
-   * @default false
-   */
-  readonly stalls?: boolean | undefined;
-}
+const CASES: TransportCases = {
+  ...LIFE_CASES,
+  ...OPEN_CASES,
+  ...LINK_CASES,
+  ...MESSAGE_CASES,
+  ...LOAD_CASES,
+  ...ELECTION_CASES,
+  ...CHANGE_CASES,
+  ...BREAK_CASES,
+};
 
 /**
- * The conformance suite for a `Transport`, for any test runner. `make` is called once per test. Tests that need
- * an ability that the harness lacks pass without running, and their names say so. Over real sockets the suite takes a
- * few seconds.
+ * The conformance suite for a `Transport`, for any test runner. `make` is called once per test. A test is skipped
+ * if it needs an ability that is not declared, or an optional member that the transport omits. Over real sockets the
+ * suite takes about 15 seconds.
  *
  * With Vitest: `for (const { name, run } of transportConformance(make)) it(name, run);`
  */
 export function transportConformance(
   make: () => Promise<TransportHarness>,
-  { cuts = false, stalls = false }: TransportAbilities = {},
+  abilities: TransportAbilities = {},
 ): readonly ConformanceCase[] {
-  return [
-    ...casesOf(LIFE_CASES, make),
-    ...casesOf(LINK_CASES, make),
-    ...casesOf(MESSAGE_CASES, make),
-    ...casesOf(ELECTION_CASES, make),
-    ...casesOf(CHANGE_CASES, make),
-    ...(cuts ? casesOf(CUT_CASES, make) : leftOut(CUT_CASES, 'cut')),
-    ...(stalls ? casesOf(STALL_CASES, make) : leftOut(STALL_CASES, 'stall')),
-  ];
-}
-
-function casesOf(cases: TransportCases, make: () => Promise<TransportHarness>): ConformanceCase[] {
-  return Object.entries(cases).map(([name, test]) => ({
-    name,
-    async run() {
+  return Object.entries(CASES).map(([name, test]) =>
+    conformanceCase(name, async () => {
       const harness = await make();
-      const bench = new TransportBench(harness);
+      const bench = new TransportBench(harness, abilities);
       try {
         await test(bench);
         await bench.end();
@@ -59,9 +45,6 @@ function casesOf(cases: TransportCases, make: () => Promise<TransportHarness>): 
       } finally {
         await harness.dispose?.();
       }
-    },
-  }));
+    }),
+  );
 }
-
-const leftOut = (cases: TransportCases, what: string): ConformanceCase[] =>
-  Object.keys(cases).map((name) => ({ name: `${name} (left out: the harness has no ${what})`, run: async () => {} }));

@@ -2,21 +2,23 @@ import { describe, expect, it } from 'vitest';
 import { MemoryNetwork } from '../../../../src/io/transport/memory.ts';
 import { tcpTransport } from '../../../../src/io/transport/tcp.ts';
 import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
-import { TransportBench, type TransportHarness } from '../../../../src/testing/conformance/transport/bench.ts';
 import {
   type TransportAbilities,
-  transportConformance,
-} from '../../../../src/testing/conformance/transport/suite.ts';
+  TransportBench,
+  type TransportHarness,
+} from '../../../../src/testing/conformance/transport/bench.ts';
 import { acks } from '../../../../src/testing/conformance/transport/samples.ts';
+import { transportConformance } from '../../../../src/testing/conformance/transport/suite.ts';
 import { Kernel } from '../../../../src/testing/time/kernel.ts';
 import { Machine } from '../../../../src/testing/time/machine.ts';
 import { Trace } from '../../../../src/testing/time/trace.ts';
+import { itConforms } from '../../../support/conformance.ts';
 import { Cuts } from './cuttable.ts';
 import { addresses, clock } from './rig.ts';
 
 function memory(network: MemoryNetwork): Omit<TransportHarness, 'clock'> {
   return {
-    addresses: async (ids) => ids.map((id) => ({ id, host: 'memory', quorumPort: 1, electionPort: 2 })),
+    addresses: async (ids) => ids.map((id) => ({ id, host: 'memory', quorumPort: id, electionPort: id })),
     transport: () => network.transport(),
     cut: (a, b) => network.cut(a, b),
     stall: (a, b) => network.cut(a, b, { stall: true }),
@@ -55,12 +57,20 @@ async function loopback(): Promise<TransportHarness> {
   };
 }
 
+const MEMORY_SKIPS = [
+  'the links have no bytesSent',
+  'the transport has no dropElection',
+  'the transport has no backOffElection',
+  'the transport does not wait for an address that is in use',
+  'the servers of the harness do not compete for ports',
+];
+
 const kinds: [string, () => Promise<TransportHarness>, TransportAbilities][] = [
   ['memory network', memoryInRealTime, { cuts: true, stalls: true }],
   ['memory network in simulated time', memoryInSimulatedTime(() => 0), { cuts: true, stalls: true }],
   [
     'memory network with delays',
-    memoryInSimulatedTime((from, to) => 0.3 * from + 2.7 * to),
+    memoryInSimulatedTime((from, to) => 0.3 * (from % 7) + 2.7 * (to % 7)),
     { cuts: true, stalls: true },
   ],
   ['TCP on this machine', loopback, { cuts: true }],
@@ -68,7 +78,7 @@ const kinds: [string, () => Promise<TransportHarness>, TransportAbilities][] = [
 
 for (const [kind, make, abilities] of kinds) {
   describe(kind, () => {
-    for (const { name, run } of transportConformance(make, abilities)) it(name, run);
+    itConforms(transportConformance(make, abilities), make === loopback ? ['the harness has no stall'] : MEMORY_SKIPS);
   });
 }
 

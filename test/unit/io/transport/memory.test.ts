@@ -82,8 +82,8 @@ describe('delays', () => {
     const [out, inn] = linked(one, two);
     network.setDelay(20);
     const message = ack(1);
-    out.link.send(message);
-    out.link.send(ack(2));
+    out.send(message);
+    out.send(ack(2));
     clock.run(19);
     expect(inn.got).toEqual([]);
     expect(out.link.buffered).toBeGreaterThan(0);
@@ -96,11 +96,11 @@ describe('delays', () => {
   it('order is kept when the delay shrinks, and each direction has its own', () => {
     const [out, inn] = linked(one, two);
     network.setDelay((from) => (from === 1 ? 50 : 5));
-    out.link.send(ack(1));
-    inn.link.send(ack(9));
+    out.send(ack(1));
+    inn.send(ack(9));
     network.setDelay(1);
     clock.run(1);
-    out.link.send(ack(2));
+    out.send(ack(2));
     clock.run(10);
     expect(numbers(inn)).toEqual([]);
     expect(numbers(out)).toEqual([9]);
@@ -111,7 +111,7 @@ describe('delays', () => {
   it('connecting takes a round trip', () => {
     network.setDelay(10);
     const out = one.dial(2);
-    out.link.send(ack(1));
+    out.send(ack(1));
     clock.run(19);
     expect(two.accepted.length).toBe(0);
     clock.run(1);
@@ -121,7 +121,7 @@ describe('delays', () => {
   it('a close arrives after what was sent before it', () => {
     const [out, inn] = linked(one, two);
     network.setDelay(10);
-    out.link.send(ack(1));
+    out.send(ack(1));
     out.link.close('done');
     clock.run(9);
     expect(inn.ends).toEqual([]);
@@ -135,7 +135,7 @@ describe('partitions', () => {
     const [out, inn] = linked(one, two);
     const [other] = linked(one, three);
     network.setDelay(10);
-    out.link.send(ack(1));
+    out.send(ack(1));
     network.cut(1, 2);
     expect([...out.ends, ...inn.ends]).toEqual([]);
     clock.run(100);
@@ -150,10 +150,10 @@ describe('partitions', () => {
   it('with stall, links stay and what was sent arrives after healing, in order', () => {
     const [out, inn] = linked(one, two);
     network.cut(1, 2, { stall: true });
-    out.link.send(ack(1));
-    inn.link.send(ack(5));
+    out.send(ack(1));
+    inn.send(ack(5));
     clock.run(60_000);
-    out.link.send(ack(2));
+    out.send(ack(2));
     clock.run();
     expect([inn.got, out.got, out.ends]).toEqual([[], [], []]);
     expect(out.link.buffered).toBeGreaterThan(0);
@@ -171,8 +171,8 @@ describe('partitions', () => {
   it('one way, block only that direction', () => {
     const [out, inn] = linked(one, two);
     network.cut(1, 2, { oneWay: true });
-    out.link.send(ack(1));
-    inn.link.send(ack(2));
+    out.send(ack(1));
+    inn.send(ack(2));
     clock.run(100);
     expect([numbers(inn), numbers(out)]).toEqual([[], [2]]);
     network.heal();

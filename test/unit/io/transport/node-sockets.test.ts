@@ -6,6 +6,7 @@ import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
 import type { ByteSocket, Listener } from '../../../../src/seams/sockets.ts';
 import type { SocketsHarness } from '../../../../src/testing/conformance/sockets/bench.ts';
 import { socketsConformance } from '../../../../src/testing/conformance/sockets/suite.ts';
+import { itConforms } from '../../../support/conformance.ts';
 import { eventually } from '../../../support/waiting.ts';
 
 /** As the machine's own one, it has an answer for `localhost` and for no name at all. */
@@ -32,7 +33,7 @@ async function harness(mode): Promise<SocketsHarness> {
 }
 
 describe.each([{ reusesChunks: false }, { reusesChunks: true }])("Node's sockets with %o", (mode) => {
-  for (const { name, run } of socketsConformance(() => harness(mode))) it(name, run);
+  itConforms(socketsConformance(() => harness(mode)));
 });
 
 describe('a custom lookup', () => {

@@ -307,11 +307,11 @@ describe('links that end', () => {
       const one = await run(servers[0], servers);
       const out = one.dial(2);
       const raw = await eventually('a connection', () => peer.connections[0]);
-      out.link.send(ack(1));
+      out.send(ack(1));
       await eventually('the first bytes', () => raw.received.length > 0);
       raw.socket[how]();
       await eventually('the link ends', () => out.ends.length === 1, { timeout: 1000 });
-      out.link.send(ack(2));
+      out.send(ack(2));
     },
   );
 
@@ -342,14 +342,14 @@ describe('links that end', () => {
     for (let i = 1; slow.link.buffered < 8 * 1024 * 1024 && sent < limit; i++) {
       for (let k = 0; k < 20; k++) {
         const message: QuorumMessage = { type: Packet.PROPOSAL, entry: entry(i * 20 + k, 50_000) };
-        slow.link.send(message);
+        slow.send(message);
         sent += bytesOf([message]).length;
       }
       await new Promise((resolve) => setImmediate(resolve));
     }
     expect(slow.link.buffered).toBeGreaterThan(4 * 1024 * 1024);
     const drains = slow.drains;
-    fast.link.send(ack(1));
+    fast.send(ack(1));
     await eventually('a packet', () => three.accepted[0]?.got.length === 1);
     expect(slow.drains).toBe(drains);
     // Only counting from here on: putting the bytes together would take longer than sending them.
@@ -452,7 +452,7 @@ describe('name resolution', () => {
       hung = 0;
       const first = two.dial(1);
       await eventually('the link ends', () => first.ends.length === 1);
-      two.dial(1).link.send(ack(1));
+      two.dial(1).send(ack(1));
       await eventually('a packet', () => one.accepted[0]?.got.length === 1);
       expect(hung).toBe(1);
       expect(lines[0]).toMatch(
@@ -628,7 +628,7 @@ describe('servers whose addresses change', () => {
     const again = await run(named[0], named, { lookup });
     await eventually('a vote', () => again.elections.length === 1);
     const out = two.dial(1);
-    out.link.send(ack(1));
+    out.send(ack(1));
     await eventually('a packet', () => again.accepted[0]?.got.length === 1);
   });
 });
@@ -671,7 +671,7 @@ describe('closing', () => {
     await Promise.all([one.close(), two.close()]);
     one.open.sendElection(2, vote(1));
     one.open.reconnectElection();
-    one.dial(2).link.send(ack(1));
+    one.dial(2).send(ack(1));
     expect(counting.timers()).toBe(0);
     await eventually('the handles are closed', () => handles() <= before);
   });

@@ -1,10 +1,11 @@
-import { describe, it } from 'vitest';
+import { describe } from 'vitest';
 import { freePorts } from '../../../../examples/support/ports.ts';
 import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
 import { withSecrets } from '../../../../src/seams/secret-sockets.ts';
 import type { Sockets } from '../../../../src/seams/sockets.ts';
 import type { SocketsHarness } from '../../../../src/testing/conformance/sockets/bench.ts';
 import { socketsConformance } from '../../../../src/testing/conformance/sockets/suite.ts';
+import { itConforms } from '../../../support/conformance.ts';
 import { Authority } from '../tls/certificates.ts';
 
 const authority = new Authority('authority');
@@ -26,10 +27,10 @@ const harness = (near: Sockets, far: Sockets) => async (): Promise<SocketsHarnes
 
 describe.each(['TLSv1.2', 'TLSv1.3'] as const)('sockets over %s', (maxVersion) => {
   const near = nodeSockets({ connectTls: { ...client, maxVersion } });
-  for (const { name, run } of socketsConformance(harness(near, nodeSockets({ listenTls: server })))) it(name, run);
+  itConforms(socketsConformance(harness(near, nodeSockets({ listenTls: server }))));
 });
 
 describe('sockets with a secret', () => {
   const sockets = (...secrets: string[]): Sockets => withSecrets(nodeSockets(), { scope: 'test', secrets });
-  for (const { name, run } of socketsConformance(harness(sockets('b'), sockets('a', 'b')))) it(name, run);
+  itConforms(socketsConformance(harness(sockets('b'), sockets('a', 'b'))));
 });
