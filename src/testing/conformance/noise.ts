@@ -17,7 +17,17 @@ export function noise(length: number, mark = 0): Uint8Array {
 /** Says how bytes that are too many to print differ, or returns undefined if they are equal. */
 export function bytesDifference(actual: Uint8Array, expected: Uint8Array): string | undefined {
   if (actual.length !== expected.length) return `${actual.length} bytes instead of ${expected.length}`;
-  for (let i = 0; i < actual.length; i++)
+  for (let i = equalWords(actual, expected); i < actual.length; i++)
     if (actual[i] !== expected[i]) return `byte ${i} is ${actual[i]} instead of ${expected[i]}`;
   return undefined;
+}
+
+/** Returns the offset of the first four bytes that differ. The suites compare many MiB, for which bytes are too slow. */
+function equalWords(a: Uint8Array, b: Uint8Array): number {
+  const x = new DataView(a.buffer, a.byteOffset);
+  const y = new DataView(b.buffer, b.byteOffset);
+  const last = a.length - 4;
+  let at = 0;
+  while (at <= last && x.getInt32(at, true) === y.getInt32(at, true)) at += 4;
+  return at;
 }

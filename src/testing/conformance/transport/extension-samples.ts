@@ -65,5 +65,7 @@ export const fullExtension = (): Required<Extension> => ({
 export const smallExtensions = (): Extension[] => [
   {},
   { epoch: 0, age: 0, diverged: '', unreached: [] },
-  ...Object.entries(fullExtension()).flatMap(([name, value]) => (typeof value === 'boolean' ? { [name]: !value } : [])),
+  ...Object.entries(fullExtension()).flatMap(([name, value]) =>
+    typeof value === 'boolean' ? [{ [name]: !value }] : [],
+  ),
 ];

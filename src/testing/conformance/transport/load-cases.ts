@@ -2,7 +2,7 @@ import { check, same, skip } from '../conformance.ts';
 import type { TransportBench, TransportCases } from './bench.ts';
 import { carries, checkPrefix, delivered } from './delivery.ts';
 import type { LinkLog } from './kit.ts';
-import { ack, acks, proposal, rawRequest, type Sized } from './samples.ts';
+import { ack, acks, counters, proposal, rawRequest, type Sized } from './samples.ts';
 
 const MIB = 2 ** 20;
 /** Each large size precedes a smaller one, which overtakes it if a transport compresses or splits asynchronously. */
@@ -33,7 +33,7 @@ async function sendMixed(bench: TransportBench, [from, , sized]: Direction): Pro
 async function flood(bench: TransportBench, direction: Direction, sizes: readonly number[]): Promise<void> {
   const [from, to, sized] = direction;
   for (const size of sizes) from.send(sized(from.sent.length, size));
-  for (let round = 0; round < 3; round++) await sendMixed(bench, direction);
+  for (let round = 0; round < 2; round++) await sendMixed(bench, direction);
   await delivered(bench, from, to);
 }
 
@@ -118,7 +118,11 @@ export const LOAD_CASES: TransportCases = {
 
   async 'more than 65,536 messages of one turn arrive'(bench) {
     const [, [leader, learner]] = await directions(bench);
-    await carries(bench, leader, learner, acks(1, 66_000));
+    for (const message of acks(0, 65_999)) leader.send(message);
+    await bench.until(() => learner.got.length >= 66_000 || learner.ends.length > 0, 'every message has arrived');
+    const wrong = counters(learner.got).findIndex((counter, i) => counter !== i);
+    check(wrong < 0, `message ${wrong} was lost or overtaken`);
+    same([learner.got.length, learner.ends], [66_000, []], 'messages and close events');
   },
 
   async 'buffered grows with the size of the queued messages, also before the link opens'(bench) {

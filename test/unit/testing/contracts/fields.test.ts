@@ -67,3 +67,8 @@ it('has, for each way to spoil a field, a sample that it changes', () => {
   const effective = new Set(trials.filter(({ differs }) => differs).map(({ how }) => how));
   expect([...new Set(trials.map(({ how }) => how))].filter((how) => !effective.has(how))).toEqual([]);
 });
+
+it('finds a change of any one byte', () => {
+  const sent = new Uint8Array(20).subarray(3, 14);
+  for (const at of sent.keys()) expect(difference(sent.slice().fill(1, at, at + 1), sent)).toContain(`byte ${at} is 1`);
+});

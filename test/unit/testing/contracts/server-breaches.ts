@@ -123,7 +123,13 @@ export const SERVER_BREACHES: Breaches<Fault> = {
       'attempts in quick succession',
       RETRY,
       onOpen((t, o, ...rest) =>
-        t.open({ ...o, clock: { ...o.clock, setTimer: (ms, fn) => o.clock.setTimer(ms / 10, fn) } }, ...rest),
+        t.open(
+          {
+            ...o,
+            clock: { ...o.clock, now: () => 10 * o.clock.now(), setTimer: (ms, fn) => o.clock.setTimer(ms / 10, fn) },
+          },
+          ...rest,
+        ),
       ),
     ],
     [
