@@ -5,8 +5,9 @@ import assert from 'node:assert/strict';
 /** The tests that an example has declared. */
 export const declared: (() => unknown)[] = [];
 
-export function test(_name: string, run: () => unknown): void {
-  declared.push(run);
+export function test(_name: string, run: (context: { skip(): void }) => unknown): void {
+  // Without a context, a conformance case that is skipped would cause a warning.
+  declared.push(() => run({ skip() {} }));
 }
 
 export const it = test;
