@@ -39,6 +39,7 @@ const results = [
     'examples/unit-test',
     'examples/express',
     'examples/orders',
+    'examples/sqlite-storage',
   ]),
 ];
 const failed = results.filter((good) => !good).length;

@@ -18,7 +18,8 @@ export { type ClockHarness, clockConformance } from './conformance/clock-conform
 export type { ConformanceCase } from './conformance/conformance.ts';
 export type { SocketsHarness } from './conformance/sockets/bench.ts';
 export { socketsConformance } from './conformance/sockets/suite.ts';
-export { type StorageHarness, storageConformance } from './conformance/storage-conformance.ts';
+export type { StorageHarness } from './conformance/storage/harness.ts';
+export { storageConformance } from './conformance/storage/suite.ts';
 export type { TransportAbilities, TransportHarness } from './conformance/transport/bench.ts';
 export { transportConformance } from './conformance/transport/suite.ts';
 export { type DiskImage, type DiskLatency, type Remains, SimDisk } from './disk/disk.ts';

@@ -3,10 +3,15 @@ import { makeZxid, ZXID_NONE } from '../../../src/base/model/zxid.ts';
 import { type FileStorageOptions, fileStorage } from '../../../src/io/storage/file-storage.ts';
 import { JuteWriter } from '../../../src/io/wire/jute.ts';
 import { encodeTxn } from '../../../src/io/wire/txn.ts';
-import { type StorageHarness, storageConformance } from '../../../src/testing/conformance/storage-conformance.ts';
-import type { StorageCalls } from '../../../src/testing/conformance/storage-kit.ts';
+import type { StorageCalls } from '../../../src/testing/conformance/storage/calls.ts';
+import type { StorageHarness } from '../../../src/testing/conformance/storage/harness.ts';
+import { storageConformance } from '../../../src/testing/conformance/storage/suite.ts';
+import { type DiskImage, SimDisk } from '../../../src/testing/disk/disk.ts';
 import { recoverFrom } from '../../../src/testing/explore/disk-check.ts';
+import { Chance } from '../../../src/testing/time/chance.ts';
+import type { Machine } from '../../../src/testing/time/machine.ts';
 import { LogEntry } from '../../../src/zab/entry.ts';
+import { itConforms } from '../../support/conformance.ts';
 import { create, del, dump, Rig, set } from '../tree/support.ts';
 import { LabDisk } from './lab-disk.ts';
 
@@ -20,25 +25,52 @@ const kinds: Record<string, Partial<FileStorageOptions> & { durableWrites?: bool
   },
 };
 
-for (const [kind, { durableWrites = true, ...options }] of Object.entries(kinds)) {
-  describe(kind, () => {
-    for (const { name } of storageConformance(async () => expect.unreachable())) {
-      it(name, async () => {
-        const disk = new LabDisk(name.length);
-        disk.durableWrites = durableWrites;
-        const { clock } = disk.machine;
-        const make = () => fileStorage({ dataDir: '/d', fs: disk, ...options });
-        const harness = async (): Promise<StorageHarness> => ({
-          storage: make(),
-          clock,
-          reopen: make,
-          dispose: async () => {},
-        });
-        const test = storageConformance(harness).find((one) => one.name === name);
-        await disk.kernel.keepRunning(test?.run() ?? Promise.reject(new Error('no such test')));
-        expect(disk.openFiles).toBe(0);
+/** A harness with every ability. Its crash is a power loss, which drops all that is not synced. */
+function harnessOn(machine: Machine, { durableWrites = true, ...options }: (typeof kinds)[string]): StorageHarness {
+  const diskWith = (image?: DiskImage) =>
+    Object.assign(new SimDisk(machine, new Chance(1, 'disk'), image), { durableWrites });
+  let disk = diskWith();
+  const reopen = () => fileStorage({ dataDir: '/d', fs: disk, ...options });
+  return {
+    storage: reopen(),
+    clock: machine.clock,
+    reopen,
+    dispose: async () => expect(disk.openFiles).toBe(0),
+    crash() {
+      disk = diskWith(disk.image());
+    },
+    interceptWrites(before) {
+      disk.onStep(() => {
+        try {
+          before();
+        } catch {
+          disk.failOn(/./, 'EIO', 1);
+        }
       });
-    }
+    },
+    damageEntry(zxid) {
+      for (const path of disk.list().filter((name) => name.includes('/log.'))) {
+        const bytes = Buffer.from(disk.get(path) as Uint8Array);
+        const at = bytes.indexOf(Buffer.from(zxid.toBytesBE()));
+        if (at >= 0) disk.put(path, bytes.fill(0xff, at + 8, at + 16));
+      }
+    },
+  };
+}
+
+for (const [kind, options] of Object.entries(kinds)) {
+  describe(kind, () => {
+    let machine: Machine;
+    const cases = storageConformance(async () => harnessOn(machine, options));
+    itConforms(
+      cases.map(({ name, run }) => ({
+        name,
+        run(context) {
+          machine = new LabDisk().machine;
+          return machine.kernel.keepRunning(run(context));
+        },
+      })),
+    );
   });
 }
 

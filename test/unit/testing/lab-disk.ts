@@ -1,5 +1,5 @@
 import { type FileStorageOptions, fileStorage } from '../../../src/io/storage/file-storage.ts';
-import { StorageCalls } from '../../../src/testing/conformance/storage-kit.ts';
+import { StorageCalls } from '../../../src/testing/conformance/storage/calls.ts';
 import { type DiskImage, SimDisk } from '../../../src/testing/disk/disk.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { Kernel } from '../../../src/testing/time/kernel.ts';

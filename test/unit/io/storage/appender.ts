@@ -1,7 +1,8 @@
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { fileStorage } from '../../../../src/index.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
-import { SampleSource, StorageCalls, sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
+import { StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
+import { SampleSource, sampleEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 
 /*
  * A process that opens the data directory given to it and appends until it is killed. It prints `<what> <zxid counter>`

@@ -6,7 +6,7 @@ import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { nodeFileSystem, threadedFileSystem } from '../../../../src/nodejs/disk/file-system.ts';
 import type { ChainingFile, FileWrite } from '../../../../src/seams/chained-writes.ts';
 import type { OpenMode } from '../../../../src/seams/file-system.ts';
-import { sampleEntries } from '../../../../src/testing/conformance/storage-kit.ts';
+import { sampleEntries } from '../../../../src/testing/conformance/storage/samples.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
 import { eventually } from '../../../support/waiting.ts';

@@ -5,11 +5,23 @@ import { type FileStorageOptions, fileStorage } from '../../../../src/index.ts';
 import { memoryStorage } from '../../../../src/io/storage/memory-storage.ts';
 import { threadedFileSystem } from '../../../../src/nodejs/disk/file-system.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
-import { type StorageHarness, storageConformance } from '../../../../src/testing/conformance/storage-conformance.ts';
-import { SampleSource, StorageCalls } from '../../../../src/testing/conformance/storage-kit.ts';
+import { StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
+import type { StorageHarness } from '../../../../src/testing/conformance/storage/harness.ts';
+import { SampleSource } from '../../../../src/testing/conformance/storage/samples.ts';
+import { storageConformance } from '../../../../src/testing/conformance/storage/suite.ts';
+import { itConforms } from '../../../support/conformance.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 
 const clock = systemClock();
+
+/** The file storage gets these faults on the simulated disk, in test/unit/testing/disk-storage.test.ts. */
+const SKIPS = ['crash', 'interceptWrites', 'damageEntry'].map((method) => `the harness has no ${method}()`);
+const MEMORY_SKIPS = [
+  ...SKIPS,
+  'the storage does not call flushed()',
+  'the storage has no usage()',
+  'reopen() of the harness returns the same object',
+];
 
 async function memory(): Promise<StorageHarness> {
   const storage = memoryStorage();
@@ -34,7 +46,7 @@ const kinds: Record<string, () => Promise<StorageHarness>> = {
 
 for (const [kind, make] of Object.entries(kinds)) {
   describe(kind, () => {
-    for (const { name, run } of storageConformance(make)) it(name, run);
+    itConforms(storageConformance(make), make === memory ? MEMORY_SKIPS : SKIPS);
 
     it('rejects a snapshot while another is being saved', async () => {
       const { storage, dispose } = await make();

@@ -4,7 +4,7 @@ import { DataError } from '../../../../src/base/model/errors.ts';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { LOG_HEADER_BYTES, RECORD_OVERHEAD } from '../../../../src/io/wire/txnlog.ts';
 import { nodeGunzip } from '../../../../src/nodejs/disk/gunzip.ts';
-import { SampleSource, sampleEntries, sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
+import { SampleSource, sampleEntries, sampleEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 import { CONFIG, filled, flip, opened, V2 } from './filled.ts';
 

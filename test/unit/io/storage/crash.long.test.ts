@@ -1,13 +1,8 @@
 import type Long from 'long';
 import { describe, expect, it } from 'vitest';
 import { compareZxid, formatZxid, makeZxid, ZXID_NONE } from '../../../../src/base/model/zxid.ts';
-import {
-  type RecoveredHistory,
-  SampleSource,
-  type StorageCalls,
-  sampleEntries,
-  showEntry,
-} from '../../../../src/testing/conformance/storage-kit.ts';
+import type { RecoveredHistory, StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
+import { SampleSource, sampleEntries, showEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 import type { Remains } from '../../../../src/testing/disk/disk.ts';
 import type { DiskFault } from '../../../../src/testing/disk/disk-faults.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';

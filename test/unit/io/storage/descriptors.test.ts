@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { fileStorage } from '../../../../src/io/storage/file-storage.ts';
-import { SampleSource, StorageCalls, sampleEntries } from '../../../../src/testing/conformance/storage-kit.ts';
+import { StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
+import { SampleSource, sampleEntries } from '../../../../src/testing/conformance/storage/samples.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 import { withShortages } from './descriptor-shortage.ts';
 

@@ -10,7 +10,8 @@ import { openAt } from '../../../../src/operations/archive/past-tree.ts';
 import { restore } from '../../../../src/operations/archive/restore.ts';
 import type { FileSystem } from '../../../../src/seams/file-system.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
-import { StorageCalls, sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
+import { StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
+import { sampleEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 
 const clock = systemClock();

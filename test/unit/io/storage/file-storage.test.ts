@@ -3,14 +3,13 @@ import { makeZxid, ZXID_NONE } from '../../../../src/base/model/zxid.ts';
 import type { FileStorageOptions } from '../../../../src/io/storage/file-storage.ts';
 import { JuteWriter } from '../../../../src/io/wire/jute.ts';
 import { appendRecord, writeLogHeader } from '../../../../src/io/wire/txnlog.ts';
+import type { RecoveredHistory, StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
 import {
-  type RecoveredHistory,
   SampleSource,
-  type StorageCalls,
   sampleEntries,
   sampleEntry,
   showEntry,
-} from '../../../../src/testing/conformance/storage-kit.ts';
+} from '../../../../src/testing/conformance/storage/samples.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 

@@ -1,6 +1,7 @@
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import type { Logger } from '../../../../src/seams/logger.ts';
-import { SampleSource, type StorageCalls, sampleEntries } from '../../../../src/testing/conformance/storage-kit.ts';
+import type { StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
+import { SampleSource, sampleEntries } from '../../../../src/testing/conformance/storage/samples.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 
 export const V2 = '/d/version-2';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
-import { sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
+import { sampleEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 
 const OPTIONS = { dataDir: '/d' };

@@ -4,13 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { fileStorage } from '../../../../src/index.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
-import {
-  type RecoveredHistory,
-  SampleSource,
-  StorageCalls,
-  sampleEntries,
-  showEntry,
-} from '../../../../src/testing/conformance/storage-kit.ts';
+import { type RecoveredHistory, StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
+import { SampleSource, sampleEntries, showEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 import type { DiskFault } from '../../../../src/testing/disk/disk-faults.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';

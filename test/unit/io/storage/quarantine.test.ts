@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
-import { SampleSource, sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
+import { SampleSource, sampleEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 import { CONFIG, filled, flip, opened, V2 } from './filled.ts';

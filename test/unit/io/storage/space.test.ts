@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
-import { SampleSource, type StorageCalls, sampleEntries } from '../../../../src/testing/conformance/storage-kit.ts';
+import type { StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
+import { SampleSource, sampleEntries } from '../../../../src/testing/conformance/storage/samples.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 import { filled, flip, V2 } from './filled.ts';

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { JuteWriter } from '../../../../src/io/wire/jute.ts';
 import { appendRecord, LOG_HEADER_BYTES, writeLogHeader } from '../../../../src/io/wire/txnlog.ts';
 import type { FileSystem, OpenFile, OpenMode } from '../../../../src/seams/file-system.ts';
-import { sampleEntries, sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
+import { sampleEntries, sampleEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 import type { DiskImage } from '../../../../src/testing/disk/disk.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 

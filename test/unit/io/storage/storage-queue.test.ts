@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { type Steps, step } from '../../../../src/io/storage/steps.ts';
 import { type Log, StorageQueue } from '../../../../src/io/storage/storage-queue.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
-import { sampleEntries } from '../../../../src/testing/conformance/storage-kit.ts';
+import { sampleEntries } from '../../../../src/testing/conformance/storage/samples.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
 import { eventually } from '../../../support/waiting.ts';
 

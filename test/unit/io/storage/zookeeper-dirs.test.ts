@@ -6,7 +6,8 @@ import { compareZxid, formatZxid, parseZxidHex, zxidHex } from '../../../../src/
 import { fileStorage } from '../../../../src/index.ts';
 import type { Recovered, RecoverySink } from '../../../../src/seams/storage.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
-import { StorageCalls, sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
+import { StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
+import { sampleEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { DIRECTORIES, decodedLogs, decodedSnapshots, unpack, writeFiles } from './datadirs.ts';

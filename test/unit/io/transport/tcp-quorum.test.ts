@@ -4,7 +4,7 @@ import { JuteWriter } from '../../../../src/io/wire/jute.ts';
 import { encodeQuorumMessage } from '../../../../src/io/wire/quorum.ts';
 import type { ByteSocket } from '../../../../src/seams/sockets.ts';
 import { systemClock } from '../../../../src/seams/system-clock.ts';
-import { sampleEntries } from '../../../../src/testing/conformance/storage-kit.ts';
+import { sampleEntries } from '../../../../src/testing/conformance/storage/samples.ts';
 import { Packet, type QuorumMessage } from '../../../../src/zab/messages.ts';
 
 const CHUNK = 64 * 1024;

@@ -10,7 +10,7 @@ import type {
 import { makeZxid, parseZxidHex } from '../../../../src/base/model/zxid.ts';
 import { octetsToBytes } from '../../../../src/base/util/bytes.ts';
 import { SnapshotError, SnapshotFileReader, SnapshotFileWriter } from '../../../../src/io/wire/snapshot.ts';
-import { SampleSource } from '../../../../src/testing/conformance/storage-kit.ts';
+import { SampleSource } from '../../../../src/testing/conformance/storage/samples.ts';
 import { type DecodedNode, DIRECTORIES, decodedSnapshots, unpack } from '../storage/datadirs.ts';
 
 /** Stores its input, and replays it. */

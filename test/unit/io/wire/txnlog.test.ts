@@ -10,7 +10,7 @@ import {
   payloadIsOf,
   writeLogHeader,
 } from '../../../../src/io/wire/txnlog.ts';
-import { sampleEntry } from '../../../../src/testing/conformance/storage-kit.ts';
+import { sampleEntry } from '../../../../src/testing/conformance/storage/samples.ts';
 import { DIRECTORIES, decodedLogs, unpack } from '../storage/datadirs.ts';
 
 interface Read {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ZXID_NONE } from '../../../../src/base/model/zxid.ts';
 import { PackedEntries } from '../../../../src/server/replica/packed-entries.ts';
-import { sampleEntries } from '../../../../src/testing/conformance/storage-kit.ts';
+import { sampleEntries } from '../../../../src/testing/conformance/storage/samples.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
 
 const shown = ({ zxid, bytes }: LogEntry): string => `${zxid} ${Buffer.from(bytes).toString('base64')}`;
