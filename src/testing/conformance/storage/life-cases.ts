@@ -140,6 +140,12 @@ export const LIFE_CASES: Cases = {
       }
     }
     await owner.append(sampleEntry(1, 1));
+    // A node that waits for the lock retries with the same object.
+    await rival.open().catch(() => {});
+    await owner.close();
+    bench.calls = rival;
+    await rival.open();
+    equal((await rival.recover()).entries, shown(1, 1, 1), 'the entries after the lock was released');
   },
 
   async 'the first open records the server'(bench) {

@@ -94,6 +94,19 @@ export const SNAPSHOT_CASES: Cases = {
       await fails(bench.calls.truncate(zxid), `a truncation to ${formatZxid(zxid)}, before the oldest snapshot kept,`);
   },
 
+  async 'without mayPurge a store deletes nothing by itself'(bench) {
+    await bench.calls.recover();
+    for (let counter = 1; counter <= 12; counter++) {
+      await bench.calls.append(sampleEntry(1, counter));
+      await bench.calls.saveSnapshot(new SampleSource(z(1, counter)));
+    }
+    const calls = await bench.restart();
+    await calls.recover();
+    equal(await calls.readLog(z(1, 1), z(2, 0)), shown(1, 2, 12), 'the log');
+    await calls.truncate(z(1, 1));
+    equal((await calls.recover()).snapshotZxid, z(1, 1), 'the oldest snapshot');
+  },
+
   async 'the log since the last snapshot is counted'(bench) {
     await bench.calls.recover();
     equal(bench.storage.logBytesSinceSnapshot, 0, 'at first');

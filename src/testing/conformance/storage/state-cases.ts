@@ -89,7 +89,8 @@ export const STATE_CASES: Cases = {
     await bench.calls.setCurrentEpoch(1);
     await bench.calls.append(...sampleEntries(1, 1, 5));
     await bench.calls.saveSnapshot(new SampleSource(z(1, 3)));
-    await bench.calls.quarantine('diverged');
+    const place = await bench.calls.quarantine('diverged');
+    check(place === undefined || typeof place === 'string', `the place of a quarantine is ${place}, not a string`);
     for (const found of [await bench.calls.recover(), await (await bench.restart()).recover()]) {
       check(zxidEquals(found.lastZxid, ZXID_NONE), 'the last zxid is zero');
       equal([found.snapshot, found.entries], ['none', []], 'the history');

@@ -15,7 +15,8 @@ import { VALUE_CASES } from './value-cases.ts';
  * for 30 s on the harness's clock.
  *
  * The suite cannot see a missing fsync, unless {@link StorageHarness.crash} drops unsynced data, nor whether the lock
- * holds against another process and ends with its own.
+ * holds against another process and ends with its own. It neither damages a snapshot nor fills the disk. It notices a
+ * timer that bypasses the given clock only if that clock is simulated.
  *
  * With Vitest: `for (const { name, run } of storageConformance(make)) it(name, run);`
  */

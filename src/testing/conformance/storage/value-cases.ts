@@ -94,15 +94,16 @@ export const VALUE_CASES: Cases = {
   },
 
   async 'a long log is written, read and truncated completely'(bench) {
-    const entries = sampleEntries(1, 1, MANY, '', 0);
+    // The counter restarts on a late page, which a cursor must survive.
+    const entries = [...sampleEntries(1, 1, MANY - 20, '', 0), ...sampleEntries(2, 1, 20, '', 0)];
     const lines = entries.map(showEntry);
     await bench.calls.recover();
     await bench.calls.append(...entries);
     equal((await (await bench.restart()).recover()).entries, lines, 'the recovered entries');
-    equal(await bench.calls.readLog(z(1, 1), z(2, 0)), lines.slice(1), 'the entries of readLog');
-    equal(await bench.calls.readLog(z(1, 1), z(2, 0), 1e9, 2), lines.slice(1, 3), 'a sink that stops');
+    equal(await bench.calls.readLog(z(1, 1), z(3, 0)), lines.slice(1), 'the entries of readLog');
+    equal(await bench.calls.readLog(z(1, 1), z(3, 0), 1e9, 2), lines.slice(1, 3), 'a sink that stops');
     await fails(
-      bench.calls.readLog(z(1, 1), z(2, 0), (MANY - 2) * entries[0].bytes.length),
+      bench.calls.readLog(z(1, 1), z(3, 0), (MANY - 2) * entries[0].bytes.length),
       'reading one entry more than the limit of bytes',
     );
     await bench.calls.truncate(z(1, 2));

@@ -53,6 +53,12 @@ export const BROKEN: readonly Broken[] = [
   ],
   ['Otherwise it is undefined', 'an empty store', /whenEmpty/, recovering("whenEmpty: 'wait'")],
   ['then every entry after its zxid', 'a long log', /100 items/, ['0; found = page()', '0; found = []']],
+  [
+    'then every entry after its zxid',
+    'a long log',
+    /10030 items/,
+    ['0; found = page()', '$&.filter((row) => zxidOf(row.zxid).low > last.low)'],
+  ],
   ["The snapshot's head", FIELDS, /sessions\[\d\], timeout/, ['sink.begin', 'head.sessions[0].timeout = 1; $&']],
   ["The snapshot's head", FIELDS, /acl\[0\], perms/, ['sink.begin', 'head.acls[0].acl.reverse(); $&']],
   ['digest are those of its source', FIELDS, /digest, zxid/, ['end(digest)', 'end({ ...digest, zxid })']],
@@ -81,6 +87,26 @@ export const BROKEN: readonly Broken[] = [
     'usage',
     /logBytes/,
     member("usage(done) { this.#report(done, () => ({ dataDir: 'd', logDir: 'd', dataBytes: 1, logBytes: 2 })) }"),
+  ],
+
+  // These concern the options.
+  [
+    'Use it for every timer',
+    'an empty store',
+    /recover has not called/,
+    first('recover', 'const real = done; done = (...args) => setTimeout(real, 20_000, ...args).unref()'),
+  ],
+  [
+    'by itself when space is short',
+    'without mayPurge',
+    /not in the log/,
+    first('saveSnapshot', 'this.purge(10, () => {})'),
+  ],
+  [
+    'by itself when space is short',
+    'without mayPurge',
+    /the oldest snapshot/,
+    first('recover', "this.#db.run('DELETE FROM snapshots WHERE zxid < (SELECT max(zxid) FROM snapshots)')"),
   ],
 
   // These concern the rules for all methods.
@@ -160,6 +186,14 @@ export const BROKEN: readonly Broken[] = [
   ['durably records `serverId`', 'the server of', /after a crash/, ['tablesOf(db).update', "db.exec('BEGIN'); $&"]],
   ['Waiting calls can be written together', 'an append that arrives', /acknowledged entries/, eager('append')],
   ['locks it until `close`', 'an open store', /takes no lock/, never('inUse.has(directory)')],
+  [
+    '`DIRECTORY_LOCKED`, a node retries',
+    'an open store',
+    /already open/,
+    first('open', 'if (this.refusal) return clock.defer(() => done(this.refusal))'),
+    first('close', 'this.refusal = undefined'),
+    ['done(error as Error)', 'done((this.refusal = error))'],
+  ],
   ['`config` is the text stored', 'the last stored conf', /configuration/, ['return config', '$& || undefined']],
   ['can be opened again', 'the store can be', /already open/, without('db.close();')],
   [
@@ -252,6 +286,12 @@ export const BROKEN: readonly Broken[] = [
   ['even after a failed recovery', 'a damaged history', /not been recovered/, [/(quarantine.*\n.*)early/, '$1normal']],
   ['a `currentEpoch` of 0', 'a quarantine empties', /state\[1\]/, ['currentEpoch: 0, when', 'when']],
   ['`acceptedEpoch` is retained', 'a quarantine empties', /state\[0\]/, ["whenEmpty: 'wait'", '$&, acceptedEpoch: 0']],
+  [
+    '`place` tells an operator',
+    'a quarantine empties',
+    /not a string/,
+    ["whenEmpty: 'wait' });", '$& return { changes: 1 };'],
+  ],
   ['Durably replaces', 'installSnapshot survives a crash while', EARLY, eager('installSnapshot')],
   ['even later ones', 'an installed snapshot rep', /old history/, [/'>=', ZXID_NONE(?=.*\n.*put)/, "'<', source.zxid"]],
   ['snapshot, and clears', 'after a quarantine', /synchronisation/, ['zxid), whenEmpty: undefined', 'zxid)']],
