@@ -23,7 +23,8 @@ export interface QuorumLink {
    * Queues a message, even before the link is established and inside `incoming`. Everything queued in one turn is sent
    * in one write at the end of that turn. A message that `isUrgent` need not wait for that, because no other is
    * expected. Never blocks or throws; does nothing after the link has closed. The message and everything it refers to
-   * must not be changed afterwards.
+   * must not be changed afterwards. The transport must not change them either, because other links and the log share
+   * them.
    */
   send(message: QuorumMessage, isUrgent?: boolean): void;
   /**
@@ -55,6 +56,7 @@ export interface QuorumLinkHandler {
    * is reused after the call. A message arrives unchanged, except that a request can have its `body` instead of its
    * `record`, and a snapshot's znodes can be batched differently. A custom encoding must carry every field, including
    * `extension`, without which identities and histories are not compared. `zab-ensemble/wire` has the standard codecs.
+   * The receiver keeps the messages, so they and their payloads are never reused or changed after delivery.
    */
   messages(batch: readonly QuorumMessage[]): void;
   /**

@@ -1,5 +1,7 @@
 import { check, same } from '../conformance.ts';
 import type { TransportCases } from './bench.ts';
+import { newest } from './delivery.ts';
+import { HurriedClock } from './hurried-clock.ts';
 import { ack, acks, counters, leaders, vote } from './samples.ts';
 
 /** Connections that break, stall or cannot be established. */
@@ -70,6 +72,18 @@ export const BREAK_CASES: TransportCases = {
     await bench.until(() => b.elections.length > before && a.isUp(2) && b.isUp(1), 'the link is up again');
     await bench.until(() => leaders(b.from(1)).at(-1) === 3, 'the newest message has arrived');
     same([...new Set(leaders(b.from(1).slice(before)))], [3], 'messages after the break');
+  },
+
+  async 'an election link is still retried after a long outage'(bench) {
+    const clock = new HurriedClock(bench.clock);
+    const waiting = await bench.open(2, { clock, connectTimeout: 10_000 });
+    clock.speed = 1000;
+    for (const peer of [1, 3]) waiting.sendElection(peer, vote(1));
+    await bench.settle(300);
+    // A backoff can have grown long, so the clock slows down only once the peers listen.
+    const peers = [await bench.open(1), await bench.open(3)];
+    clock.speed = 10;
+    for (const peer of peers) await newest(bench, peer, 2, 1);
   },
 
   async 'a transport closes during a partition'(bench) {

@@ -99,6 +99,11 @@ export const CHANGE_CASES: TransportCases = {
     await bench.close(a);
     a.setServers([first, second]);
     await bench.settle();
-    await bench.open(1, { electionPortBindRetry: 1 });
+    const returned = await bench.open(1, { electionPortBindRetry: 1 });
+    // Server 2 has used the other address for both kinds of link, and must forget it.
+    b.setServers([first, second]);
+    b.sendElection(1, vote(2));
+    await newest(bench, returned, 2, 2);
+    await bench.link(b, returned);
   },
 };

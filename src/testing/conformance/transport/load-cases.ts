@@ -1,3 +1,4 @@
+import { Packet } from '../../../zab/messages.ts';
 import { check, same, skip } from '../conformance.ts';
 import type { TransportBench, TransportCases } from './bench.ts';
 import { carries, checkPrefix, delivered } from './delivery.ts';
@@ -103,6 +104,23 @@ export const LOAD_CASES: TransportCases = {
   async 'a leader loses nothing under backpressure, behind a transaction of 17 MiB'(bench) {
     const [, fromLeader] = await directions(bench);
     await flood(bench, fromLeader, [17 * MIB]);
+  },
+
+  async 'backpressure of more than 64 MiB can close a link, but leaves no gap'(bench) {
+    const [, [leader, learner]] = await directions(bench);
+    leader.send(...new Array(66).fill(proposal(1, MIB)), ack(1));
+    leader.react.drained = () => {
+      leader.react = {};
+      leader.send(ack(2));
+    };
+    // Each step has its own timeout, because a network can be slow.
+    while (learner.ends.length === 0 && learner.got.at(-1)?.type !== Packet.ACK) {
+      const before = learner.got.length;
+      await bench.until(() => learner.got.length > before || learner.ends.length > 0, `message ${before} has arrived`);
+    }
+    // Other cases compare the bytes, which would take long here.
+    const firstAck = learner.got.findIndex(({ type }) => type === Packet.ACK);
+    if (firstAck >= 0) same(firstAck, 66, 'the number of proposals before the ACK');
   },
 
   async 'a backlog that builds up during a stall arrives in order'(bench) {

@@ -1,5 +1,6 @@
-import { same } from '../conformance.ts';
+import { check, same } from '../conformance.ts';
 import type { TransportCases } from './bench.ts';
+import { difference } from './compare.ts';
 import { carries, delivered } from './delivery.ts';
 import {
   ack,
@@ -41,6 +42,18 @@ export const MESSAGE_CASES: TransportCases = {
     const [a, b] = await bench.pair();
     const [learner, leader] = await bench.link(a, b);
     await carries(bench, learner, leader, requestsWithRecord());
+  },
+
+  async 'sending leaves a message unchanged'(bench) {
+    const [learner, leader] = await bench.link(...(await bench.pair()));
+    for (const [from, to, samples] of [
+      [learner, leader, () => [...fromLearner(), ...requestsWithRecord()]],
+      [leader, learner, () => [...fromLeader(), ...snapshotStream(1, 5, 10)]],
+    ] as const) {
+      await carries(bench, from, to, samples());
+      const change = difference(from.sent, samples(), 'messages');
+      check(change === undefined, `${from.name} changed what it was given to send: ${change}`);
+    }
   },
 
   async 'snapshots of any size arrive, with packets before and after'(bench) {

@@ -25,6 +25,9 @@ const CASES: TransportCases = {
  * if it needs an ability that is not declared, or an optional member that the transport omits. Over real sockets the
  * suite takes about 15 seconds.
  *
+ * The suite cannot see whether `bytesReceived` counts an incomplete message, nor a limit beyond those that it tries: a
+ * backlog of 66 MiB, and an outage of a few minutes on the given clock.
+ *
  * With Vitest: `for (const { name, run } of transportConformance(make)) it(name, run);`
  */
 export function transportConformance(

@@ -41,6 +41,7 @@ export const LINK_BREACHES: Breaches<Fault> = {
     ],
     ['a learner that drops under backpressure', 'a learner loses nothing', droppingAbove(2 ** 24, false)],
     ['a leader that drops under backpressure', 'a leader loses nothing', droppingAbove(2 ** 24, true)],
+    ['drops beyond 64 MiB', 'more than 64 MiB', droppingAbove(2 ** 26, true)],
     ['drops during a stall', 'a backlog that builds up', droppingAbove(2 ** 23, true)],
     [
       'a queue of 65,535 messages',
@@ -109,7 +110,12 @@ export const LINK_BREACHES: Breaches<Fault> = {
       })),
     ],
   ],
-  'must not be changed afterwards': [
+  'must not be changed afterwards + must not change them either': [
+    [
+      'a field that is removed from the original',
+      'leaves a message unchanged',
+      changing((m) => Object.assign(m, { extension: undefined })),
+    ],
     [
       'a payload that is masked in place',
       'several links carry',
@@ -275,6 +281,8 @@ export const LINK_BREACHES: Breaches<Fault> = {
           : m,
       ),
     ],
+  ],
+  'never reused or changed after delivery': [
     [
       'a receive buffer that is reused',
       URGENT,

@@ -199,6 +199,18 @@ export const SERVER_BREACHES: Breaches<Fault> = {
         all(s.handler.electionLink(peer, up), up || s.open.setServers([s.options.self], s.options.self)),
     })),
   ]),
+  'Once a link has been needed': [
+    [
+      'giving up after 20 attempts',
+      'after a long outage',
+      onServer((s) => ({
+        electionLink(peer, up) {
+          s.handler.electionLink(peer, up);
+          if (!up && s.seen.add({}).size === 20) s.open.setServers([s.options.self], s.options.self);
+        },
+      })),
+    ],
+  ],
   "For this server's own id": [
     [
       'a message to an unknown id',
@@ -253,6 +265,22 @@ export const SERVER_BREACHES: Breaches<Fault> = {
       'addresses that stay',
       'moves to other ports',
       onServer((s) => ({ setServers: (_, self) => s.open.setServers(s.options.servers, self) })),
+    ],
+    [
+      'an election address that stays once it was used',
+      'moves to other ports',
+      onServer((s) => {
+        let known = s.options.servers;
+        return {
+          sendElection: (peer, m) => all(s.seen.add(peer), s.open.sendElection(peer, m)),
+          setServers(servers, self) {
+            known = servers.map((one, i) =>
+              s.seen.has(one.id) ? { ...one, electionPort: known[i].electionPort } : one,
+            );
+            s.open.setServers(known, self);
+          },
+        };
+      }),
     ],
     ['others that stay refused', STRANGER, onServer(() => ({ setServers: nothing }))],
   ],
