@@ -83,6 +83,14 @@ export interface ProcedureResult<Result = unknown> {
   readonly results: readonly MultiResult[];
   /** The procedure's own `result`, after a JSON round trip. */
   readonly result: Result;
+  /**
+   * The zxid of the call's transaction, which is the `czxid` of every znode that it created. It increases from call to
+   * call and compares like the `token` of a hold, so it can serve as a fencing token.
+   *
+   * Every session of this library sets it. It is optional so that a mock can omit it, and it is not enumerable, so a
+   * deep comparison or a spread ignores it.
+   */
+  readonly zxid?: Long;
 }
 
 /**

@@ -52,7 +52,10 @@ export const fencedError = (path: string): ZabError =>
 export function checkFence(fence: Fence, session: Session): void {
   if (fence.isOver()) throw fencedError(fence.paths[0]);
   if (!isSameSession(fence.session ?? session, session))
-    throw badArgument("a write that is tied to a delivery must use its queue's session", fence.paths[0]);
+    throw badArgument(
+      "a write that is tied to a delivery must use its queue's session, and one that is tied to a held znode the session that owns it",
+      fence.paths[0],
+    );
 }
 
 /** The operations that fail once one of the holds has ended. */

@@ -65,8 +65,8 @@ export const multi =
 
 export const procedure =
   (name: string): ReadReply =>
-  (body) =>
-    procedureResult(name, readMultiResults(body));
+  (body, { zxid }) =>
+    procedureResult(name, zxid, readMultiResults(body));
 
 /**
  * An operation of a multiRead, with the session's path. One with an error was not sent to the

@@ -1,7 +1,9 @@
+import type Long from 'long';
 import type { CallOptions } from '../../api/operations.ts';
 import type { ProcedureResult } from '../../api/procedures.ts';
 import { Err } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { fencingToken } from '../../base/model/fencing-token.ts';
 import type { Acl, MultiRequest } from '../../base/model/records.ts';
 import { brand } from '../../base/util/brand.ts';
 import { octetsFromText } from '../../base/util/bytes.ts';
@@ -72,6 +74,7 @@ function jsonOf(name: string, args: unknown): string {
 /** The result of a call that became a transaction, or its error. */
 export function procedureResult(
   name: string,
+  zxid: Long,
   results: readonly OpResult[],
   explain?: ExplainQuota,
 ): ProcedureResult | ZabError {
@@ -86,7 +89,10 @@ export function procedureResult(
     );
   const parts = results.slice(1);
   const at = parts.findIndex(({ err }) => err !== Err.ok);
-  if (at === -1) return { results: multiResults(parts), result: answer.result };
+  if (at === -1) {
+    const outcome = { results: multiResults(parts), result: answer.result };
+    return Object.defineProperty(outcome, 'zxid', { value: fencingToken(zxid) });
+  }
   const { problem, refused, refusal } = answer;
   if (problem !== undefined && refusal)
     return Object.assign(new ProcedureError('EXPLICIT_REFUSAL', name, problem), {

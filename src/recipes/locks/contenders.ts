@@ -1,8 +1,8 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
+import { fencingToken } from '../../base/model/fencing-token.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { fencingToken } from '../fencing-token.ts';
 import { childPath } from '../own-znode.ts';
 import { hasCode, retried } from '../retry.ts';
 import { type EntryKind, entryOf, hasMark, isEntry } from './entries.ts';

@@ -1,16 +1,16 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { fencingToken } from '../../base/model/fencing-token.ts';
 import { LightSignal, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { observerOf } from '../activity.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { registerFence } from '../fence.ts';
-import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import { type OwnZnode, remove } from '../own-znode.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { clockOf, onEnd, sessionEndedError } from '../waits.ts';
-import { whenDeleted } from '../watched-state.ts';
+import { znodeWhen } from '../watched-state.ts';
 
 /** Something that a session holds until `release()`, the end of the session, or the deletion of its znode. */
 export interface Held extends AsyncDisposable {
@@ -29,7 +29,7 @@ export interface Held extends AsyncDisposable {
   release(): Promise<void>;
 }
 
-/** A lock, a semaphore lease or the leadership, held by one session. */
+/** A lock, a semaphore lease, the leadership or a znode of the application, held by one session. */
 export interface Hold extends Held {
   /**
    * A fencing token, which increases from one holder to the next. Pass it to the protected resource, and have the
@@ -52,10 +52,22 @@ export class ZnodeHold implements Hold {
   readonly #leave: () => Promise<void>;
   readonly #stops: (() => void)[] = [];
 
-  /** The session must just have been `confirmed`. `leave` deletes the znode. */
-  constructor(session: Session, { path, czxid }: OwnZnode, leave: () => Promise<void> = () => remove(session, path)) {
+  /**
+   * The session must just have been `confirmed`. `leave` deletes the znode. `isReusable` says that a later holder might
+   * create the same path.
+   */
+  constructor(
+    session: Session,
+    { path, czxid }: OwnZnode,
+    leave: () => Promise<void> = () => remove(session, path),
+    isReusable = false,
+  ) {
     this.token = fencingToken(czxid);
-    registerFence(this.token, { paths: [path], isOver: () => this.#loss.aborted });
+    registerFence(this.token, {
+      paths: [path],
+      isOver: () => this.#loss.aborted,
+      session: isReusable ? session : undefined,
+    });
     this.#session = session;
     this.#path = path;
     this.#leave = leave;
@@ -68,7 +80,7 @@ export class ZnodeHold implements Hold {
     this.#stops.push(onDoubt(session, path, (reason) => this.#doubt.abort(reason)));
     this.#stops.push(onEnd(session, () => this.#end(() => sessionEndedError(session))));
     // This wait ends with the znode, which the hold always deletes eventually.
-    whenDeleted(session, path).then(
+    znodeWhen(session, path, (znode) => znode === null || (isReusable && !znode.stat.czxid.equals(czxid))).then(
       () => this.#end(() => goneError(path, 'deleted')),
       () => {},
     );

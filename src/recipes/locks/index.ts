@@ -2,6 +2,7 @@ export { Acquirable } from './acquirable.ts';
 export type { Contender } from './contenders.ts';
 export { Election, type ElectionOptions, type Term } from './election.ts';
 export type { Held, Hold } from './hold.ts';
+export { holdZnode } from './hold-znode.ts';
 export type { Layout } from './layouts.ts';
 export type { Leadership } from './leader-observer.ts';
 export { Lock, ReadWriteLock } from './lock.ts';

@@ -1,5 +1,6 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { fencingToken } from '../../base/model/fencing-token.ts';
 import { warnOnce } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
@@ -9,7 +10,6 @@ import { observerOf } from '../activity.ts';
 import { checkedDelay } from '../attempts.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { registerFence } from '../fence.ts';
-import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import { goneError, type Hold } from '../locks/hold.ts';
 import { isTransient, isUnknown } from '../retry.ts';

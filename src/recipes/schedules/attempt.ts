@@ -1,9 +1,9 @@
+import { fencingToken } from '../../base/model/fencing-token.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { observerOf } from '../activity.ts';
 import { timeLimit } from '../attempts.ts';
 import { type Fence, fenceOf, registerFence } from '../fence.ts';
-import { fencingToken } from '../fencing-token.ts';
 import type { Term } from '../locks/election.ts';
 
 /** One run of a scheduled job. */

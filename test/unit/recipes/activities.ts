@@ -48,6 +48,12 @@ export const EXCLUSIVE: Readonly<Record<string, Activity>> = {
     await using hold = await new recipes.Semaphore(source, path, 1, { clock }).acquire({ signal });
     await work(path, hold);
   },
+  holdZnode: async ({ source, path, signal, work }) => {
+    const session = 'current' in source ? await source.ready({ signal }) : source;
+    await session.create(path, '', { mode: 'ephemeral', signal }).catch(expected);
+    await using hold = await recipes.holdZnode(source, path, { signal });
+    await work(path, hold);
+  },
   Election: ({ source, path, clock, signal, work }) =>
     new recipes.Election(source, path, { clock }).lead((term) => work(path, term), { signal }),
   Queue: async ({ source, path, clock, signal, work, label }) => {

@@ -132,7 +132,7 @@ export class CallQueue {
 
 function settleWithResult(call: Call, body: TxnBody, result: TxnResult, explain?: ExplainQuota): void {
   if (call.kind === CallKind.procedure && result.results !== null) {
-    const value = procedureResult(call.path, result.results, explain);
+    const value = procedureResult(call.path, result.zxid, result.results, explain);
     return value instanceof ZabError ? call.fail(value) : call.succeed(value);
   }
   if (result.err !== Err.ok) {
