@@ -35,12 +35,12 @@ export {
   explore,
   replay,
   report,
-  shrink,
   traceOf,
 } from './explore/explore.ts';
 export { FAULT_KINDS, type Fault, type FaultKind, type FaultMix, type WholeFault } from './explore/faults.ts';
 export { finale } from './explore/finale.ts';
 export { type RunControl, type RunOptions, type RunResult, runSeed, type Scenario } from './explore/run.ts';
+export { shrink } from './explore/shrink.ts';
 export { drawOptions } from './explore/vary.ts';
 export { type ConnectionView, SimNetwork } from './network/network.ts';
 export type { NetworkCounts, PathSettings } from './network/network-path.ts';

@@ -19,6 +19,7 @@ import type { Slicing } from '../server/replica/link-pacer.ts';
 import type { Replica } from '../server/replica/replica.ts';
 import type { ReplicaLink } from '../server/thread/link.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
+import { CustomStore } from './custom-store.ts';
 import { type Remains, SimDisk } from './disk/disk.ts';
 import { tell } from './journal/events.ts';
 import type { ProbeFanOut } from './probes/fan-out.ts';
@@ -83,6 +84,7 @@ export abstract class SimServer {
   protected readonly parts: ProcessParts;
   protected storage!: Storage;
   readonly #threadChance: Chance;
+  readonly #customStore: CustomStore | undefined;
   #engine: Engine | null = null;
   #boots = 0;
 
@@ -97,6 +99,7 @@ export abstract class SimServer {
     this.disk.latency = { cached: [min / 10, min], durable: [min, max] };
     this.tapped = { ...setup, id, kernel: machine.kernel, probe: this.hasThread ? probes.sides.replica : probes };
     this.parts = { id, clock: machine.clock, sockets, fs: this.disk, chance: chance.fork('parts') };
+    this.#customStore = simulation.storage && new CustomStore(machine, this.parts, simulation.storage);
     this.#threadChance = chance.fork('threads');
   }
 
@@ -157,9 +160,9 @@ export abstract class SimServer {
 
   /** Creates what all nodes of one process share. */
   protected createSeams(): void {
-    const { storage, preAllocSize = 65536, logSizeLimit = 65536, snapshotPause = 0 } = this.setup.simulation;
+    const { preAllocSize = 65536, logSizeLimit = 65536, snapshotPause = 0 } = this.setup.simulation;
     this.storage = tapStorage(
-      storage?.(this.parts) ?? fileStorage({ dataDir: DATA_DIR, fs: this.disk, preAllocSize, logSizeLimit }),
+      this.#customStore?.start() ?? fileStorage({ dataDir: DATA_DIR, fs: this.disk, preAllocSize, logSizeLimit }),
       this.tapped,
       new SlowWalk(this.machine.clock, this.setup.chance.fork('walk'), snapshotPause),
     );

@@ -10,6 +10,7 @@ import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
 import { NODE_RULES } from '../server/options/tables.ts';
+import { type Reasons, withoutUnusable } from './ensemble/node-options.ts';
 import type { Chance } from './time/chance.ts';
 import { warnOnce } from './warn-once.ts';
 
@@ -91,8 +92,11 @@ export interface SimulationOptions {
    */
   readonly transport?: ((parts: ProcessParts) => Transport) | undefined;
   /**
-   * Creates the storage of a process each time it starts. After a crash it must hold what it had
-   * made durable, as a real one does. @default `fileStorage` on the simulated disk
+   * Creates the storage of a process each time it starts. It must be empty in a new simulation, and after a crash it
+   * must hold what it had made durable. It can be the same object again. If the storage of the dead process is in the
+   * way, it is closed. Disk faults only hit a storage that uses {@link ProcessParts.fs}.
+   *
+   * @default `fileStorage` on the simulated disk
    */
   readonly storage?: ((parts: ProcessParts) => Storage) | undefined;
   /**
@@ -166,11 +170,24 @@ export function checkSimulationOptions(options: SimulationOptions): void {
     refuse('servers with a role, weight or group', 'the autopilot determines the members');
 }
 
+/** The node options that the simulation supplies itself. */
+const SIMULATED: Reasons = {
+  id: "use the simulation's option servers",
+  servers: "use the simulation's option servers",
+  storage: "use the simulation's option storage",
+  transport: "use the simulation's option transport",
+  clock: 'time is simulated',
+  random: 'random numbers follow the seed',
+  sockets: 'the network is simulated',
+  logger: 'the lines go to the trace',
+};
+
 /** The checked options of every node, with the defaults of a simulation. */
 export function sharedOptionsOf({ ensemble }: SimulationOptions): SharedOptions {
+  const usable = withoutUnusable({ ...ensemble }, 'the option ensemble of a simulation', SIMULATED, warnOnce);
   return {
     digest: true,
-    ...checkedOptions<SharedOptions>({ clientPort: CLIENT_PORT, ...ensemble }, NODE_RULES, warnerOf()),
+    ...checkedOptions<SharedOptions>({ clientPort: CLIENT_PORT, ...usable }, NODE_RULES, warnerOf()),
   };
 }
 

@@ -2,9 +2,11 @@ import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { tcpTransport } from '../io/transport/tcp.ts';
 import type { Transport } from '../seams/transport.ts';
+import { customTransport } from '../server/options/seams.ts';
 import { tapTransport } from './probes/taps.ts';
 import { type ServerSetup, SimServer } from './server.ts';
 import type { Chance } from './time/chance.ts';
+import { warnOnce } from './warn-once.ts';
 
 /** A simulated server that has the members in its options. */
 export class StaticMember extends SimServer {
@@ -19,7 +21,11 @@ export class StaticMember extends SimServer {
 
   protected override createSeams(): void {
     const { simulation, sockets } = this.setup;
-    this.#transport = tapTransport(simulation.transport?.(this.parts) ?? tcpTransport({ sockets }), this.tapped);
+    const own = simulation.transport?.(this.parts);
+    this.#transport = tapTransport(
+      own ? customTransport(own, 'simulation.transport()', warnOnce) : tcpTransport({ sockets }),
+      this.tapped,
+    );
     super.createSeams();
   }
 

@@ -60,17 +60,30 @@ export function recoverFrom(image: DiskImage, options: RecoveryOptions = {}): Re
   const stored = disk.get(`${dataDir}/myid`);
   const serverId = stored === undefined ? 1 : Number(octetsToText(octetsFromBytes(stored)));
   const storage = fileStorage({ dataDir, dataLogDir, fs: disk });
-  const history = new RecoveryCopy();
-  let outcome: { error: Error | null; found?: Recovered } = { error: new Error('the recovery never completed') };
-  const recover = (error: Error | null): void => {
+  let outcome: RecoveredDisk | FailedRecovery = { error: new Error('the recovery never completed') };
+  storage.open({ serverId, clock: loop.clock, logger: () => {} }, (error) => {
     if (error !== null) outcome = { error };
-    else storage.recover(history, (failed, found) => void (outcome = { error: failed, found }));
-  };
-  storage.open({ serverId, clock: loop.clock, logger: () => {} }, recover);
+    else recoverStorage(storage, digest, (recovered) => void (outcome = recovered));
+  });
   loop.run();
   close(storage, loop);
-  const { error, found } = outcome;
-  if (error !== null || found === undefined) return { error: error ?? new Error('the recovery returned no result') };
+  return outcome;
+}
+
+/** Reads the history of an open storage. */
+export function recoverStorage(
+  storage: Storage,
+  digest: boolean,
+  done: (recovered: RecoveredDisk | FailedRecovery) => void,
+): void {
+  const history = new RecoveryCopy();
+  storage.recover(history, (error, found) => {
+    if (error !== null || found === undefined) done({ error: error ?? new Error('the recovery returned no result') });
+    else done(rebuild(history, found, digest));
+  });
+}
+
+function rebuild(history: RecoveryCopy, found: Recovered, digest: boolean): RecoveredDisk | FailedRecovery {
   const treeAt = (zxid: Long): ZnodeTree => history.treeAt(zxid, found, digest);
   try {
     return { error: null, found, entries: history.entries, tree: treeAt(found.lastZxid), treeAt };

@@ -13,9 +13,10 @@ import { playerOf } from '../player/record.ts';
 import { Violation } from '../probes/probe.ts';
 import { formatLine } from '../time/trace.ts';
 import { warnOnce } from '../warn-once.ts';
+import { BlindSpots } from './blind-spots.ts';
 import { describeFault, type Fault } from './faults.ts';
 import { OBSERVATIONS, type RunOptions, type RunResult, runSeed } from './run.ts';
-import { ShortFaults } from './short-faults.ts';
+import { Shrinker } from './shrink.ts';
 
 /** Options of {@link explore}. */
 export interface ExploreOptions extends RunOptions {
@@ -28,7 +29,9 @@ export interface ExploreOptions extends RunOptions {
   readonly stopAtFirst?: boolean | undefined;
   /** The maximum number of runs for shrinking a failure's fault plan; 0 disables shrinking. @default 100 */
   readonly shrinkRuns?: number | undefined;
-  /** Prints one line of the report of a failing seed. @default console.log */
+  /** The longest real time for shrinking one failure, in ms. The smallest plan so far is then reported. @default 30000 */
+  readonly shrinkTimeout?: number | undefined;
+  /** Prints one line of the report of a failing seed, or of the progress of its shrinking. @default console.log */
   readonly print?: ((line: string) => void) | undefined;
   /**
    * The directory for the HTML page that replays a failing run; false for no page. Pages are written only on Node.js
@@ -55,6 +58,7 @@ const RULES: OptionRules<ExploreOptions> = {
   duration: checkedWithRange,
   stopAtFirst: checkedWithRange,
   shrinkRuns: checkedWithRange,
+  shrinkTimeout: typed('a number of ms from 0', (value) => typeof value === 'number' && value >= 0),
   print: checkedWithRange,
   player: checkedWithRange,
   onRun: checkedWithRange,
@@ -65,7 +69,10 @@ export interface Exploration {
   readonly runs: number;
   readonly events: number;
   readonly simulatedMs: number;
-  /** The failing runs, shrunk as far as `shrinkRuns` allowed. */
+  /** How many faults all runs had in their plans, and how many of those were injected. */
+  readonly plannedFaults: number;
+  readonly injectedFaults: number;
+  /** The failing runs, shrunk as far as the limits allowed. */
   readonly failures: readonly RunResult[];
 }
 
@@ -107,35 +114,56 @@ const summary = ({ faults }: RunResult): string =>
  *
  * A failing run is first replayed. If any event differs, the report says so: the code under test then takes time or
  * random numbers from outside the simulation.
+ *
+ * A process warning says if a run has passed without any fault being injected.
  */
 export async function explore(options: ExploreOptions): Promise<Exploration> {
   checkedOptions(options, RULES, warnOnce, ['seeds']);
-  const { seeds, stopAtFirst = true, shrinkRuns = 100, print = (line: string) => console.log(line), onRun } = options;
+  const { seeds, stopAtFirst = true, onRun } = options;
   const failures: RunResult[] = [];
-  const shortFaults = new ShortFaults(options);
-  let [runs, events, simulatedMs] = [0, 0, 0];
+  const blindSpots = new BlindSpots(options);
+  const totals = { runs: 0, events: 0, simulatedMs: 0, plannedFaults: 0, injectedFaults: 0 };
   for (const seed of typeof seeds === 'number' ? counting(seeds) : seeds) {
     const result = await runSeed(seed, options);
-    runs++;
-    events += result.events;
-    simulatedMs += result.simulatedMs;
-    shortFaults.add(result);
+    totals.runs++;
+    totals.events += result.events;
+    totals.simulatedMs += result.simulatedMs;
+    totals.plannedFaults += result.faults.length;
+    totals.injectedFaults += result.injectedFaults;
+    blindSpots.add(result);
     onRun?.(result);
-    const { skipped, isFleet } = OBSERVATIONS.get(result)!;
-    for (const fault of skipped) warnOnce(`the fault at ${describeFault(fault)} was skipped: ${WHY_SKIPPED}`);
+    for (const fault of OBSERVATIONS.get(result)!.skipped)
+      warnOnce(`the fault at ${describeFault(fault)} was skipped: ${WHY_SKIPPED}`);
     if (result.failure === null) continue;
-    // A fleet's runs are long, so the test might time out before the report.
-    if (isFleet && shrinkRuns > 0) print(`shrinking seed ${seed}: ${result.failure.message.split('\n', 1)}`);
-    const isSame = (await runSeed(seed, options)).digest === result.digest;
-    const least = isSame && shrinkRuns > 0 ? await shrink(result, options, shrinkRuns) : result;
-    for (const line of applicationReport(least) ?? report(least)) print(line);
-    if (!isSame) print(NOT_REPEATABLE);
-    if (options.player !== false) print(await savePlayer(least, options));
+    const least = await investigate(result, options);
     failures.push(least);
     if (stopAtFirst) throw new ExplorationFailed(least);
   }
-  shortFaults.warn();
-  return { runs, events, simulatedMs, failures };
+  blindSpots.warn();
+  return { ...totals, failures };
+}
+
+/** Replays, shrinks and reports a failing run. Resolves to the smallest one. */
+async function investigate(result: RunResult, options: ExploreOptions): Promise<RunResult> {
+  const {
+    shrinkRuns: runs = 100,
+    shrinkTimeout: timeout = 30_000,
+    print = (line: string) => console.log(line),
+  } = options;
+  const { seed, failure, faults } = result;
+  // A fleet's runs are long, so the test might time out before the report.
+  if (OBSERVATIONS.get(result)!.isFleet && runs > 0)
+    print(`shrinking seed ${seed}: ${failure?.message.split('\n', 1)}`);
+  const isSame = (await runSeed(seed, options)).digest === result.digest;
+  const shrinks = isSame && runs > 0 && faults.length > 0;
+  const shrinker = shrinks ? new Shrinker(result, options, { runs, timeout }, print) : undefined;
+  const least = (await shrinker?.run()) ?? result;
+  for (const line of applicationReport(least) ?? report(least)) print(line);
+  if (shrinker !== undefined) print(shrinker.progress);
+  if (OBSERVATIONS.get(least)!.suspectsStorage) print(CHECK_STORAGE);
+  if (!isSame) print(NOT_REPEATABLE);
+  if (options.player !== false) print(await savePlayer(least, options));
+  return least;
 }
 
 /** Writes the page of a failing run. Returns what to print. */
@@ -150,6 +178,9 @@ async function savePlayer(result: RunResult, options: ExploreOptions): Promise<s
 const WHY_SKIPPED =
   'a fleet keeps `voters` instances and the disks of a majority, and has one deployment or scale-in at a time. Use sim.removeServer() to go further';
 
+const CHECK_STORAGE =
+  'Check simulation.storage: it must return an empty store for the first start of a server in each run, and the same data after a crash. Then test the store with storageConformance.';
+
 const NOT_REPEATABLE =
   'THIS RUN CANNOT BE REPEATED: the same seed produced a different run. The code under test must take time and random numbers only from the simulation, and its modules must not keep state from an earlier run.';
 
@@ -161,47 +192,6 @@ export function replay(run: number | string, options: RunOptions): Promise<RunRe
   if (typeof run === 'number') return runSeed(run, options);
   const { seed, faults, duration } = JSON.parse(run) as { seed: number; faults: Fault[]; duration?: number };
   return runSeed(seed, { ...options, faults, duration: duration ?? options.duration });
-}
-
-/**
- * Shrinks a failing run: removes faults and shortens the others, as long as the run still violates the same rule. The
- * result is not necessarily the smallest plan, but no single fault can be removed from it unless `maxRuns` was reached.
- */
-export async function shrink(failing: RunResult, options: RunOptions, maxRuns = 100): Promise<RunResult> {
-  const rule = ruleOf(failing);
-  let least = failing;
-  let runs = 0;
-  /** Whether the run also fails with these faults. If so, they become the new plan. */
-  const fails = async (faults: readonly Fault[]): Promise<boolean> => {
-    if (++runs > maxRuns) return false;
-    const result = await runSeed(failing.seed, { ...options, faults });
-    if (result.failure === null || ruleOf(result) !== rule) return false;
-    least = result;
-    return true;
-  };
-  let size = Math.ceil(least.faults.length / 2);
-  while (size > 0 && runs < maxRuns) {
-    const before = least.faults.length;
-    for (let from = 0; from < least.faults.length && runs < maxRuns; ) {
-      const { faults } = least;
-      if (!(await fails([...faults.slice(0, from), ...faults.slice(from + size)]))) from += size;
-    }
-    // Halve the size. At size 1, repeat while faults are removed, because each removal can make another unneeded.
-    if (size > 1) size = Math.ceil(size / 2);
-    else if (least.faults.length === before) size = 0;
-  }
-  for (let i = 0; i < least.faults.length && runs < maxRuns; ) {
-    const { faults } = least;
-    const ms = Math.floor(faults[i].ms / 2);
-    if (ms === 0 || !(await fails(faults.map((fault, k) => (k === i ? { ...fault, ms } : fault))))) i++;
-  }
-  return least;
-}
-
-/** The rule that a run breaks. It must stay the same while faults are removed. */
-function ruleOf({ failure }: RunResult): string {
-  if (failure === null) return '';
-  return 'rule' in failure ? String(failure.rule) : `${failure.name}: ${failure.message.replace(/\d+/g, '#')}`;
 }
 
 /**

@@ -61,6 +61,12 @@ export const DNS_OUTAGE = 'dnsOutage' as string as FaultKind;
 
 /** The `how` of a fault that aims at a process with a lock or a job. */
 export const HOLDER = 'holder';
+/** The `how` of the faults that aim at the process whose write makes them due. */
+export const BEFORE_REPLY = 'beforeReply';
+export const AFTER_REPLY = 'afterReply';
+export const aimsAtWriter = (how: string): boolean => how === BEFORE_REPLY || how === AFTER_REPLY;
+/** The kinds that can aim at a writer. */
+export const WRITER_KINDS: readonly FaultKind[] = ['crash', 'isolate', 'pause'];
 export const DEFAULT_LONGEST = 5000;
 
 /** The kinds that need a fleet. */
@@ -91,6 +97,11 @@ const CLIENT_KINDS: readonly FaultKind[] = [
 export interface Fault {
   /** Simulated ms since the start of the plan. */
   readonly at: number;
+  /**
+   * Delays the fault until this write of the application, counted from `at` and from 1. The fault lapses if that write
+   * does not come within the run's `duration`. Writes do not count while a holder is hit or a writer is isolated.
+   */
+  readonly write?: number | undefined;
   /** The others are not in {@link FaultKind}, so a program that handles every default kind need not know them. */
   readonly kind:
     | FaultKind
@@ -137,6 +148,9 @@ export interface Fault {
    * old one down and deletes it, and `blueGreen` does that with all at once
    * - `pause`, `isolate`, `partition`: empty, or `holder` to aim at a process that holds a lock or a job, if one
    * does within 4 s, or a schedule runs within 15 s
+   * - `crash`, `isolate`, `pause`: `beforeReply` or `afterReply` to aim at the process that makes the `write`, which
+   * defaults to 1. The write is committed, but its reply does not arrive, or the process's next request does not. The
+   * fault ends early if one at a holder is due
    * - `lostDisk`: how the instance ends: `process`, `power` or `shutdown`
    * - `machineLoss`: `temporary`, or `permanent`, which replaces its instances by empty ones
    * - `newAddress`: `new`, or `swap` among the listed instances
@@ -144,8 +158,8 @@ export interface Fault {
   readonly how?: string | undefined;
 }
 
-/** A fault with all fields set. */
-export interface WholeFault extends Required<Fault> {
+/** A fault with all defaults filled in. */
+export interface WholeFault extends Required<Omit<Fault, 'write'>>, Pick<Fault, 'write'> {
   readonly kind: FaultKind;
 }
 
@@ -189,14 +203,22 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
   if (fault.servers.some((id) => id < 0) && !CLIENT_KINDS.includes(kind))
     refuse(`a client can only be hit by ${CLIENT_KINDS.join(', ')}`);
   if (WAYS[kind] !== undefined && !WAYS[kind].includes(how)) refuse(`how must be one of ${WAYS[kind].join(', ')}`);
-  return { at, kind, servers: fault.servers, ms, amount, how };
+  if (aimsAtWriter(how) && !WRITER_KINDS.includes(kind)) refuse(`only ${WRITER_KINDS.join(', ')} can aim at a writer`);
+  const { write = aimsAtWriter(how) ? 1 : undefined } = fault;
+  if (write !== undefined && !(Number.isInteger(write) && write >= 1)) refuse('write must be an integer from 1');
+  return { at, kind, servers: fault.servers, ms, amount, how, ...(write && { write }) };
 }
 
 /** How fault plans are generated. */
 export interface FaultMix {
   /** Kinds to draw from. @default all */
   readonly kinds?: readonly Fault['kind'][] | undefined;
-  /** Average number of faults in ten simulated seconds. @default 5, and 1 for a fleet */
+  /**
+   * Average number of faults in ten simulated seconds, besides those that are due at a write. With 0 there are none at
+   * all.
+   *
+   * @default 5, and 1 for a fleet
+   */
   readonly density?: number | undefined;
   /** The longest duration of a fault, ms. @default 5000; a fleet also gets two faults that outlast a session */
   readonly longest?: number | undefined;
@@ -253,7 +275,7 @@ function aimAtClient(
   }
 }
 
-function drawOne(
+export function drawOne(
   chance: Chance,
   servers: readonly number[],
   duration: number,
@@ -328,9 +350,12 @@ function drawDetail(chance: Chance, kind: FaultKind): { amount: number; how: str
 }
 
 /** A fault as text. */
-export function describeFault({ at, kind, servers, ms, amount, how }: WholeFault): string {
+export function describeFault({ at, write, kind, servers, ms, amount, how }: WholeFault): string {
   const more = [how, amount === 0 ? '' : String(amount)].filter((text) => text !== '').join(' ');
   const whom = servers.map((id) => (id < 0 ? `client ${-id}` : id >= FIRST_CLIENT ? whoIs(id) : id)).join(',');
-  if (how === HOLDER) return `${(at / 1000).toFixed(3)} s: ${kind} a holder (or else ${whom}) for ${ms} ms`;
-  return `${(at / 1000).toFixed(3)} s: ${kind} ${whom} for ${ms} ms${more === '' ? '' : ` (${more})`}`;
+  const when = `${(at / 1000).toFixed(3)} s${write === undefined ? '' : `, then write ${write}`}`;
+  if (how === HOLDER) return `${when}: ${kind} a holder (or else ${whom}) for ${ms} ms`;
+  if (!aimsAtWriter(how)) return `${when}: ${kind} ${whom} for ${ms} ms${more === '' ? '' : ` (${more})`}`;
+  const moment = `just ${how === BEFORE_REPLY ? 'before' : 'after'} the reply to its write`;
+  return `${when}: ${kind} ${write === undefined ? whom : 'the writer'} for ${ms} ms, ${moment}`;
 }

@@ -3,10 +3,11 @@ import { compareZxid, formatZxid, zxidEquals } from '../../base/model/zxid.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import { versionOf } from '../../zab/ensemble-config.ts';
 import { compareTrees } from '../checks/compare.ts';
+import { CUSTOM_STORES } from '../custom-store.ts';
 import { FLEETS, RESTORE_TIME } from '../fleet/fleet.ts';
 import { Violation } from '../probes/probe.ts';
 import type { Simulation } from '../simulation.ts';
-import { recoverFrom } from './disk-check.ts';
+import { type FailedRecovery, type RecoveredDisk, recoverFrom, recoverStorage } from './disk-check.ts';
 
 /**
  * The final check of a run, after all faults have ended. All servers must converge within a time limit, with trees that
@@ -58,18 +59,39 @@ export async function finale(sim: Simulation, within = 60 * sim.tickTime): Promi
         'MembersAreShown',
         `server ${id} uses configuration ${formatZxid(version)}, but its tree has ${formatZxid(shown)}`,
       );
-    if (!isStill && !has(sim, id, tree.lastZxid)) continue;
-    const recovered = recoverFrom(sim.disk(id).image());
-    if (recovered.error !== null)
-      throw new Violation('RestartEqualsMemory', `server ${id} could not restart: ${recovered.error.message}`);
-    if (compareZxid(recovered.found.lastZxid, tree.lastZxid) < 0)
-      throw new Violation(
-        'RestartEqualsMemory',
-        `server ${id} shows ${formatZxid(tree.lastZxid)}, but its disk has ${formatZxid(recovered.found.lastZxid)}`,
-      );
-    const difference = compareTrees(tree, recovered.treeAt(tree.lastZxid));
-    if (difference !== null) throw new Violation('RestartEqualsMemory', `server ${id} (memory, disk): ${difference}`);
   }
+  await Promise.all(
+    trees.map(({ id, tree }) => (isStill || has(sim, id, tree.lastZxid)) && checkStored(sim, id, within)),
+  );
+}
+
+/** RestartEqualsMemory: the server would recover the tree that it shows. */
+async function checkStored(sim: Simulation, id: number, within: number): Promise<void> {
+  const tree = sim.treeOf(id);
+  const shown = tree.lastZxid;
+  const problemOf = (recovered: RecoveredDisk | FailedRecovery): string | null => {
+    if (recovered.error !== null) return `could not restart: ${recovered.error.message}`;
+    const { lastZxid } = recovered.found;
+    if (compareZxid(lastZxid, shown) < 0) return `shows ${formatZxid(shown)}, but its disk has ${formatZxid(lastZxid)}`;
+    // Clients that keep writing can move the tree past the recovery of a custom storage, which takes simulated time.
+    if (compareZxid(lastZxid, tree.lastZxid) < 0) return null;
+    const difference = compareTrees(tree, recovered.treeAt(tree.lastZxid));
+    return difference && `(memory, disk): ${difference}`;
+  };
+  const storage = CUSTOM_STORES.get(sim.machine(id))?.current;
+  let problem: string | null | undefined;
+  if (storage === undefined) problem = problemOf(recoverFrom(sim.disk(id).image()));
+  else {
+    sim
+      .machine(id)
+      .after(0, 'check', () => recoverStorage(storage, false, (found) => void (problem = problemOf(found))));
+    await sim.kernel.until(
+      () => problem !== undefined,
+      within,
+      () => `the storage of server ${id} recovers`,
+    );
+  }
+  if (problem) throw new Violation('RestartEqualsMemory', `server ${id} ${problem}`);
 }
 
 /** Whether all servers serve with the same leader at the same zxid, in memory and on disk. */

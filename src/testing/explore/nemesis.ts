@@ -1,23 +1,14 @@
 import type { MembersChange, ServerSpec } from '../../api/members.ts';
 import { QuorumRules } from '../../zab/quorum.ts';
+import { CUSTOM_STORES } from '../custom-store.ts';
 import type { DiskLatency } from '../disk/disk.ts';
 import { FLEETS } from '../fleet/fleet.ts';
 import { Operations } from '../fleet/operations.ts';
-import { tell } from '../journal/events.ts';
 import type { Simulation } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
 import { FIRST_CLIENT } from '../time/trace.ts';
-import { AIM_PERIOD, aim } from './aim.ts';
-import {
-  DNS_OUTAGE,
-  describeFault,
-  HOLDER,
-  HUNG_DISK,
-  isFleetKind,
-  MEMBERS,
-  STATIC_KINDS,
-  type WholeFault,
-} from './faults.ts';
+import { Dispatcher } from './dispatcher.ts';
+import { DNS_OUTAGE, HUNG_DISK, isFleetKind, MEMBERS, STATIC_KINDS, type WholeFault } from './faults.ts';
 
 /** The polling interval for servers whose node has failed, in ms. Such a server stays down at most this long. */
 const POLL_INTERVAL = 200;
@@ -35,8 +26,7 @@ const MOVED = 0x2000;
 export class Nemesis {
   /** How many faults of each kind have happened. */
   readonly injected = new Map<string, number>();
-  /** The faults of a fleet's operators that were not possible when they were due. */
-  readonly skipped: WholeFault[] = [];
+  readonly dispatcher: Dispatcher;
   readonly #sim: Simulation;
   readonly #chance: Chance;
   /** Functions that end the current faults. */
@@ -58,6 +48,10 @@ export class Nemesis {
   constructor(sim: Simulation) {
     this.#sim = sim;
     this.#chance = new Chance(sim.seed, 'nemesis');
+    this.dispatcher = new Dispatcher(sim, this.#chance, {
+      later: (ms, run) => this.#later(ms, run),
+      execute: (fault) => this.#inject(fault),
+    });
     const fleet = FLEETS.get(sim);
     this.#operations =
       fleet &&
@@ -75,14 +69,13 @@ export class Nemesis {
   }
 
   /** Starts a plan. Throws a RangeError for a fault that needs the other form of ensemble. */
-  begin(faults: readonly WholeFault[]): void {
+  begin(faults: readonly WholeFault[], duration: number): void {
     const isFleet = this.#operations !== undefined;
     const wrong = faults.find(({ kind }) => (isFleet ? STATIC_KINDS.includes(kind) : isFleetKind(kind)));
     if (wrong !== undefined)
       throw new RangeError(`the fault ${wrong.kind} ${isFleet ? 'is not available with' : 'needs'} the option fleet`);
     this.#changesMembers = faults.some(({ kind }) => kind === MEMBERS);
-    for (const fault of faults)
-      this.#later(fault.at, () => (fault.how === HOLDER ? this.#aim(fault) : this.#inject(fault)));
+    this.dispatcher.begin(faults, duration);
     this.#supervise();
   }
 
@@ -147,39 +140,10 @@ export class Nemesis {
     });
   }
 
-  #aim(fault: WholeFault, target = aim(this.#sim.kernel, this.#chance, fault.kind)): void {
-    const id = target();
-    if (id === undefined) return this.#later(AIM_PERIOD, () => this.#aim(fault, target));
-    const client = this.#sim.clients.findIndex((one) => one.id === id);
-    if (id === null) return this.#inject({ ...fault, how: '' });
-    // The holder's side of a partition must be the smaller one.
-    const beside = fault.servers.slice(1, (this.#sim.servers.length - 1) >> 1);
-    this.#inject({ ...fault, how: '', servers: [client < 0 ? id : -client - 1, ...beside] });
-  }
-
-  #inject(planned: WholeFault): void {
-    const hit = planned.servers.map((id) => this.#machineOf(id));
-    // The fault aims at a client, but there is none.
-    if (hit.includes(undefined)) return;
-    const fault = { ...planned, servers: [...new Set(hit as number[])] };
-    if (this.#losingData !== null) return;
-    if (!this.#execute(fault)) {
-      if (isFleetKind(fault.kind)) this.skipped.push(planned);
-      return;
-    }
-    tell(this.#sim.kernel, 0, 'fault', `fault: ${describeFault(fault)}`);
-    this.#count(fault.kind);
-  }
-
-  /**
-   * The machine for a number in a plan: 0 is the current leader, and negative numbers are clients.
-   */
-  #machineOf(planned: number): number | undefined {
-    const { leader, servers, clients } = this.#sim;
-    if (planned === 0) return leader ?? servers[0];
-    if (planned < 0) return clients[(-planned - 1) % clients.length]?.id;
-    const fleet = FLEETS.get(this.#sim);
-    return fleet === undefined ? planned : (fleet.current(planned)?.id ?? servers[planned % servers.length]);
+  #inject(fault: WholeFault): boolean {
+    const isInjected = this.#losingData === null && this.#execute(fault);
+    if (isInjected) this.#count(fault.kind);
+    return isInjected;
   }
 
   /** Returns false if the fault found nothing to hit. */
@@ -195,7 +159,7 @@ export class Nemesis {
           .map((id, i) => this.#crash(id, fault.ms + i * fault.amount, fault.how === 'power'))
           .some((hit) => hit);
       case 'crashAtStep':
-        return this.#crashAtStep(fault);
+        return this.#usesDisk(servers[0]) && this.#crashAtStep(fault);
       case 'restartNode':
         return this.#restartNode(servers[0], fault.ms);
       case 'pause':
@@ -216,7 +180,7 @@ export class Nemesis {
       case 'diskFull':
       case 'lyingDisk':
       case 'bitRot':
-        return this.#disk(fault);
+        return this.#usesDisk(servers[0]) && this.#disk(fault);
       default:
         return this.#network(fault);
     }
@@ -294,6 +258,10 @@ export class Nemesis {
   }
 
   // ---- disks ----
+
+  #usesDisk(id: number): boolean {
+    return CUSTOM_STORES.get(this.#sim.machine(id))?.usesDisk ?? true;
+  }
 
   #disk(fault: WholeFault): boolean {
     const {

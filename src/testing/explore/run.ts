@@ -9,6 +9,7 @@ import { warnOnce } from '../warn-once.ts';
 import { drawFaults, type Fault, type FaultMix, type WholeFault, wholeFault } from './faults.ts';
 import { finale } from './finale.ts';
 import { Nemesis } from './nemesis.ts';
+import { drawProgressFaults, writeMixOf } from './write-faults.ts';
 
 /** Controls the faults during a scenario. */
 export interface RunControl {
@@ -60,12 +61,12 @@ export interface RunOptions {
   /**
    * How long faults happen after the setup, simulated ms.
    *
-   * @default 20000. For a fleet it follows from the session timeout, and is 90000 with the default one
+   * @default 20000. For a fleet it follows from the session timeout, and is 120000 with the default one
    */
   readonly duration?: number | undefined;
   /**
-   * Starts together with the faults. When it has ended, the faults end too, and all servers must
-   * reach the same state.
+   * Starts together with the faults, some of which are due at its first writes. When it has ended, the faults end too,
+   * and all servers must reach the same state.
    */
   readonly scenario: Scenario;
 }
@@ -87,8 +88,10 @@ export interface RunResult {
   readonly digest: string;
   readonly events: number;
   readonly simulatedMs: number;
-  /** The plan of faults. */
+  /** The plan of faults. A generated plan follows the scenario's writes only as far as they went. */
   readonly faults: readonly WholeFault[];
+  /** How many of `faults` were injected. The others found no target, or were not due before the scenario ended. */
+  readonly injectedFaults: number;
   /** How many faults of each kind were injected, including those that the network counted. */
   readonly injected: ReadonlyMap<string, number>;
   /** How often each transition of the protocol was reached. */
@@ -103,7 +106,10 @@ export interface RunResult {
 interface Observations extends Pick<Journal, 'shortestHolderTimeout' | 'hasExpiredHolder'> {
   /** The fleet faults of an explicit plan that were skipped. Empty for a generated plan. */
   readonly skipped: readonly WholeFault[];
+  readonly injected: ReadonlySet<WholeFault>;
   readonly isFleet: boolean;
+  /** Whether a custom storage might have caused the failure, which is not one of the scenario. */
+  readonly suspectsStorage: boolean;
   /** A failure of the application, in its own terms. */
   readonly explanation: readonly string[] | undefined;
 }
@@ -137,9 +143,11 @@ export async function runWatched(
   const nemesis = new Nemesis(sim);
   const given = givenPlan(sim, options.faults);
   let faults = given ?? [];
+  let hasBegun = false;
   const begin = (): void => {
+    hasBegun = true;
     faults = given ?? drawPlan(sim, duration, options.faults as FaultMix | undefined);
-    nemesis.begin(faults);
+    nemesis.begin(faults, duration);
   };
   let failure: Error | null = null;
   let counts: ReadonlyMap<string, number> = new Map();
@@ -148,13 +156,16 @@ export async function runWatched(
   } catch (error) {
     failure = error instanceof Error ? error : new Error(String(error));
   }
+  const { injected, skipped, waiting } = nemesis.dispatcher;
   const result: RunResult = {
     seed,
     failure: sim.failure ?? failure,
     digest: sim.digest,
     events: sim.kernel.trace.events,
     simulatedMs: sim.now,
-    faults,
+    // A fault that has waited from the start has added no event, so the run replays without it.
+    faults: given ?? faults.filter((fault) => fault.at > 0 || !waiting.has(fault)),
+    injectedFaults: injected.size,
     injected: new Map([...nemesis.injected, ...sim.network.counts]),
     transitions: coverage.counts,
     counts,
@@ -166,7 +177,9 @@ export async function runWatched(
     shortestHolderTimeout,
     hasExpiredHolder,
     explanation,
-    skipped: given ? nemesis.skipped : [],
+    injected,
+    skipped: given ? skipped : [],
+    suspectsStorage: drawn.storage !== undefined && (explanation === undefined || !hasBegun),
     isFleet: FLEETS.has(sim),
   });
   return result;
@@ -178,10 +191,11 @@ function givenPlan(sim: Simulation, faults: RunOptions['faults'] = {}): readonly
   return isPlan(faults) ? faults.map((fault) => wholeFault(fault, sim.servers)) : null;
 }
 
-function drawPlan(sim: Simulation, duration: number, mix?: FaultMix): readonly WholeFault[] {
+function drawPlan(sim: Simulation, duration: number, mix: FaultMix = {}): readonly WholeFault[] {
   const chance = new Chance(sim.seed, 'faults');
   if (FLEETS.has(sim)) return drawFleetFaults(chance, sim, duration, mix);
-  return drawFaults(chance, sim.servers, duration, mix, sim.clients.length);
+  const timed = drawFaults(chance, sim.servers, duration, mix, sim.clients.length);
+  return [...drawProgressFaults(chance.fork('progress'), writeMixOf(sim, mix), timed.length), ...timed];
 }
 
 async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duration: number, options: OwnRunOptions) {

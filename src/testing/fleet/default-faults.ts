@@ -1,14 +1,17 @@
 import { DEFAULT_SESSION_TICKS } from '../../server/node/sessions/sessions.ts';
 import { drawFaults, type Fault, type FaultMix, HOLDER, type WholeFault } from '../explore/faults.ts';
+import { drawProgressFaults, drawWriterFault, type WriteFaultMix, writeMixOf } from '../explore/write-faults.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Chance } from '../time/chance.ts';
 import { FLEETS } from './fleet.ts';
 
 /*
- * Every election restarts the timeouts of all sessions, so none expires among evenly spread faults. A run therefore has
- * three phases in random order: a long pause, a long partition, and a deployment with most of the short faults.
+ * Every election restarts the timeouts of all sessions, so none expires among evenly spread faults, and a restart hides
+ * what a lost reply has left behind. A run therefore has four phases in random order: a long pause, a long partition, a
+ * deployment with most of the short faults, and the faults that aim at writers.
  */
 
+/** The main fault of each phase but that of the writers. */
 const PHASES: readonly (readonly Fault['kind'][])[] = [['pause'], ['isolate', 'partition'], ['deploy']];
 /** The share of the short faults that can happen in any phase. */
 const STRAY = 0.25;
@@ -16,6 +19,11 @@ const STRAY = 0.25;
 const TAKEOVER = 4000;
 /** The time in a phase besides its long fault, most of it for finding a holder, in ms. */
 const MARGIN = 4000;
+
+/** How often the writers' phase is the last, so that a final check sees its effects. */
+const WRITERS_LAST = 0.5;
+/** How many writers are crashed or paused at the start of that phase. */
+const INTERRUPTIONS = 3;
 
 /** What an application can notice, each about as often as it matters. */
 const KINDS: readonly Fault['kind'][] = [
@@ -33,15 +41,22 @@ function outlasting(sim: Simulation): number {
 }
 
 /** The default duration of a fleet's faults, in ms. */
-export const fleetDuration = (sim: Simulation): number => PHASES.length * (outlasting(sim) + MARGIN);
+export const fleetDuration = (sim: Simulation): number => (PHASES.length + 1) * (outlasting(sim) + MARGIN);
 
 /** Draws the faults of a fleet. With `mix.longest` they are spread evenly, like those of static members. */
 export function drawFleetFaults(chance: Chance, sim: Simulation, duration: number, mix: FaultMix = {}): WholeFault[] {
   const { kinds = KINDS, density = 1 } = mix;
   const short = drawFaults(chance, sim.servers, duration, { ...mix, kinds, density }, sim.clients.length);
-  if (mix.longest !== undefined || density === 0) return short;
-  const length = Math.floor(duration / PHASES.length);
-  const starts = chance.shuffle(PHASES.map((_, i) => i * length));
+  const writeMix = writeMixOf(sim, { ...mix, kinds }, outlasting(sim));
+  const early = drawProgressFaults(chance.fork('progress'), writeMix, short.length);
+  if (mix.longest !== undefined || density === 0) return [...early, ...short];
+  // In a shortened run the writers share the deployment's phase, which leaves the long faults their time.
+  const count = PHASES.length + (duration < fleetDuration(sim) ? 0 : 1);
+  const length = Math.floor(duration / count);
+  const slots = Array.from({ length: count }, (_, i) => i * length);
+  const starts = chance.chance(WRITERS_LAST)
+    ? [...chance.shuffle(slots.slice(0, -1)), slots.at(-1)!]
+    : chance.shuffle(slots);
   const main = PHASES.flatMap((phase, i) => {
     const allowed = phase.filter((kind) => kinds.includes(kind));
     if (allowed.length === 0) return [];
@@ -51,7 +66,19 @@ export function drawFleetFaults(chance: Chance, sim: Simulation, duration: numbe
     return { ...fault, at, ms: outlasting(sim), how: HOLDER };
   });
   const gathered = short.map((fault) =>
-    chance.chance(STRAY) ? fault : { ...fault, at: starts.at(-1)! + Math.floor(fault.at / PHASES.length) },
+    chance.chance(STRAY) ? fault : { ...fault, at: starts[PHASES.length - 1] + Math.floor(fault.at / count) },
   );
-  return [...main, ...gathered].sort((a, b) => a.at - b.at);
+  const atWriters = drawWritersPhase(chance, writeMix, starts.at(-1)!);
+  return [...early, ...main, ...gathered, ...atWriters].sort((a, b) => a.at - b.at);
+}
+
+/** Some brief interruptions, and then two isolations, which follow each other. */
+function drawWritersPhase(chance: Chance, mix: WriteFaultMix, start: number): WholeFault[] {
+  const brief = { ...mix, longest: MARGIN / 4 };
+  const faults = [
+    ...Array.from({ length: INTERRUPTIONS }, () => drawWriterFault(chance, brief, ['crash', 'crash', 'pause'])),
+    ...Array.from({ length: 2 }, () => drawWriterFault(chance, mix, ['isolate'])),
+  ];
+  let write = 0;
+  return faults.flatMap((fault) => (fault ? { ...fault, at: start, write: (write += chance.between(1, 3)) } : []));
 }

@@ -22,6 +22,8 @@ export interface ApplicationListener {
   /** The application has an invariant with this name. */
   ownsRule(rule: string): void;
   holders(): Holder[];
+  /** The server or client that has opened a session. */
+  machineOf(sessionId: Long): number;
 }
 
 export const LISTENERS = new WeakMap<Kernel, ApplicationListener>();

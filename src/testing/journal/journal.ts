@@ -92,6 +92,11 @@ export class Journal implements ApplicationListener {
     this.#clients.set(keyOf(sessionId), client);
   }
 
+  machineOf(sessionId: Long): number {
+    // The top byte of a session's id is the server that opened it.
+    return this.#clients.get(keyOf(sessionId)) ?? sessionId.high >>> 24;
+  }
+
   ownsRule(rule: string): void {
     this.#ownRules.add(rule);
   }
@@ -210,8 +215,7 @@ export class Journal implements ApplicationListener {
   #applied({ header: { zxid, type, cxid, clientId }, body }: Txn, tree: ZnodeTree): void {
     if (this.#lastZxid !== undefined && compareZxid(zxid, this.#lastZxid) <= 0) return;
     this.#lastZxid = zxid;
-    // The top byte of a session's id is the server that opened it.
-    const server = this.#clients.get(keyOf(clientId)) ?? clientId.high >>> 24;
+    const server = this.machineOf(clientId);
     for (const write of writesOf(body, tree)) this.#add({ server, kind: 'write', ...write });
     if (type !== Op.closeSession || cxid !== 0) return;
     const expiry = this.#add({ server, kind: 'process', text: 'its session expires' });

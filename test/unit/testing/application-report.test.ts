@@ -121,7 +121,9 @@ test.for([
 ] as const)('a fleet with %j gets a deployment, and faults that outlast %i ms', ([ensemble, timeout]) => {
   using sim = createSimulation({ seed: 1, fleet: true, ensemble });
   const faults = drawFleetFaults(new Chance(1, 'faults'), sim, fleetDuration(sim));
-  const long = faults.filter(({ at, ms }) => ms > timeout && ms < 3 * timeout && at + ms < fleetDuration(sim));
+  const long = faults
+    .filter(({ write }) => write === undefined)
+    .filter(({ at, ms }) => ms > timeout && ms < 3 * timeout && at + ms < fleetDuration(sim));
   expect(long.map(({ kind }) => kind.replace('isolate', 'partition')).sort()).toEqual(['partition', 'pause']);
   expect(faults.map(({ kind }) => kind)).toContain('deploy');
 });

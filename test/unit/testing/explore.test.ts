@@ -15,6 +15,7 @@ import {
   traceOf,
   Violation,
 } from 'zab-ensemble/testing';
+import { Shrinker } from '../../../src/testing/explore/shrink.ts';
 
 /** Small and quick: three servers, a short time of faults. */
 const QUICK = { simulation: { ensemble: { tickTime: 100 } }, duration: 2000 } as const;
@@ -73,11 +74,12 @@ const PLAN: readonly Fault[] = [
 ];
 
 test('explore finds the failing seed, prints how to reproduce it and what happened, and rejects', async () => {
-  const { failed, printed } = await failure({ ...fragile, seeds: 30 });
+  const { failed, printed } = await failure({ ...fragile, seeds: 30, shrinkTimeout: Number.POSITIVE_INFINITY });
   const { result } = failed;
   expect(failed.message).toMatch(new RegExp(`^seed ${result.seed} fails, with 1 fault: .*server \\d went wrong`));
   expect(failed.cause).toBeInstanceOf(RangeError);
-  expect(printed).toMatch(new RegExp(`^seed ${result.seed} failed after`));
+  expect(printed).toMatch(new RegExp(`^seed ${result.seed} failed after`, 'm'));
+  expect(printed).toMatch(/shrinking seed \d+: 1 of 6 faults left after \d+ runs$/);
   // Where the error comes from, the fault, and the event log up to the end.
   expect(printed).toMatch(/explore\.test\.ts:\d+/);
   expect(printed).toMatch(/faults needed to reproduce it: 1\n +\d\.\d+ s: (isolate|pause) \d for \d+ ms\n/);
@@ -121,6 +123,29 @@ test('shrink respects its run limit', async () => {
   expect((await shrink(failing, options, 1)).faults.length).toBe(3);
   expect(runs).toBe(2);
   expect((await shrink(failing, options)).faults.length).toBe(0);
+});
+
+test('shrinking shows its progress, and its time limit ends a run that would never end', async () => {
+  const failing = await runSeed(1, { ...onePartition, faults: PLAN });
+  const endless = { ...QUICK, scenario: () => new Promise(() => {}) };
+  const lines: string[] = [];
+  let now = 0;
+  const shrinker = new Shrinker(
+    failing,
+    endless,
+    { runs: 100, timeout: 5000 },
+    (line) => lines.push(line),
+    () => now++,
+  );
+  expect(await shrinker.run()).toBe(failing);
+  expect(lines).toEqual(Array(2).fill('shrinking seed 1: 6 of 6 faults left after 0 runs'));
+  expect(shrinker.progress).toContain('after 1 runs; stopped by shrinkTimeout');
+});
+
+test('explore reports the plan that it has when the time for shrinking is up', async () => {
+  const { failed, printed } = await failure({ ...onePartition, faults: PLAN, seeds: 1, shrinkTimeout: 0 });
+  expect(failed.result.faults).toHaveLength(PLAN.length);
+  expect(printed).toContain('after 0 runs; stopped by shrinkTimeout');
 });
 
 test('shrink preserves the rule that was violated first', async () => {

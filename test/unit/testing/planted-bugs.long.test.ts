@@ -1,6 +1,6 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ExplorationFailed, explore } from 'zab-ensemble/testing';
-import { shopWith } from './planted-bugs.ts';
+import { shopWith, transfersWith } from './planted-bugs.ts';
 
 /** The call of docs/guides/simulation.md. */
 const GUIDE = { fleet: true, seeds: 20, simulateGlobals: true };
@@ -27,5 +27,24 @@ test('the corrected service passes', { timeout: 600_000 }, async () => {
     onRun: ({ counts }) => {
       for (const count of counts.values()) expect(count).toBeGreaterThan(10);
     },
+  });
+});
+
+describe.each([
+  ['for the whole run', undefined],
+  ['until 30 are done', 30],
+])('transfers %s', { timeout: 600_000 }, (_, count) => {
+  test.for([
+    ['two writes', /has 1 entries/],
+    ['timeout taken for not done', /is not-done and has 2 entries/],
+    ['timeout taken for done', /is done and has 0 entries/],
+  ] as const)('fail with %s', async ([bug, message]) => {
+    const quiet = { shrinkRuns: 0, player: false, print: () => {} } as const;
+    await expect(explore({ ...GUIDE, ...quiet, scenario: transfersWith(bug, count) })).rejects.toThrow(message);
+  });
+
+  test('pass without a bug', async () => {
+    const seeds = Number(process.env.SEEDS ?? 2);
+    expect((await explore({ ...GUIDE, seeds, scenario: transfersWith(undefined, count) })).runs).toBe(seeds);
   });
 });

@@ -94,3 +94,45 @@ async function repeat(request: () => Promise<unknown>) {
     });
   }
 }
+
+export type TransferBug = 'two writes' | 'timeout taken for not done' | 'timeout taken for done';
+
+/** Moves a unit between two accounts, and resolves to the outcome. Without `bug` it is correct. */
+async function transfer({ session }: EnsembleNode, id: number, bug?: TransferBug) {
+  const entries = [`/debit-${id}`, `/credit-${id}`].map((path) => ({ type: 'create', path }) as const);
+  try {
+    if (bug !== 'two writes') await session.multi(entries, { timeout: 10_000 });
+    else for (const entry of entries) await session.multi([entry]);
+    return 'done';
+  } catch (error) {
+    if (error.code !== 'OPERATION_TIMEOUT' || error.outcome !== 'unknown' || bug === undefined) return error.outcome;
+    return bug === 'timeout taken for done' ? 'done' : 'not-done';
+  }
+}
+
+/** The transfers take a thousandth of the time. With `count` they follow each other, and the scenario ends with them. */
+export const transfersWith =
+  (bug?: TransferBug, count?: number): Scenario =>
+  async (sim, { duration, calm }) => {
+    const outcomes = [];
+    const finished = new Set();
+    let isOpen = true;
+    sim.spawn(async ({ node, server }) => {
+      while (isOpen && outcomes.length !== count) {
+        const id = outcomes.push('unknown') - 1;
+        outcomes[id] = await transfer(node, id, bug);
+        await sleep(Math.random() * (count ? 2 : 4000));
+      }
+      finished.add(server);
+    });
+    await (count ? sim.until(() => sim.servers.every((id) => finished.has(id)), 2 * duration) : sim.advance(duration));
+    isOpen = false;
+    calm();
+    await sim.settled();
+    await sim.advance(2000);
+    for (const [id, outcome] of outcomes.entries()) {
+      const found = ['debit', 'credit'].filter((name) => sim.node(sim.leader).tree.exists(`/${name}-${id}`)).length;
+      if (!{ done: [2], 'not-done': [0], unknown: [0, 2] }[outcome].includes(found))
+        throw new Error(`transfer ${id} is ${outcome} and has ${found} entries`);
+    }
+  };

@@ -1,0 +1,103 @@
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { explore, type Fault, replay, runSeed, type Scenario, traceOf } from 'zab-ensemble/testing';
+
+/** A scenario that ends when its work is done, which takes some milliseconds without a fault. */
+const brief: Scenario = async (sim) => {
+  const finished = new Set();
+  sim.spawn(async ({ node, server }) => {
+    for (let i = 0; i < 10; i++) await node.session.set(`/seats/${server}-${i}`, 'sold').catch(() => {});
+    finished.add(server);
+  });
+  await sim.until(() => finished.size >= 3);
+};
+
+function warnings() {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  return () => warn.mock.calls.map(([message]) => message);
+}
+
+test.for([false, true])('faults hit a brief scenario, and are counted, with fleet: %s', async (fleet) => {
+  const [warned, results] = [warnings(), []];
+  const options = { fleet, scenario: brief };
+  const totals = await explore({ ...options, seeds: 3, onRun: (result) => results.push(result) });
+  const sum = (of) => results.reduce((total, result) => total + of(result), 0);
+  expect(totals.injectedFaults).toBe(sum(({ injectedFaults }) => injectedFaults));
+  expect(totals.plannedFaults).toBe(sum(({ faults }) => faults.length));
+  for (const { injectedFaults } of results) expect(injectedFaults).toBeGreaterThan(1);
+  expect(warned()).toEqual([]);
+  expect((await replay(traceOf(results[0]), options)).digest).toBe(results[0].digest);
+});
+
+test.for([
+  [{}, [/no fault in 2 of 2 runs, such as seed 1/]],
+  [{ faults: [{ at: 5000, kind: 'crash', servers: [1] }] }, [/no fault in 2 of 2 runs/]],
+  [{ faults: [{ at: 0, kind: 'crash', servers: [-1] }] }, [/no fault in 2 of 2 runs/]],
+  [{ seeds: 0 }, [/no seeds/]],
+  [{ faults: false }, []],
+  [{ faults: [] }, []],
+  [{ faults: { density: 0 } }, []],
+])('an exploration without a fault warns unless it wants none: %j', async ([options, expected]) => {
+  const warned = warnings();
+  const { injectedFaults } = await explore({ seeds: 2, scenario: (sim) => sim.advance(0.5), ...options });
+  expect([injectedFaults, warned()]).toEqual([0, expected.map((text) => expect.stringMatching(text))]);
+});
+
+/** Makes three writes once, with the fault at the second. Resolves to what the writer saw and what the tree has. */
+async function writes(role: string, fault: Partial<Fault>, duration = 1000) {
+  const seen = [];
+  let result: string[];
+  const write = async (session) => {
+    await session.delete('/missing').catch(() => {});
+    for (const name of 'abc') {
+      const outcome = await session.create(`/${name}`, '', { timeout: 500 }).catch((error) => error.outcome);
+      seen.push(outcome.path ?? outcome);
+      if (outcome === 'unknown') return;
+    }
+  };
+  const { failure } = await runSeed(1, {
+    fleet: true,
+    duration,
+    faults: [{ at: 0, write: 2, servers: [0], ms: 8000, ...fault }],
+    setup: async (sim) => role === 'client' && sim.client(),
+    scenario: async (sim) => {
+      const [follower, witness] = sim.servers.filter((id) => id !== sim.leader);
+      if (role.endsWith('client'))
+        (sim.clients[0] ?? sim.client()).spawn(({ connect }) => seen.length || connect().then(write));
+      else sim.spawn(role === 'leader' ? sim.leader : follower, ({ node }) => seen.length || write(node.session));
+      await sim.advance(6000);
+      const stored = [...'abc'].filter((name) => sim.node(witness).tree.exists(`/${name}`));
+      result = [seen.join(' '), stored.join('')];
+      expect(sim.clients.every(({ id }) => sim.isUp(id))).toBe(role !== 'client' || fault.kind !== 'crash');
+    },
+  });
+  expect(failure).toBeNull();
+  return result;
+}
+
+describe.each(['leader', 'follower', 'client'])('a fault aims at a %s that writes', (role) => {
+  test.for([
+    ['isolate', 'beforeReply', '/a unknown'],
+    ['crash', 'beforeReply', '/a'],
+    ['pause', 'beforeReply', '/a'],
+    ['isolate', 'afterReply', '/a /b unknown'],
+    ['crash', 'afterReply', '/a /b'],
+  ])('%s %s', async ([kind, how, seen]) => {
+    expect(await writes(role, { kind, how })).toEqual([seen, 'ab']);
+  });
+});
+
+test('a fault lapses if its write comes after the duration', async () => {
+  expect(await writes('follower', { kind: 'crash', how: 'beforeReply' }, 0)).toEqual(['/a /b /c', 'abc']);
+});
+
+test('a client that the scenario itself has created is not aimed at', async () => {
+  expect((await writes('late client', { kind: 'crash', how: 'beforeReply' }))[1]).toContain('ab');
+});
+
+test.for([
+  [{ kind: 'crash', write: 0 }, /write must be an integer from 1/],
+  [{ kind: 'slowDisk', how: 'afterReply' }, /only crash, isolate, pause can aim at a writer/],
+])('%j is refused', async ([fault, message]) => {
+  await expect(runSeed(1, { scenario: brief, faults: [{ at: 0, servers: [1], ...fault }] })).rejects.toThrow(message);
+});
