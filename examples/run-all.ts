@@ -13,7 +13,6 @@ const EXAMPLES = [
   'read-model/main.ts',
   'fleet/replace-all.ts',
   'custom-transport/main.ts',
-  'simulation/main.ts',
 ];
 const root = fileURLToPath(new URL('..', import.meta.url));
 const LIMIT = 120_000;
@@ -36,7 +35,6 @@ const results = [
     'run',
     '--config',
     'test/vitest.config.ts',
-    'examples/unit-test',
     'examples/express',
     'examples/orders',
     'examples/sqlite-storage',

@@ -17,6 +17,7 @@ export const SLOW: readonly string[] = [
   'test/unit/io/storage/crash.long.test.ts',
   'test/compatibility/package/git.test.ts',
   'test/system/manual/examples.test.ts',
+  'test/system/manual/own-service.test.ts',
   'test/system/manual/deployment.test.ts',
   'test/unit/testing/planted-bugs.long.test.ts',
   'test/system/corruption/sweep.test.ts',

@@ -4,7 +4,7 @@ import { createSimulation } from '../../../src/testing/simulation.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 
 /**
- * Found by the exploration of examples/simulation: the protocol's time stopped for as long as the event loop had, if
+ * The protocol's time stopped for as long as the event loop had, if
  * anything came in before the timer that detected the stall.
  */
 test('a leader whose event loop has stalled soon detects that it has been replaced', async () => {

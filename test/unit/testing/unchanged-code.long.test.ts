@@ -3,7 +3,7 @@ import pRetry from 'p-retry';
 import { describe, expect, test } from 'vitest';
 import { explore, replay } from '../../../src/testing/index.ts';
 
-/* Code that knows nothing of the simulator runs under `explore`. The unfenced lock is in examples/simulation. */
+/* Code that knows nothing of the simulator runs under `explore`. */
 
 const OPTIONS = {
   simulateGlobals: true,
