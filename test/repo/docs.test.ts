@@ -110,8 +110,9 @@ test('the code in the manual compiles', () => {
   expect(compile(blocks)).toEqual([]);
 });
 
-test('every page is linked from the README', () => {
-  const links = [...read('README.md').matchAll(/\]\((docs\/[^)#]+\.md)/g)].map((match) => match[1]);
+test('every page is linked from the index, and that from the README', () => {
+  expect(read('README.md')).toContain('](docs/README.md)');
+  const links = [...read('docs/README.md').matchAll(/\]\(([^)#]+\.md)/g)].map((match) => join('docs', match[1]));
   const reached = new Set(
     links.flatMap((link) => [
       link,

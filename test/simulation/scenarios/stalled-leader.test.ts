@@ -3,10 +3,7 @@ import { finale } from '../../../src/testing/explore/finale.ts';
 import { createSimulation } from '../../../src/testing/simulation.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 
-/**
- * The protocol's time stopped for as long as the event loop had, if
- * anything came in before the timer that detected the stall.
- */
+/** The protocol's time must include a stall, even if input arrives before the timer that detects it. */
 test('a leader whose event loop has stalled soon detects that it has been replaced', async () => {
   const sim = createSimulation({ seed: 77, ensemble: { tickTime: 200 } });
   await sim.start();
