@@ -239,7 +239,7 @@ const READERS_OF_MESSAGES = new Set([
   'src/io/tls/key-store.ts',
   'src/worker.ts',
   // The simulator groups an application's errors, and watches a server's log.
-  'src/testing/explore/explore.ts',
+  'src/testing/explore/shrink.ts',
   'src/testing/probes/wire-events.ts',
   // Omits the code from what it prints.
   'src/cli/subcommand.ts',
