@@ -10,7 +10,7 @@ import { STATE_CASES } from './state-cases.ts';
 import { VALUE_CASES } from './value-cases.ts';
 
 /**
- * The conformance suite for a {@link Storage}, for any test runner. `make` is called once per test, and again for each
+ * The conformance suite for a `Storage`, for any test runner. `make` is called once per test, and again for each
  * further crash or failed write, after the previous harness is disposed of. A test fails if the store calls no callback
  * for 30 s on the harness's clock.
  *
