@@ -87,6 +87,7 @@ export interface BaseSessionOptions {
   readonly transparentFailover: boolean;
   readonly drain?: Drain;
   readonly contact?: Contact;
+  readonly isStopped?: SessionInternals['isStopped'];
   readonly hasZnode?: SessionInternals['hasZnode'];
   readonly logger: Logger;
   /** Receives listener errors if the session has no `listenerError` listener. */
@@ -137,6 +138,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       logger: options.logger === silent ? undefined : options.logger,
       lease: this.lease,
       contact: options.contact,
+      isStopped: options.isStopped,
       hasZnode: options.hasZnode,
       processName: options.clock.now === monotonicNow ? hostProcess() : undefined,
       staleness: () => this.staleness(),

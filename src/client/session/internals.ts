@@ -28,6 +28,8 @@ export interface SessionInternals {
   isEmbargoed(): boolean | Promise<boolean>;
   /** Whether a znode exists now, in the replica of this process. A network session has none. */
   readonly hasZnode?: (path: string) => boolean;
+  /** Whether its node was stopped. A leader then still answers the calls in flight, but no watch reports them. */
+  readonly isStopped?: () => boolean;
   /** The process that has it, as `host:pid`. Undefined with a custom clock, so that a simulation is reproducible. */
   readonly processName?: string;
   /** Undefined if the application has set none. */

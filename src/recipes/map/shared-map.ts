@@ -6,6 +6,8 @@ import { bound } from '../../base/util/detached.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { stoppedError } from '../../client/session/calls.ts';
+import { internalsOf } from '../../client/session/internals.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -106,8 +108,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const contents = new Contents(mirror, layout, codec, clock);
     const catchUp = (session: Session, signal: AbortSignal): Promise<void> | undefined => {
       if (!isNode) return mirror.reached(session.lastZxid, { signal }).then(contents.apply);
-      // A node reports a change before its session does, but only while it serves.
+      // A node reports a change before its session does, but only while it serves and is not stopped.
       if (!from.serving || closing.aborted) return mirror.ready({ signal }).then(contents.apply);
+      if (internalsOf(session).isStopped?.()) return Promise.reject(stoppedError('not-done', null, this.path));
       return void contents.apply();
     };
     const parts = { layout, contents, codec, source, catchUp, checkOpen: (): void => closing.throwIfAborted() };

@@ -105,6 +105,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   }
 
   consistent(zxid: Long): void {
+    // The zxid of a stopped node can be ahead of its last event.
+    if (internalsOf(this.#session!).isStopped?.()) return;
     const changes = this.#copy.apply(zxid);
     this.tree.advanced();
     this.#notify(changes);

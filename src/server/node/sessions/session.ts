@@ -126,6 +126,7 @@ export class LocalSession extends BaseSession {
       listenerFailed,
       drain,
       contact: host.control.contact,
+      isStopped: () => host.stopped !== null,
       hasZnode: (path) => host.control.tree.has(path),
       logger,
     });
