@@ -1,5 +1,5 @@
 import { DEFAULT_SESSION_TICKS } from '../../server/node/sessions/sessions.ts';
-import { drawFaults, type Fault, type FaultMix, HOLDER, type WholeFault } from '../explore/faults.ts';
+import { BEFORE_REPLY, drawFaults, type Fault, type FaultMix, HOLDER, type WholeFault } from '../explore/faults.ts';
 import { drawProgressFaults, drawWriterFault, type WriteFaultMix, writeMixOf } from '../explore/write-faults.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Chance } from '../time/chance.ts';
@@ -24,6 +24,11 @@ const MARGIN = 4000;
 const WRITERS_LAST = 0.5;
 /** How many writers are crashed or paused at the start of that phase. */
 const INTERRUPTIONS = 3;
+/**
+ * How often all wall clocks jump forward when a reply is lost, and by how many ms. The retry then comes after an outage
+ * that is longer than a run could hold.
+ */
+const LONG_OUTAGE = { share: 0.5, ms: 120_000 };
 
 /** What an application can notice, each about as often as it matters. */
 const KINDS: readonly Fault['kind'][] = [
@@ -80,5 +85,9 @@ function drawWritersPhase(chance: Chance, mix: WriteFaultMix, start: number): Wh
     ...Array.from({ length: 2 }, () => drawWriterFault(chance, mix, ['isolate'])),
   ];
   let write = 0;
-  return faults.flatMap((fault) => (fault ? { ...fault, at: start, write: (write += chance.between(1, 3)) } : []));
+  const due = faults.flatMap((fault) => (fault ? { ...fault, at: start, write: (write += chance.between(1, 3)) } : []));
+  const lost = due.find(({ kind, how }) => kind === 'isolate' && how === BEFORE_REPLY);
+  if (lost === undefined || !mix.kinds.includes('clockJump') || !chance.chance(LONG_OUTAGE.share)) return due;
+  const jump = { ...lost, kind: 'clockJump', ms: 0, amount: LONG_OUTAGE.ms, how: '' } as const;
+  return [...due, ...mix.servers.map((id) => ({ ...jump, servers: [id] }))];
 }

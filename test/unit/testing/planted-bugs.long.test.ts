@@ -4,6 +4,7 @@ import { shopWith, transfersWith } from './planted-bugs.ts';
 
 /** The call of docs/guides/simulation.md. */
 const GUIDE = { fleet: true, seeds: 20, simulateGlobals: true };
+const QUIET = { shrinkRuns: 0, player: false, print: () => {} } as const;
 
 test.for([
   ['lost update', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s],
@@ -39,12 +40,31 @@ describe.each([
     ['timeout taken for not done', /is not-done and has 2 entries/],
     ['timeout taken for done', /is done and has 0 entries/],
   ] as const)('fail with %s', async ([bug, message]) => {
-    const quiet = { shrinkRuns: 0, player: false, print: () => {} } as const;
-    await expect(explore({ ...GUIDE, ...quiet, scenario: transfersWith(bug, count) })).rejects.toThrow(message);
+    await expect(explore({ ...GUIDE, ...QUIET, scenario: transfersWith(bug, count) })).rejects.toThrow(message);
   });
 
   test('pass without a bug', async () => {
     const seeds = Number(process.env.SEEDS ?? 2);
     expect((await explore({ ...GUIDE, seeds, scenario: transfersWith(undefined, count) })).runs).toBe(seeds);
   });
+});
+
+test('the default faults find a deduplication window that an outage outlasts', { timeout: 600_000 }, async () => {
+  const pay = (tx, id, { time }) => {
+    if (!(tx.exists(`/${id}`)?.mtime > time - 60_000)) tx.set(`/${id}`, 'paid');
+    return { result: tx.exists(`/${id}`).version };
+  };
+  const scenario = (sim, { duration }) => {
+    let ids = 0;
+    sim.spawn(async ({ node, sleep }) => {
+      for (let id = ++ids; ; await sleep(2000)) {
+        const reply = await node.session.call('pay', id, { timeout: 5000 }).catch(() => {});
+        if (reply?.result > 0) throw new Error('paid twice');
+        if (reply) id = ++ids;
+      }
+    });
+    return sim.advance(duration);
+  };
+  const simulation = { ensemble: { procedures: { pay } } };
+  await expect(explore({ ...GUIDE, ...QUIET, simulation, scenario })).rejects.toThrow('paid twice');
 });

@@ -163,6 +163,7 @@ describe('an exploration that would test nothing', () => {
       'option simulateGlobal is unknown; the closest match is simulateGlobals',
       'option server is unknown; the closest match is servers',
       expect.stringMatching(/^a scenario ended before any simulated time/),
+      expect.stringMatching(/^explore injected no fault in 2 of 2 runs/),
     ]);
   });
 });
