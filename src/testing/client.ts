@@ -128,6 +128,7 @@ export class SimClient {
 
   async #run(program: (program: ClientProgram) => unknown): Promise<void> {
     const { machine, name } = this;
+    LISTENERS.get(machine.kernel)?.spawned();
     try {
       await program({
         name,

@@ -9,6 +9,8 @@ import { warnOnce } from './warn-once.ts';
 /** The store of each server that has the option `storage`. */
 export const CUSTOM_STORES = new WeakMap<Machine, CustomStore>();
 
+const NAME = 'simulation.storage()';
+
 type Opened = Parameters<Storage['open']>[1];
 type Method = (...args: unknown[]) => unknown;
 
@@ -34,6 +36,7 @@ export class CustomStore {
   readonly #dropped = new Map<unknown, () => void>();
   /** The storages that might still hold the lock. */
   readonly #abandoned = new Set<Storage>();
+  #hasEnded = false;
 
   constructor(machine: Machine, parts: ProcessParts, create: (parts: ProcessParts) => Storage) {
     const disk = (): FileSystem => {
@@ -61,10 +64,12 @@ export class CustomStore {
       this.usesDisk = true;
       return (this.current = undefined);
     }
-    const storage = customStorage(own, 'simulation.storage()', warnOnce);
+    const storage = customStorage(own, NAME, warnOnce);
     onKill.add(() => this.#abandon(own));
     const whileAlive = (arg: unknown): unknown =>
-      typeof arg === 'function' ? (...args: unknown[]) => this.#machine.life === life && arg(...args) : arg;
+      typeof arg === 'function'
+        ? (...args: unknown[]) => this.#machine.life === life && !this.#hasEnded && arg(...args)
+        : arg;
     const open: Storage['open'] = (options, done) =>
       this.#open(own, (opened) => storage.open({ ...options, clock: this.#clock }, opened), done);
     this.current = new Proxy({} as Storage, {
@@ -75,6 +80,14 @@ export class CustomStore {
       },
     });
     return this.current;
+  }
+
+  /** Closes what is open at the end of a run, so that many seeds do not exhaust the file descriptors. */
+  end(): void {
+    if (this.usesDisk) return;
+    this.#hasEnded = true;
+    if (this.#machine.up) this.current?.close(() => {});
+    for (const storage of this.#abandoned) customStorage(storage, NAME, warnOnce).close(() => {});
   }
 
   #abandon(storage: Storage): void {

@@ -470,6 +470,7 @@ export class Simulation implements Disposable {
 
   async #begin(context: Program, program: (program: Program) => unknown): Promise<void> {
     const { node, server } = context;
+    LISTENERS.get(this.kernel)?.spawned();
     let fatal: Error | null = null;
     node.once('fatal', (error) => {
       fatal = error;

@@ -1,6 +1,6 @@
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { warnOnce } from '../warn-once.ts';
-import { DEFAULT_LONGEST } from './faults.ts';
+import { DEFAULT_LONGEST, type Fault } from './faults.ts';
 import { isPlan, OBSERVATIONS, type RunOptions, type RunResult } from './run.ts';
 
 /** Warns of an exploration that has tested less than it appears to. */
@@ -9,6 +9,10 @@ export class BlindSpots {
   #runs = 0;
   /** The seeds that have passed without a fault. */
   readonly #untouched: number[] = [];
+  /** The faults of an explicit plan that no run has injected or reported as skipped, by their position. */
+  readonly #unused: Map<number, Fault>;
+  #areProgramsIdle = true;
+  #hasFailure = false;
   #longest: number;
   #timeout = Number.POSITIVE_INFINITY;
   #hasFaults = false;
@@ -16,12 +20,17 @@ export class BlindSpots {
 
   constructor({ faults = {} }: RunOptions) {
     this.#wantsFaults = faults !== false && (isPlan(faults) ? faults.length > 0 : faults.density !== 0);
+    this.#unused = new Map(faults !== false && isPlan(faults) ? faults.entries() : []);
     this.#longest = faults === false || isPlan(faults) ? 0 : (faults.longest ?? DEFAULT_LONGEST);
   }
 
   add(result: RunResult): void {
-    const { shortestHolderTimeout, hasExpiredHolder, injected } = OBSERVATIONS.get(result)!;
+    const { shortestHolderTimeout, hasExpiredHolder, hasIdlePrograms, injected, skipped } = OBSERVATIONS.get(result)!;
     this.#runs++;
+    this.#areProgramsIdle &&= hasIdlePrograms;
+    this.#hasFailure ||= result.failure !== null;
+    for (const [i, fault] of result.faults.entries())
+      if (injected.has(fault) || skipped.includes(fault)) this.#unused.delete(i);
     if (injected.size === 0 && result.failure === null) this.#untouched.push(result.seed);
     this.#longest = [...injected].reduce((longest, { ms }) => Math.max(longest, ms), this.#longest);
     this.#timeout = Math.min(this.#timeout, shortestHolderTimeout);
@@ -30,16 +39,24 @@ export class BlindSpots {
   }
 
   warn(): void {
-    this.#warnOfUntouched();
+    const gap = this.#gap();
+    if (gap !== undefined) emitHostWarning(gap);
     this.#warnOfShortFaults();
   }
 
-  #warnOfUntouched(): void {
-    if (this.#runs === 0) emitHostWarning('explore had no seeds, so it has tested nothing');
-    if (!this.#wantsFaults || this.#untouched.length === 0) return;
-    emitHostWarning(
-      `explore injected no fault in ${this.#untouched.length} of ${this.#runs} runs, such as seed ${this.#untouched[0]}: none was due or possible before the scenario ended or called calm(). Await its work or sim.advance(duration), or set faults: false`,
-    );
+  /** The most basic thing that has not happened, if any. */
+  #gap(): string | undefined {
+    const why = 'due or possible before the scenario ended or called calm()';
+    if (this.#runs === 0) return 'explore had no seeds, so it has tested nothing';
+    if (this.#wantsFaults && this.#untouched.length > 0)
+      return `explore injected no fault in ${this.#untouched.length} of ${this.#runs} runs, such as seed ${this.#untouched[0]}: none was ${why}. Await its work or sim.advance(duration), or set faults: false`;
+    if (this.#hasFailure) return undefined;
+    const [first] = this.#unused.values();
+    if (first !== undefined)
+      return `explore never injected ${this.#unused.size} of the plan's faults, such as the ${first.kind} at ${first.at} ms: it was not ${why}`;
+    return this.#areProgramsIdle
+      ? 'explore saw no successful write in any run. Unless the programs only read, they hang or ignore the errors of all their calls'
+      : undefined;
   }
 
   /** A missing fence shows only if a holder loses its session. */

@@ -1,3 +1,4 @@
+import { CUSTOM_STORES } from '../custom-store.ts';
 import { drawFleetFaults, fleetDuration } from '../fleet/default-faults.ts';
 import { FLEETS } from '../fleet/fleet.ts';
 import { Journal } from '../journal/journal.ts';
@@ -107,6 +108,8 @@ interface Observations extends Pick<Journal, 'shortestHolderTimeout' | 'hasExpir
   /** The fleet faults of an explicit plan that were skipped. Empty for a generated plan. */
   readonly skipped: readonly WholeFault[];
   readonly injected: ReadonlySet<WholeFault>;
+  /** Whether the run had programs, but the generated faults waited in vain for their first write. */
+  readonly hasIdlePrograms: boolean;
   readonly isFleet: boolean;
   /** Whether a custom storage might have caused the failure, which is not one of the scenario. */
   readonly suspectsStorage: boolean;
@@ -180,8 +183,10 @@ export async function runWatched(
     injected,
     skipped: given ? skipped : [],
     suspectsStorage: drawn.storage !== undefined && (explanation === undefined || !hasBegun),
+    hasIdlePrograms: journal.hasPrograms && !given && [...waiting].some(({ at, write }) => at === 0 && write === 1),
     isFleet: FLEETS.has(sim),
   });
+  for (const { id } of sim.specs) CUSTOM_STORES.get(sim.machine(id))?.end();
   return result;
 }
 

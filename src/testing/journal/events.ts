@@ -21,6 +21,8 @@ export interface ApplicationListener {
   connected(client: number, sessionId: Long): void;
   /** The application has an invariant with this name. */
   ownsRule(rule: string): void;
+  /** A program of the application has started. */
+  spawned(): void;
   holders(): Holder[];
   /** The server or client that has opened a session. */
   machineOf(sessionId: Long): number;

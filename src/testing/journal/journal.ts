@@ -41,6 +41,7 @@ export class Journal implements ApplicationListener {
   shortestHolderTimeout = Number.POSITIVE_INFINITY;
   /** Whether such a session has expired under a running process. */
   hasExpiredHolder = false;
+  hasPrograms = false;
   readonly #kernel: Kernel;
   readonly #entries: (Entry & { readonly path?: string })[] = [];
   readonly #open = new Set<OpenHold>();
@@ -95,6 +96,10 @@ export class Journal implements ApplicationListener {
   machineOf(sessionId: Long): number {
     // The top byte of a session's id is the server that opened it.
     return this.#clients.get(keyOf(sessionId)) ?? sessionId.high >>> 24;
+  }
+
+  spawned(): void {
+    this.hasPrograms = true;
   }
 
   ownsRule(rule: string): void {

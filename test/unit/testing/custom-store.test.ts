@@ -94,3 +94,16 @@ test('a storage among the node options causes a warning', () => {
   createSimulation({ seed: 1, ensemble: { storage: memoryStorage } }).close();
   expect(warn.mock.calls.join()).toMatch(/option storage has no effect.*use the simulation's option storage/);
 });
+
+test('every store is closed at the end of a run', async () => {
+  const open = new Set();
+  const counting: Factory = (kept) => {
+    const close = (done) => {
+      open.delete(close);
+      kept.close(done);
+    };
+    open.add(close);
+    return over(kept, { close });
+  };
+  expect([(await run(counting, { seeds: 1 })).failures, open.size]).toEqual([[], 0]);
+});

@@ -43,6 +43,26 @@ test.for([
   expect([injectedFaults, warned()]).toEqual([0, expected.map((text) => expect.stringMatching(text))]);
 });
 
+test('a fault of a plan that no run has injected causes a warning', async () => {
+  const warned = warnings();
+  const faults = [0, 5000].map((at) => ({ at, kind: 'pause', servers: [1], ms: 1 }));
+  await explore({ seeds: 1, faults, scenario: (sim) => sim.advance(10) });
+  expect(warned()).toEqual([
+    expect.stringContaining("never injected 1 of the plan's faults, such as the pause at 5000"),
+  ]);
+});
+
+test('programs whose every call fails cause a warning, and a run without programs does not', async () => {
+  const warned = warnings();
+  const options = { seeds: 1, duration: 2000, faults: { kinds: ['pause'] }, scenario: (sim) => sim.advance(2000) };
+  await explore(options);
+  await explore({
+    ...options,
+    setup: async (sim) => sim.spawn(({ node }) => node.session.call('tpyo').catch(() => {})),
+  });
+  expect(warned()).toEqual([expect.stringContaining('no successful write')]);
+});
+
 /** Makes three writes once, with the fault at the second. Resolves to what the writer saw and what the tree has. */
 async function writes(role: string, fault: Partial<Fault>, duration = 1000) {
   const seen = [];
