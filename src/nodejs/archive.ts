@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import type { ZnodeChange } from '../api/changes.ts';
 import { FILE_MODE_RULE, isFileMode } from '../base/util/file-mode.ts';
+import { emitHostWarning } from '../base/util/host-warning.ts';
 import { warnOfUnknown } from '../base/util/unknown-options.ts';
 import { badArgument } from '../client/session/arguments.ts';
 import { WAIT_FILE } from '../io/storage/layout.ts';
@@ -23,6 +24,7 @@ import { systemClock } from '../seams/system-clock.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
 import { meteredFileSystem } from './disk/metered-file-system.ts';
+import { removeStorageMarker, warnOfStorageMarker } from './disk/storage-marker.ts';
 
 /* The functions of archive/, bound to the file system, gzip and clock of Node.js. */
 
@@ -40,6 +42,8 @@ export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> 
 }
 
 const OPTIONS: readonly string[] = ['dataLogDir', 'signal', 'onProgress', 'fileMode'];
+
+const FILES_ONLY = 'Only the files are read: back up a custom storage with the option backups or the admin port';
 
 /**
  * Reads a data directory at a point in time: after the transaction `zxid`, or at `time`, which means before the first
@@ -86,6 +90,7 @@ export interface BackupOptions extends Omit<PortableBackupOptions, HostParts>, A
  */
 export async function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
   warnOfUnknown('backup', options, ['moment', ...OPTIONS]);
+  warnOfStorageMarker(dataDir, FILES_ONLY, emitHostWarning);
   return portableBackup(dataDir, withSlashes(target), { ...options, ...hostParts(options, [target]) });
 }
 
@@ -100,10 +105,13 @@ export async function backup(dataDir: string, target: string, options: BackupOpt
  */
 export async function restore(source: string, dataDir: string, options: ArchiveOptions = {}): Promise<Backup> {
   warnOfUnknown('restore', options, OPTIONS);
-  return portableRestore(withSlashes(source), dataDir, {
+  warnOfStorageMarker(source, FILES_ONLY, emitHostWarning);
+  const restored = await portableRestore(withSlashes(source), dataDir, {
     ...options,
     ...hostParts(options, [dataDir, options.dataLogDir]),
   });
+  removeStorageMarker(dataDir);
+  return restored;
 }
 
 /** For a path that archive/ splits into directory and name, which it does at `/`. Invalid values pass unchanged. */

@@ -7,6 +7,7 @@ import type { Transport } from '../seams/transport.ts';
 import type { NodePlan } from '../server/options/plan.ts';
 import type { ResolvedOptions } from '../server/options/resolve.ts';
 import { realPath } from './claimed-directories.ts';
+import { warnOfStorageMarker, writeStorageMarker } from './disk/storage-marker.ts';
 
 /*
  * The option `storage` replaces the files in `dataDir`, unless it is or wraps a `fileStorage` of that directory. A
@@ -35,17 +36,31 @@ export function recordingLocks(fs: FileSystem): FileSystem {
   return Object.create(fs, { lock: { value: lock } });
 }
 
-/** The options for the replica of a plan, with which its start warns of directories that `storage` does not use. */
+/**
+ * The options for the replica of a plan, with which its start marks and warns of directories that `storage` does not
+ * use. A replica that uses the files of a marked directory warns too.
+ */
 export function withDirectoryCheck({ options, resolved }: NodePlan, warn: Warn): ResolvedOptions {
-  const { storage, dataDir, dataLogDir } = options;
+  const { storage, dataDir, dataLogDir, fileMode } = options;
+  const warnIfStale = (): void =>
+    warnOfStorageMarker(
+      dataDir,
+      'This node uses the files: if that is a mistake, set the option storage as before',
+      warn,
+    );
+  if (storage === undefined) warnIfStale();
   if (storage === undefined || (dataDir ?? dataLogDir) === undefined) return resolved;
   // A replica opens its transport right after its recovery, even if it never finds a quorum.
   const open: Transport['open'] = (...args) => {
+    if (dataDir !== undefined) {
+      if (openDirectories().has(realPath(dataDir))) warnIfStale();
+      else writeStorageMarker(dataDir, fileMode);
+    }
     for (const [name, directory] of Object.entries({ dataDir, ...(dataLogDir !== dataDir && { dataLogDir }) })) {
       if (directory === undefined || openDirectories().has(realPath(directory))) continue;
       if (holdsHistory(directory))
         warn(
-          `option ${name}: ${directory} holds a transaction log or snapshots, which this node does not read because storage is set. Omit storage to serve that data, or move its folder version-2 away`,
+          `option ${name}: ${directory} holds a transaction log or snapshots, which this node does not read because storage is set. Those files lack every write made with storage. Once the storage has all the data that you need, move the folder version-2 away`,
         );
       else if (name === 'dataLogDir')
         warn('option dataLogDir has no effect with the option storage: pass it to fileStorage');

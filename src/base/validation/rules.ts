@@ -3,7 +3,7 @@ import { suggestion } from '../util/closest.ts';
 
 /*
  * Validates an options object against a table of rules. An error names the type of an invalid value but never the
- * value, which might be a misplaced secret.
+ * value, which might be a misplaced secret. Negative, fractional and non-finite numbers are the exception.
  */
 
 /** Reports an option that is unknown or has no effect. */
@@ -67,6 +67,7 @@ export function typed(expected: string, accepts: (value: unknown) => boolean): O
 
 export function typeName(value: unknown): string {
   if (value === undefined || value === null) return String(value);
+  if (typeof value === 'number' && (value < 0 || !Number.isInteger(value))) return String(value);
   if (value === '') return 'an empty string';
   if (typeof value !== 'object') return `a ${typeof value}`;
   if (Array.isArray(value)) return 'a list';

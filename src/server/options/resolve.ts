@@ -24,7 +24,7 @@ import { isEnsembleId } from '../../zab/identity.ts';
 import { type ResolvedServer, resolveServers } from '../membership/resolve-servers.ts';
 import { type ResolvedAuth, resolveAuth } from './auth.ts';
 import { FORMS, type Form } from './forms.ts';
-import { SEAM_METHODS } from './seams.ts';
+import { checkedClock, SEAM_METHODS } from './seams.ts';
 import { type ValuesOf, valuesOf } from './setting.ts';
 import { CLIENT_PORT_SETTINGS, DEFAULTS, derivedDefaults, REPLICA_SETTINGS } from './settings.ts';
 
@@ -123,7 +123,7 @@ export function resolveOptions(options: PortableNodeOptions, form: Form = 'membe
     transparentFailover: FORMS[form].transparentFailover,
     transport: seam('transport', options.transport),
     storage: seam('storage', options.storage),
-    clock: seam('clock', options.clock),
+    clock: checkedClock(seam('clock', options.clock)),
     random: seam('random', options.random),
     logger,
     metrics: new ServerMetrics(),

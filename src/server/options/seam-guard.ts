@@ -1,4 +1,5 @@
 import { type ErrorCode, isSystemCode, ZabError } from '../../base/model/errors.ts';
+import { clearTimeout, monotonicNow, setTimeout } from '../../base/util/host-timers.ts';
 import { isThenable, typeName, type Warn } from '../../base/validation/rules.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { WITH_SECRETS } from '../../seams/secret-sockets.ts';
@@ -24,6 +25,8 @@ export interface Call {
   readonly resultCall?: Call;
   /** Whether the first argument has the node's clock. */
   readonly bringsClock?: boolean;
+  /** How long the call can be pending before it causes a warning, in ms of real time. */
+  readonly overdueAfter?: number;
   /** Whether success promises durability. */
   readonly isWrite?: boolean;
   /** Whether the callback takes no error, so that a failure can only be a warning. */
@@ -84,6 +87,7 @@ export class SeamGuard {
     let answer: Answer | undefined;
     let hasReturned = false;
     let watch: { readonly timer: TimerHandle } | undefined;
+    const cancelOverdue = this.#watchOverdue(name, call);
 
     const deliver = (): void => {
       const [error, ...results] = answer!;
@@ -95,6 +99,7 @@ export class SeamGuard {
     const settle = (given: Answer, how: string): void => {
       if (answer !== undefined) return this.#repeated(`${name} ${how}`, call, given[0], answer[0] === null);
       answer = given;
+      cancelOverdue?.();
       if (watch !== undefined) this.#time.clearTimer(watch.timer);
       if (hasReturned ? this.#deferred.length > 0 : !call.isUrgent) this.#defer(deliver);
       else if (hasReturned) deliver();
@@ -110,6 +115,7 @@ export class SeamGuard {
         return fail(`returned a promise and takes no callback: ${advice}`);
       const what = isPromise ? `has not called done ${PATIENCE} ms after its promise resolved` : 'takes no callback';
       this.#known.add(name);
+      cancelOverdue?.();
       watch = {
         timer: this.#time.setTimer(PATIENCE, () => this.#warn(`${name} ${what}, so the call is pending: ${advice}`)),
       };
@@ -132,6 +138,15 @@ export class SeamGuard {
     }
     hasReturned = true;
     if (call.isUrgent && answer !== undefined) deliver();
+  }
+
+  /** Returns what cancels the warning. Real time says nothing about a node on a simulated or manual clock. */
+  #watchOverdue(name: string, { overdueAfter }: Call): (() => void) | undefined {
+    if (overdueAfter === undefined || this.#time.now !== monotonicNow) return undefined;
+    const message = `${name} has not called done after ${overdueAfter} ms; the node keeps waiting for it`;
+    const timer = setTimeout(() => this.#warn(message), overdueAfter);
+    (timer as { unref?(): void }).unref?.();
+    return () => clearTimeout(timer);
   }
 
   /** Turns the arguments that `done` has received into those that the contract promises. */

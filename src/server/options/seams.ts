@@ -1,6 +1,7 @@
-import type { ErrorCode } from '../../base/model/errors.ts';
+import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
 import { methodsProblem, missingMethods, typeName, type Warn, withMethods } from '../../base/validation/rules.ts';
 import { OpenableStorage } from '../../io/storage/openable-storage.ts';
+import type { Clock } from '../../seams/clock.ts';
 import type { FileSystem } from '../../seams/file-system.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { Storage } from '../../seams/storage.ts';
@@ -19,6 +20,22 @@ export const SEAM_METHODS = {
   random: ['below'],
   processMeter: ['start', 'stop', 'gauges', 'families'],
 } as const;
+
+/**
+ * Refuses a clock with a mistake that shows without scheduling anything, because a manual or simulated clock would
+ * count or hold the probe.
+ */
+export function checkedClock(clock: Clock): Clock {
+  for (const method of ['now', 'wall'] as const) {
+    const time: unknown = clock[method]();
+    // A value that converts to a number, such as a Date, is tolerated.
+    if (typeof time === 'bigint' || Number.isNaN(Number(time)))
+      throw new ZabError('BAD_OPTIONS', `option clock.${method}: must return a number of ms, not ${typeName(time)}`);
+  }
+  if (Object.is(clock.setTimer, globalThis.setTimeout))
+    throw new ZabError('BAD_OPTIONS', 'option clock.setTimer: must take (ms, fn), but setTimeout takes (fn, ms)');
+  return clock;
+}
 
 type ResultCheck = NonNullable<Call['problemOf']>;
 
@@ -42,13 +59,14 @@ const recovered: ResultCheck = (value) => {
   return epoch && `needs a number as ${epoch}, not ${typeName(found[epoch])}`;
 };
 
+const OPEN: Omit<Call, 'done'> = { bringsClock: true, overdueAfter: 5000 };
 const WRITE: Call = { done: 1, isWrite: true };
 const CLOSE: Call = { done: 0, cannotFail: true };
 
 const STORAGE: Calls = {
   open: {
+    ...OPEN,
     done: 1,
-    bringsClock: true,
     problemOf: result(
       'the text from keepConfig, or undefined',
       (text) => text === undefined || typeof text === 'string',
@@ -75,8 +93,8 @@ const OPTIONAL_STORAGE: Calls = {
 
 const TRANSPORT: Calls = {
   open: {
+    ...OPEN,
     done: 2,
-    bringsClock: true,
     isUrgent: true,
     problemOf: having('sendElection', 'reconnectElection', 'dial', 'close'),
     resultCalls: { close: CLOSE },

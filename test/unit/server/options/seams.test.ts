@@ -1,16 +1,19 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import {
+  backup,
   createEnsembleNode,
   fileStorage,
   MemoryNetwork,
   memoryStorage,
   nodeSockets,
+  restore,
   type Storage,
   systemClock,
 } from '../../../../src/index.ts';
 import { withSecrets } from '../../../../src/seams/secret-sockets.ts';
+import { SeamGuard } from '../../../../src/server/options/seam-guard.ts';
 import { customFileSystem, customSockets, customStorage } from '../../../../src/server/options/seams.ts';
 import { createTestEnsemble } from '../../../../src/testing/index.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
@@ -138,6 +141,19 @@ describe('a storage', () => {
   });
 });
 
+test('an open that stays pending in real time causes a warning, and does not hold the process', async () => {
+  const calls = { open: { done: 1, bringsClock: true, overdueAfter: 1 } };
+  const call = (name: string, own: object, open: Method): unknown =>
+    new SeamGuard('BAD_OPTIONS', warn).view({ open }, name, calls).open({ clock: own }, () => {});
+  call('answered', clock, (_, done) => done());
+  const resources = process.getActiveResourcesInfo();
+  call('manual', { ...clock, now: () => 0, setTimer: raise }, (_, _done) => {});
+  call('silent', clock, (_, _done) => {});
+  expect(process.getActiveResourcesInfo()).toEqual(resources);
+  await eventually('the warning', () => warnings.length > 0);
+  expect(warnings).toEqual([expect.stringContaining('silent.open has not called done')]);
+});
+
 test('a transport can open and close synchronously', async () => {
   const open = { sendElection() {}, reconnectElection() {}, dial: raise, close: (done: Callback) => done() };
   await write({ transport: { open: (_: unknown, __: unknown, done: Callback) => done(undefined, open) } });
@@ -146,6 +162,10 @@ test('a transport can open and close synchronously', async () => {
 
 test.each<[string, object]>([
   ['but it lacks defer', { clock: { ...clock, defer: undefined } }],
+  ['clock.now: must return a number of ms, not a bigint', { clock: { ...clock, now: process.hrtime.bigint } }],
+  ['clock.now: must return a number of ms, not NaN', { clock: { ...clock, now: () => Number.NaN } }],
+  ['clock.wall: must return a number of ms, not undefined', { clock: { ...clock, wall() {} } }],
+  ['clock.setTimer: must take (ms, fn)', { clock: { ...clock, setTimer: setTimeout } }],
   ['but it lacks recover, append, truncate', { storage: { open() {} } }],
   ['not a function: if it creates one', { storage: memoryStorage }],
   ['not a promise', { storage: Promise.resolve() }],
@@ -174,11 +194,26 @@ test('a file system keeps its error codes, and its missing methods are named', a
 });
 
 describe('a directory beside storage', () => {
+  const MARKER = 'zab-ensemble.storage.cfg';
+
+  test('is marked, so that each later use of its files warns, until a restore into it', async () => {
+    const [dataDir, target] = [temporaryDirectory('seams'), temporaryDirectory('target')];
+    for (const directory of [dataDir, target, join(target, 'missing')]) await write({ dataDir: directory });
+    expect([warnings, existsSync(join(target, MARKER))]).toEqual([[], true]);
+    await write({ dataDir, storage: undefined });
+    await write({ dataDir, storage: fileStorage({ dataDir }) });
+    await backup(dataDir, temporaryDirectory('backups'));
+    await restore(dataDir, target);
+    expect(warnings).toEqual(Array(4).fill(expect.stringContaining(`${dataDir} can be stale or empty`)));
+    expect(existsSync(join(target, MARKER))).toBe(false);
+  });
+
   test('causes a warning only if it holds a history that the storage does not use', async () => {
     const dataDir = temporaryDirectory('seams');
     mkdirSync(join(dataDir, 'version-2'));
     writeFileSync(join(dataDir, 'log.db'), '');
     await write({ dataDir });
+    rmSync(join(dataDir, MARKER));
     const files = (): Storage => fileStorage({ dataDir: `${dataDir}/.`, fsync: false, preAllocSize: 0 });
     await write({ dataDir, storage: files() });
     await write({ dataDir, storage: changed('open', (real) => real, files()) });
