@@ -67,7 +67,7 @@ export function withDirectoryCheck({ options, resolved }: NodePlan, warn: Warn):
     }
     resolved.transport.open(...args);
   };
-  return { ...resolved, transport: { open } };
+  return { ...resolved, transport: Object.create(resolved.transport, { open: { value: open } }) };
 }
 
 function holdsHistory(directory: string): boolean {

@@ -1,4 +1,5 @@
 import { type ErrorCode, isSystemCode, ZabError } from '../../base/model/errors.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../base/util/host-timers.ts';
 import { isThenable, typeName, type Warn } from '../../base/validation/rules.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
@@ -46,6 +47,8 @@ type Answer = readonly [error: Error | null, ...results: unknown[]];
 export class SeamGuard {
   readonly #code: ErrorCode;
   readonly #warn: Warn;
+  readonly #targets = new WeakMap<object, object>();
+  readonly #forwarders = new WeakMap<Method, Method>();
   #clock: Clock | undefined;
   /** The deferred callbacks, which later ones must not overtake. */
   readonly #deferred: (() => void)[] = [];
@@ -63,7 +66,7 @@ export class SeamGuard {
   /** A live view of `target`. Calling one of the `expected` methods fails if the target lacks it. */
   view<T extends object>(target: T, name: string, calls: Calls, expected: readonly string[] = []): T {
     // The proxy has a target of its own, because it could not replace the methods of a frozen one.
-    return new Proxy({} as T, {
+    const view = new Proxy({} as T, {
       has: (_, key) => key in target,
       get: (_, key): unknown => {
         const value: unknown = Reflect.get(target, key);
@@ -74,11 +77,22 @@ export class SeamGuard {
             return encrypted && this.view(encrypted, name, calls);
           };
         if (typeof key !== 'string' || !Object.hasOwn(calls, key))
-          return typeof value === 'function' ? value.bind(target) : value;
+          return typeof value === 'function' ? this.#forwarder(value as Method, target) : value;
         if (typeof value !== 'function' && !expected.includes(key)) return undefined;
         return (...args: unknown[]) => this.#call(`${name}.${key}`, calls[key], target, value, args);
       },
     });
+    this.#targets.set(view, target);
+    return view;
+  }
+
+  /** Calls `method` on the target of a view. Equal methods stay equal, because encryption compares them. */
+  #forwarder(method: Method, first: object): Method {
+    const targets = this.#targets;
+    function forward(this: object, ...args: unknown[]): unknown {
+      return method.apply(targets.get(this) ?? first, args);
+    }
+    return getOrAdd(this.#forwarders, method, () => forward);
   }
 
   #call(name: string, call: Call, target: unknown, method: unknown, args: unknown[]): void {

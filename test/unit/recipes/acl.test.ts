@@ -128,6 +128,7 @@ const OTHERS = [
   'LiveList',
   'ServiceInstances',
   'ServiceRegistration',
+  'holdZnode',
   'json',
   'keepSession',
   'uriOf',

@@ -1,6 +1,13 @@
 import { expect, it, onTestFinished, test, vi } from 'vitest';
 import { procedureRequest, procedureResult } from '../../../../src/client/session/procedures.ts';
-import { memoryStorage, type Procedure, READ_ACL, systemClock, type ZabError } from '../../../../src/index.ts';
+import {
+  memoryStorage,
+  type Procedure,
+  READ_ACL,
+  systemClock,
+  type ZabError,
+  ZXID_NONE,
+} from '../../../../src/index.ts';
 import { soloTransport } from '../../../../src/io/transport/solo.ts';
 import { resolveOptions } from '../../../../src/server/options/resolve.ts';
 import { Procedures } from '../../../../src/server/replica/procedures.ts';
@@ -32,7 +39,7 @@ function leaderWith(
   const rig = new Rig({ procedures });
   rig.run(create('/a'));
   const call = (args?: unknown) =>
-    procedureResult('test', rig.run(procedureRequest('test', args, undefined, true)).results!);
+    procedureResult('test', ZXID_NONE, rig.run(procedureRequest('test', args, undefined, true)).results!);
   return { rig, procedures, call };
 }
 
@@ -214,16 +221,16 @@ it('is not called if the leader or the server does not support procedures', () =
   ];
   for (const result of results) {
     expect(result.map(({ err }) => err)).toEqual([-8, -2]);
-    expect(procedureResult('test', result)).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
+    expect(procedureResult('test', ZXID_NONE, result)).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
   }
 });
 
 it('is not run without its default ACL by a leader that does not know it', () => {
   const results = new Rig().run(procedureRequest('test', 1, undefined, true, READ_ACL)).results!;
-  expect(procedureResult('test', results)).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
+  expect(procedureResult('test', ZXID_NONE, results)).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
 });
 
 it.each(['', 'x', 'null', '5'])('a response of %j is invalid', (json) => {
   const results = [{ type: 13, err: 0, path: `procedure:${json}`, stat: null }];
-  expect(procedureResult('test', results)).toMatchObject({ code: 'MARSHALLING_ERROR', outcome: 'unknown' });
+  expect(procedureResult('test', ZXID_NONE, results)).toMatchObject({ code: 'MARSHALLING_ERROR', outcome: 'unknown' });
 });
