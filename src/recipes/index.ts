@@ -6,13 +6,13 @@
 
 export type { KeptSession, KeptSessionEvents, WaitOptions } from '../api/kept-session.ts';
 export * from './barriers/index.ts';
-export type { WriteOptions } from './fence.ts';
 export * from './groups/index.ts';
-export { type KeepOptions, keepSession } from './kept-session.ts';
 export * from './locks/index.ts';
 export * from './map/index.ts';
 export * from './mirror/index.ts';
 export * from './partitioner/index.ts';
 export * from './queues/index.ts';
+export type { WriteOptions } from './runtime/fence.ts';
+export { type KeepOptions, keepSession } from './runtime/kept-session.ts';
 export * from './schedules/index.ts';
 export * from './values/index.ts';

@@ -7,7 +7,7 @@ import { allocBytes, writeOctets } from '../../base/util/bytes.ts';
 import { checkedPath } from '../../client/session/arguments.ts';
 import { checkedId, discardDeadLetter, retryDeadLetter } from '../../recipes/queues/dead-letters.ts';
 import { parentsOf } from '../../recipes/queues/layout.ts';
-import { clockOf } from '../../recipes/waits.ts';
+import { clockOf } from '../../recipes/runtime/waits.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import { PageError } from './page-error.ts';
 

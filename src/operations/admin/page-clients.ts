@@ -1,6 +1,6 @@
 import { formatZxid } from '../../base/model/zxid.ts';
 import { signerOf } from '../../recipes/locks/signature.ts';
-import { split } from '../../recipes/own-znode.ts';
+import { split } from '../../recipes/runtime/znodes/own-znode.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import type { Caller } from './caller.ts';
 import { checkHasTree } from './page-error.ts';

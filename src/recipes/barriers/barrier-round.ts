@@ -6,14 +6,14 @@ import type { Stat } from '../../base/model/records.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { until } from '../../io/async/waits.ts';
-import { childStats, isEphemeral } from '../child-stats.ts';
 import { namesIn, unlessMissing } from '../locks/contenders.ts';
 import { Listing } from '../locks/listing.ts';
-import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
-import { inContainers } from '../parents.ts';
-import { DeletedError } from '../presence.ts';
-import { hasCode, isTransient, retried, sentOnce } from '../retry.ts';
-import { watchStat, whenDeleted } from '../watched-state.ts';
+import { hasCode, isTransient, retried, sentOnce } from '../runtime/retry.ts';
+import { DeletedError } from '../runtime/watches/presence.ts';
+import { watchStat, whenDeleted } from '../runtime/watches/watched-state.ts';
+import { childStats, isEphemeral } from '../runtime/znodes/child-stats.ts';
+import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../runtime/znodes/own-znode.ts';
+import { inContainers } from '../runtime/znodes/parents.ts';
 
 /** The znode that opens the barrier. */
 const READY = 'ready';

@@ -3,13 +3,13 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
-import { fencedMulti, fenceOf, type WriteOptions } from '../fence.ts';
-import { checkedLength } from '../options.ts';
-import { split } from '../own-znode.ts';
-import { withParent } from '../parents.ts';
-import { hasCode, retried } from '../retry.ts';
-import { checkedWait } from '../waits.ts';
-import { znodeWhen } from '../watched-state.ts';
+import { fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { checkedLength } from '../runtime/options.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
+import { checkedWait } from '../runtime/waits.ts';
+import { znodeWhen } from '../runtime/watches/watched-state.ts';
+import { split } from '../runtime/znodes/own-znode.ts';
+import { withParent } from '../runtime/znodes/parents.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
 /** Options of {@link Barrier.set}. */

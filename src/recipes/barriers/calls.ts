@@ -2,10 +2,10 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { admitted } from '../call-admission.ts';
-import { inSession } from '../in-session.ts';
-import { checkedOptions, checkSession } from '../options.ts';
-import { clockOf, type WaitSubject, WRITE_OPTIONS, withWaitOptions } from '../waits.ts';
+import { admitted } from '../runtime/call-admission.ts';
+import { inSession } from '../runtime/in-session.ts';
+import { checkedOptions, checkSession } from '../runtime/options.ts';
+import { clockOf, type WaitSubject, WRITE_OPTIONS, withWaitOptions } from '../runtime/waits.ts';
 
 /** Options of all barriers. */
 export interface BarrierOptions {

@@ -4,14 +4,14 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
-import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
-import { type Fence, fencedMulti, fenceOf, type WriteOptions } from '../fence.ts';
-import { checkedLength } from '../options.ts';
-import { childPath, uniqueId } from '../own-znode.ts';
-import { createParent } from '../parents.ts';
-import { hasCode, isTransient, retried, sentOnce } from '../retry.ts';
-import { checkedWait } from '../waits.ts';
-import { watchStat } from '../watched-state.ts';
+import { type Fence, fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { checkedLength } from '../runtime/options.ts';
+import { hasCode, isTransient, retried, sentOnce } from '../runtime/retry.ts';
+import { checkedWait } from '../runtime/waits.ts';
+import { watchStat } from '../runtime/watches/watched-state.ts';
+import { CONFLICT, compareAndSet, queueUnder } from '../runtime/writer/compare-and-set.ts';
+import { childPath, uniqueId } from '../runtime/znodes/own-znode.ts';
+import { createParent } from '../runtime/znodes/parents.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
 /** Options of {@link CountdownLatch.countDown}. */

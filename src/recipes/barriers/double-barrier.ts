@@ -5,12 +5,12 @@ import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
-import { cleanUpInBackground } from '../cleanup.ts';
 import { ZnodeHold } from '../locks/hold.ts';
-import { recipePath } from '../options.ts';
-import type { OwnZnode } from '../own-znode.ts';
-import { DeletedError, Presence } from '../presence.ts';
-import { checkedWait } from '../waits.ts';
+import { cleanUpInBackground } from '../runtime/cleanup.ts';
+import { recipePath } from '../runtime/options.ts';
+import { checkedWait } from '../runtime/waits.ts';
+import { DeletedError, Presence } from '../runtime/watches/presence.ts';
+import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
 import { BarrierRound } from './barrier-round.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 

@@ -4,10 +4,10 @@ import { abortable } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { childPath } from '../own-znode.ts';
-import { ReadWindow } from '../read-window.ts';
-import { hasCode, retried } from '../retry.ts';
-import { connected, onState } from '../waits.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
+import { connected, onState } from '../runtime/waits.ts';
+import { ReadWindow } from '../runtime/watches/read-window.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 
 /** Receives the children of a znode. */
 export interface ChildrenReader {

@@ -2,9 +2,9 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { inSession } from '../in-session.ts';
-import { hasCode, isEnding } from '../retry.ts';
-import { isOver, pause, sessionEndedError } from '../waits.ts';
+import { inSession } from '../runtime/in-session.ts';
+import { hasCode, isEnding } from '../runtime/retry.ts';
+import { isOver, pause, sessionEndedError } from '../runtime/waits.ts';
 
 /** Work that is repeated in each successive session. */
 export interface SessionWork {

@@ -4,9 +4,9 @@ import type { Session } from '../../api/session.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
-import { checkedLength } from '../options.ts';
-import { childPath, uniqueId } from '../own-znode.ts';
-import { clockOf } from '../waits.ts';
+import { checkedLength } from '../runtime/options.ts';
+import { clockOf } from '../runtime/waits.ts';
+import { childPath, uniqueId } from '../runtime/znodes/own-znode.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { type GroupLayout, memberLayoutOf } from './member-layouts.ts';
 

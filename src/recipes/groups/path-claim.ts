@@ -5,11 +5,11 @@ import type { Stat } from '../../base/model/records.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
-import { confirming } from '../lease.ts';
-import { split } from '../own-znode.ts';
-import { inContainers } from '../parents.ts';
-import { hasCode, isTransient, isUnknown, retried, sentOnce } from '../retry.ts';
-import { isOver } from '../waits.ts';
+import { confirming } from '../runtime/lease.ts';
+import { hasCode, isTransient, isUnknown, retried, sentOnce } from '../runtime/retry.ts';
+import { isOver } from '../runtime/waits.ts';
+import { split } from '../runtime/znodes/own-znode.ts';
+import { inContainers } from '../runtime/znodes/parents.ts';
 
 /** The desired data of a znode. */
 interface Content {

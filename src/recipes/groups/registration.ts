@@ -3,7 +3,7 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
-import { checkedLength } from '../options.ts';
+import { checkedLength } from '../runtime/options.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 
 /** Announces this process to others through an ephemeral znode at `path`. Missing parents are created. */

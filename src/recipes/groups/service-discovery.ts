@@ -1,10 +1,10 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
-import { sessionOf } from '../kept-session.ts';
-import { checkSession, recipePath } from '../options.ts';
-import { hasCode, retried } from '../retry.ts';
-import { clockOf, withWaitOptions } from '../waits.ts';
+import { sessionOf } from '../runtime/kept-session.ts';
+import { checkSession, recipePath } from '../runtime/options.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
+import { clockOf, withWaitOptions } from '../runtime/waits.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
 import { type NewService, ServiceRegistration } from './service-registration.ts';
 

@@ -1,7 +1,7 @@
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { checkedLength } from '../options.ts';
+import { checkedLength } from '../runtime/options.ts';
 import { buildUri, type UriPart, uriParts, uriSpecOf } from './uri-spec.ts';
 
 /** Curator's lifetime of an instance. This library registers `DYNAMIC` instances, which end with their session. */

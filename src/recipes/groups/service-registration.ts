@@ -3,9 +3,9 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
-import { checkedLength } from '../options.ts';
-import { childPath } from '../own-znode.ts';
-import { clockOf } from '../waits.ts';
+import { checkedLength } from '../runtime/options.ts';
+import { clockOf } from '../runtime/waits.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { checkedName, encodeInstance, type ServiceDetails, type ServiceInstance } from './service-instance.ts';
 

@@ -3,8 +3,8 @@ import type { Session } from '../../api/session.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { childPath } from '../own-znode.ts';
-import { hasCode, retried } from '../retry.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import { type EntryKind, entryOf, hasMark, isEntry } from './entries.ts';
 
 /** A client that holds or waits for a lock, a lease or the leadership. */

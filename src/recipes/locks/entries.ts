@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Stat } from '../../base/model/records.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
-import { isEphemeral } from '../child-stats.ts';
+import { isEphemeral } from '../runtime/znodes/child-stats.ts';
 
 /** A child whose name ends in a sequence number, which gives its position in the wait queue. */
 export interface QueueEntry {

@@ -2,10 +2,10 @@ import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { remove } from '../own-znode.ts';
-import { retried } from '../retry.ts';
-import { isOver } from '../waits.ts';
-import { announceDeletion, watchedZnode, znodeWhen } from '../watched-state.ts';
+import { retried } from '../runtime/retry.ts';
+import { isOver } from '../runtime/waits.ts';
+import { announceDeletion, watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
+import { remove } from '../runtime/znodes/own-znode.ts';
 import { isEntry } from './entries.ts';
 
 /*

@@ -3,14 +3,14 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { until } from '../../io/async/waits.ts';
-import { inSession } from '../in-session.ts';
-import { confirming, mayHold } from '../lease.ts';
-import { checkSession, recipePath } from '../options.ts';
-import type { OwnZnode } from '../own-znode.ts';
-import { hasCode, isEnding, retried, sentOnce } from '../retry.ts';
-import { shutdownSignal } from '../shutdown.ts';
-import { clockOf, withWaitOptions } from '../waits.ts';
-import { watchedZnode, znodeWhen } from '../watched-state.ts';
+import { inSession } from '../runtime/in-session.ts';
+import { confirming, mayHold } from '../runtime/lease.ts';
+import { checkSession, recipePath } from '../runtime/options.ts';
+import { hasCode, isEnding, retried, sentOnce } from '../runtime/retry.ts';
+import { shutdownSignal } from '../runtime/shutdown.ts';
+import { clockOf, withWaitOptions } from '../runtime/waits.ts';
+import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
+import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
 
 /**

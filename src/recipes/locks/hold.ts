@@ -3,14 +3,14 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
 import { LightSignal, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
-import { observerOf } from '../activity.ts';
-import { awaitCleanup } from '../cleanup.ts';
-import { registerFence } from '../fence.ts';
-import { onDoubt } from '../lease.ts';
-import { type OwnZnode, remove } from '../own-znode.ts';
-import { delayShutdown, shutdownSignal } from '../shutdown.ts';
-import { clockOf, onEnd, sessionEndedError } from '../waits.ts';
-import { znodeWhen } from '../watched-state.ts';
+import { observerOf } from '../runtime/activity.ts';
+import { awaitCleanup } from '../runtime/cleanup.ts';
+import { registerFence } from '../runtime/fence.ts';
+import { onDoubt } from '../runtime/lease.ts';
+import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
+import { clockOf, onEnd, sessionEndedError } from '../runtime/waits.ts';
+import { znodeWhen } from '../runtime/watches/watched-state.ts';
+import { type OwnZnode, remove } from '../runtime/znodes/own-znode.ts';
 
 /** Something that a session holds until `release()`, the end of the session, or the deletion of its znode. */
 export interface Held extends AsyncDisposable {

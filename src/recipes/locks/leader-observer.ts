@@ -2,10 +2,10 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { inSession } from '../in-session.ts';
-import { retried } from '../retry.ts';
-import { isShuttingDown, shutdownSignal } from '../shutdown.ts';
-import { onState, withWaitOptions } from '../waits.ts';
+import { inSession } from '../runtime/in-session.ts';
+import { retried } from '../runtime/retry.ts';
+import { isShuttingDown, shutdownSignal } from '../runtime/shutdown.ts';
+import { onState, withWaitOptions } from '../runtime/waits.ts';
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
 

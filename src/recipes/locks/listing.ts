@@ -1,6 +1,6 @@
 import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { childStats } from '../child-stats.ts';
+import { childStats } from '../runtime/znodes/child-stats.ts';
 import { namesIn } from './contenders.ts';
 import { CEILING, compare, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
 import { ALL_MARKS } from './layouts.ts';

@@ -1,6 +1,6 @@
 import type { Session } from '../../api/session.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { uniqueId } from '../own-znode.ts';
+import { uniqueId } from '../runtime/znodes/own-znode.ts';
 import { SharedWaitQueue } from './shared-wait-queue.ts';
 
 /* The name of a contender's znode says which process has created it. That costs no write, and leaves its data to the label. */

@@ -1,8 +1,8 @@
 import type { Session } from '../../api/session.ts';
 import { until } from '../../io/async/waits.ts';
-import { childStats } from '../child-stats.ts';
-import { childPath } from '../own-znode.ts';
-import { childrenWhen, whenCreated, znodeWhen } from '../watched-state.ts';
+import { childrenWhen, whenCreated, znodeWhen } from '../runtime/watches/watched-state.ts';
+import { childStats } from '../runtime/znodes/child-stats.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import { type Contender, contenderOf, namesIn } from './contenders.ts';
 import { entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
 import { Listing } from './listing.ts';

@@ -4,7 +4,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { checkedOptions, recipePath } from '../options.ts';
+import { checkedOptions, recipePath } from '../runtime/options.ts';
 import { type Contender, contendersIn } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
 import { LAYOUTS, type Layout, type QueueLayout } from './layouts.ts';

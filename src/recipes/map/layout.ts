@@ -2,7 +2,7 @@ import { detached } from '../../base/util/bytes.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { childPath } from '../own-znode.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 
 /* The znodes of a map (docs/guides/recipes/map.md#znodes). All clients must agree on everything here. */
 

@@ -11,17 +11,24 @@ import { internalsOf } from '../../client/session/internals.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { WriteOptions } from '../fence.ts';
-import { inSession } from '../in-session.ts';
 import { CopiedMirror } from '../mirror/copied-mirror.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
-import { checkedOptions, recipePath } from '../options.ts';
-import { repeatably } from '../repeatable.ts';
+import type { WriteOptions } from '../runtime/fence.ts';
+import { inSession } from '../runtime/in-session.ts';
+import { checkedOptions, recipePath } from '../runtime/options.ts';
+import { repeatably } from '../runtime/repeatable.ts';
+import {
+  clockOf,
+  type Usage,
+  WAIT_OPTIONS,
+  type WaitSubject,
+  WRITE_OPTIONS,
+  withWaitOptions,
+} from '../runtime/waits.ts';
+import { listenerErrorsOf, warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { bytesOf, type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
 import { withUnknownFields } from '../values/unknown-fields.ts';
-import { clockOf, type Usage, WAIT_OPTIONS, type WaitSubject, WRITE_OPTIONS, withWaitOptions } from '../waits.ts';
-import { listenerErrorsOf, warn, warnOfUnheard } from '../warnings.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';

@@ -6,8 +6,8 @@ import { ZabError } from '../../base/model/errors.ts';
 import type { LongInput } from '../../base/model/zxid.ts';
 import { checkedPath } from '../../client/session/arguments.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
-import { childPath } from '../own-znode.ts';
-import { listenerErrorsOf } from '../warnings.ts';
+import { listenerErrorsOf } from '../runtime/warnings.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { MirrorChange } from './tree-copy.ts';
 
 /**

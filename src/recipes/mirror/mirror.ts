@@ -4,7 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { clockOf } from '../waits.ts';
+import { clockOf } from '../runtime/waits.ts';
 import { CopiedMirror } from './copied-mirror.ts';
 import type { TreeMirror } from './mirror-view.ts';
 import { NodeMirror } from './node-mirror.ts';

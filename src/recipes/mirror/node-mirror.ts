@@ -5,7 +5,7 @@ import type { WatchEvent } from '../../api/watches.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { Waiters } from '../../io/async/waiters.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { isCutOff, onContact, withWaitOptions } from '../waits.ts';
+import { isCutOff, onContact, withWaitOptions } from '../runtime/waits.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 
 /** The mirror in a process that has a replica: the replica's own tree. */

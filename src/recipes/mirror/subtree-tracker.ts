@@ -6,9 +6,9 @@ import type { ZabError } from '../../base/model/errors.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { childPath } from '../own-znode.ts';
-import { ReadWindow } from '../read-window.ts';
-import { hasCode, isEnding, retried } from '../retry.ts';
+import { hasCode, isEnding, retried } from '../runtime/retry.ts';
+import { ReadWindow } from '../runtime/watches/read-window.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import { Cut } from './cut.ts';
 import type { TreeCopy } from './tree-copy.ts';
 

@@ -4,14 +4,14 @@ import { ZabError } from '../../base/model/errors.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { awaitCleanup, awaitCleanupBriefly } from '../cleanup.ts';
-import { inSession } from '../in-session.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
-import { createParent } from '../parents.ts';
-import { hasCode, retried } from '../retry.ts';
-import { isUnusable } from '../waits.ts';
-import { whenDeleted } from '../watched-state.ts';
+import { awaitCleanup, awaitCleanupBriefly } from '../runtime/cleanup.ts';
+import { inSession } from '../runtime/in-session.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
+import { isUnusable } from '../runtime/waits.ts';
+import { whenDeleted } from '../runtime/watches/watched-state.ts';
+import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../runtime/znodes/own-znode.ts';
+import { createParent } from '../runtime/znodes/parents.ts';
 import { Division, type Participant } from './division.ts';
 
 /*

@@ -1,7 +1,7 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { ZabError } from '../../base/model/errors.ts';
-import { childPath } from '../own-znode.ts';
-import { retried } from '../retry.ts';
+import { retried } from '../runtime/retry.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
 import { ensembleTime, learnTime } from './ensemble-time.ts';
 import { createQueueParent } from './generation.ts';

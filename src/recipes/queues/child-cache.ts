@@ -1,7 +1,7 @@
 import type { WatchEvent } from '../../api/watches.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { split } from '../own-znode.ts';
-import { readNow } from '../retry.ts';
+import { readNow } from '../runtime/retry.ts';
+import { split } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
 import { isMissing } from './layout.ts';
 

@@ -1,7 +1,7 @@
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { ExactlyOnce } from '../exactly-once.ts';
-import type { Fence } from '../fence.ts';
+import type { Fence } from '../runtime/fence.ts';
+import { ExactlyOnce } from '../runtime/writer/exactly-once.ts';
 import type { QueueParents } from './layout.ts';
 
 /** What a session needs to operate on a queue. */

@@ -1,8 +1,8 @@
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { childPath } from '../own-znode.ts';
-import { retried } from '../retry.ts';
+import { retried } from '../runtime/retry.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { forgetFailure, readFailure, sweepFailures } from './failures.ts';
 import { withLink } from './id-upkeep.ts';

@@ -1,6 +1,6 @@
 import { ZabError } from '../../base/model/errors.ts';
 import { NamedHeap } from '../../io/async/named-heap.ts';
-import { childPath } from '../own-znode.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
 import { ensembleTime, learnTime } from './ensemble-time.ts';

@@ -2,7 +2,7 @@ import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { NamedHeap } from '../../io/async/named-heap.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
-import { onState } from '../waits.ts';
+import { onState } from '../runtime/waits.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
 import { Delays } from './delays.ts';

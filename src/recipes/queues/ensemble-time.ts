@@ -2,8 +2,8 @@ import type { Session } from '../../api/session.ts';
 import { CLOCK_SETTLING, CLOCK_TOLERANCE } from '../../base/util/clock-skew.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { hasCode, retried } from '../retry.ts';
-import { warn } from '../warnings.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
+import { warn } from '../runtime/warnings.ts';
 import type { QueueContext } from './context.ts';
 import { createQueueParent, notDone } from './generation.ts';
 

@@ -1,9 +1,9 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { messageOf } from '../attempts.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { childPath, remove } from '../own-znode.ts';
-import { fieldsIn } from '../records.ts';
-import { retried } from '../retry.ts';
+import { messageOf } from '../runtime/attempts.ts';
+import { retried } from '../runtime/retry.ts';
+import { childPath, remove } from '../runtime/znodes/own-znode.ts';
+import { fieldsIn } from '../values/records.ts';
 import type { QueueContext } from './context.ts';
 import { failuresOf, isMissing, type QueueParents } from './layout.ts';
 

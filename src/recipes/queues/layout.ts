@@ -1,6 +1,6 @@
 import { ZabError } from '../../base/model/errors.ts';
-import { MAX_ATTEMPTS } from '../attempts.ts';
-import { childPath, split } from '../own-znode.ts';
+import { MAX_ATTEMPTS } from '../runtime/attempts.ts';
+import { childPath, split } from '../runtime/znodes/own-znode.ts';
 
 /*
  * The znodes of a queue. `entries` and `taken` match kazoo's LockingQueue: an element is a sequential znode in

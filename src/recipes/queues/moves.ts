@@ -1,6 +1,6 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
-import { childPath, split } from '../own-znode.ts';
-import { retried } from '../retry.ts';
+import { retried } from '../runtime/retry.ts';
+import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { createQueueParent } from './generation.ts';
 import { withLink } from './id-upkeep.ts';

@@ -1,6 +1,6 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { childPath } from '../own-znode.ts';
-import { retried } from '../retry.ts';
+import { retried } from '../runtime/retry.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
 import { notDone } from './generation.ts';
 import { outOfNames } from './layout.ts';

@@ -4,10 +4,10 @@ import { ZabError } from '../../base/model/errors.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { until } from '../../io/async/waits.ts';
-import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
-import type { Fence } from '../fence.ts';
-import { connected, type Wait } from '../waits.ts';
-import { Latency, type TimeLimit } from '../writes/latency.ts';
+import type { Fence } from '../runtime/fence.ts';
+import { connected, type Wait } from '../runtime/waits.ts';
+import { CONFLICT, compareAndSet, queueUnder } from '../runtime/writer/compare-and-set.ts';
+import { Latency, type TimeLimit } from '../runtime/writer/latency.ts';
 import {
   type Batch,
   bytesOf,

@@ -1,6 +1,6 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { childPath, split } from '../own-znode.ts';
+import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { forgetFailure } from './failures.ts';
 import { createQueueParent } from './generation.ts';

@@ -1,11 +1,11 @@
-import { ChangeDetector } from '../change-detector.ts';
-import { cleanUpInBackground } from '../cleanup.ts';
 import type { EntryKind } from '../locks/entries.ts';
 import { Ticket } from '../locks/ticket.ts';
-import { childPath, uniqueId } from '../own-znode.ts';
-import { hasCode } from '../retry.ts';
-import { withWaitOptions } from '../waits.ts';
-import { whenDeleted } from '../watched-state.ts';
+import { cleanUpInBackground } from '../runtime/cleanup.ts';
+import { hasCode } from '../runtime/retry.ts';
+import { withWaitOptions } from '../runtime/waits.ts';
+import { ChangeDetector } from '../runtime/watches/change-detector.ts';
+import { whenDeleted } from '../runtime/watches/watched-state.ts';
+import { childPath, uniqueId } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
 import { isMissing } from './layout.ts';
 

@@ -1,11 +1,11 @@
 import type Long from 'long';
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { cleanUpInBackground } from '../cleanup.ts';
-import { childPath, split } from '../own-znode.ts';
-import { hasCode } from '../retry.ts';
-import { isOver, sessionEndedError } from '../waits.ts';
-import { znodeWhen } from '../watched-state.ts';
+import { cleanUpInBackground } from '../runtime/cleanup.ts';
+import { hasCode } from '../runtime/retry.ts';
+import { isOver, sessionEndedError } from '../runtime/waits.ts';
+import { znodeWhen } from '../runtime/watches/watched-state.ts';
+import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { Claim, deleteClaim } from './claim.ts';
 import { type QueueContext, transactions } from './context.ts';
 import { createQueueParent } from './generation.ts';

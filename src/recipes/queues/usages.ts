@@ -1,4 +1,4 @@
-import { type Usage, WAIT_OPTIONS, WRITE_OPTIONS } from '../waits.ts';
+import { type Usage, WAIT_OPTIONS, WRITE_OPTIONS } from '../runtime/waits.ts';
 
 /* The options of a queue's calls, and where those of BullMQ belong. */
 

@@ -1,10 +1,10 @@
 import { fencingToken } from '../../base/model/fencing-token.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { observerOf } from '../activity.ts';
-import { timeLimit } from '../attempts.ts';
-import { type Fence, fenceOf, registerFence } from '../fence.ts';
 import type { Term } from '../locks/election.ts';
+import { observerOf } from '../runtime/activity.ts';
+import { timeLimit } from '../runtime/attempts.ts';
+import { type Fence, fenceOf, registerFence } from '../runtime/fence.ts';
 
 /** One run of a scheduled job. */
 export interface Occurrence extends Term {

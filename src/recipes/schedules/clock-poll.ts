@@ -7,13 +7,13 @@ import { CLOCK_SETTLING, CLOCK_TOLERANCE } from '../../base/util/clock-skew.ts';
 import { sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { ChangeDetector } from '../change-detector.ts';
-import { awaitCleanupBriefly } from '../cleanup.ts';
-import { inSession } from '../in-session.ts';
-import { sessionOf } from '../kept-session.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { childPath, remove, uniqueId } from '../own-znode.ts';
-import { hasCode, retried } from '../retry.ts';
+import { awaitCleanupBriefly } from '../runtime/cleanup.ts';
+import { inSession } from '../runtime/in-session.ts';
+import { sessionOf } from '../runtime/kept-session.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
+import { ChangeDetector } from '../runtime/watches/change-detector.ts';
+import { childPath, remove, uniqueId } from '../runtime/znodes/own-znode.ts';
 
 /*
  * The time that the processes of a schedule agree on. By its own clock alone, an elected process that is an hour ahead

@@ -1,13 +1,13 @@
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { ExactlyOnce } from '../exactly-once.ts';
 import { unlessMissing } from '../locks/contenders.ts';
 import { Election } from '../locks/election.ts';
-import { childPath } from '../own-znode.ts';
-import { createParent } from '../parents.ts';
-import { recordCodec } from '../records.ts';
-import { retried } from '../retry.ts';
+import { retried } from '../runtime/retry.ts';
+import { ExactlyOnce } from '../runtime/writer/exactly-once.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
+import { createParent } from '../runtime/znodes/parents.ts';
+import { recordCodec } from '../values/records.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { ABANDONED, type History, type OpenRun, parseHistory, withResult } from './runs.ts';
 

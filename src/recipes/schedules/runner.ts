@@ -1,9 +1,9 @@
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { sleep, until } from '../../io/async/waits.ts';
-import { checkedDelay, messageOf, type Retries } from '../attempts.ts';
-import { awaitCleanup } from '../cleanup.ts';
 import type { Term } from '../locks/election.ts';
+import { checkedDelay, messageOf, type Retries } from '../runtime/attempts.ts';
+import { awaitCleanup } from '../runtime/cleanup.ts';
 import { type AttemptTerms, attemptJob } from './attempt.ts';
 import type { Pacer } from './pacer.ts';
 import { type LogReading, RunLog } from './run-log.ts';

@@ -1,4 +1,4 @@
-import { parseRecord } from '../records.ts';
+import { parseRecord } from '../values/records.ts';
 import type { Timetable } from './timetable.ts';
 
 /* The history of a schedule as data, and its transitions. All times are in ms since the Unix epoch. */

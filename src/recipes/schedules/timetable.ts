@@ -2,7 +2,7 @@ import { Cron } from 'croner';
 import { warnOnce } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { parseRecord } from '../records.ts';
+import { parseRecord } from '../values/records.ts';
 
 /** The times at which a job is due, in ms since the Unix epoch. */
 export interface Timetable {

@@ -7,11 +7,11 @@ import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { CONFLICT, compareAndSet, queueUnder } from '../compare-and-set.ts';
-import { inSession } from '../in-session.ts';
-import { checkedOptions, checkSession } from '../options.ts';
-import { unlessUnknown } from '../retry.ts';
-import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { inSession } from '../runtime/in-session.ts';
+import { checkedOptions, checkSession } from '../runtime/options.ts';
+import { unlessUnknown } from '../runtime/retry.ts';
+import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
+import { CONFLICT, compareAndSet, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
 

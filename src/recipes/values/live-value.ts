@@ -4,11 +4,11 @@ import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
 import { until } from '../../io/async/waits.ts';
-import { ChangeDetector } from '../change-detector.ts';
-import { inSession } from '../in-session.ts';
-import { hasCode } from '../retry.ts';
-import { isLive } from '../waits.ts';
-import { listenerErrorsOf, warnOfUnheard } from '../warnings.ts';
+import { inSession } from '../runtime/in-session.ts';
+import { hasCode } from '../runtime/retry.ts';
+import { isLive } from '../runtime/waits.ts';
+import { listenerErrorsOf, warnOfUnheard } from '../runtime/warnings.ts';
+import { ChangeDetector } from '../runtime/watches/change-detector.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
 
 /** Events of a {@link LiveValue}. */

@@ -1,8 +1,8 @@
 import type { Octets } from '../../base/util/bytes.ts';
-import type { WriteOptions } from '../fence.ts';
-import { repeatably } from '../repeatable.ts';
-import type { WaitSubject } from '../waits.ts';
-import { WriteCall } from '../writes/write-call.ts';
+import type { WriteOptions } from '../runtime/fence.ts';
+import { repeatably } from '../runtime/repeatable.ts';
+import type { WaitSubject } from '../runtime/waits.ts';
+import { WriteCall } from '../runtime/writer/write-call.ts';
 import { isThenable, type Stored } from './codecs.ts';
 import { type Data, octetsOf, type ValueZnode } from './value-znode.ts';
 

@@ -3,10 +3,10 @@ import type { Session } from '../../api/session.ts';
 import { ZXID_NONE } from '../../base/model/zxid.ts';
 import { type Octets, octetsFromBytes, octetsFromText } from '../../base/util/bytes.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { type Conditions, ExactlyOnce } from '../exactly-once.ts';
-import { recipePath } from '../options.ts';
-import { createParent } from '../parents.ts';
-import { hasCode, retried } from '../retry.ts';
+import { recipePath } from '../runtime/options.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
+import { type Conditions, ExactlyOnce } from '../runtime/writer/exactly-once.ts';
+import { createParent } from '../runtime/znodes/parents.ts';
 import {
   bytesOf,
   type Codec,

@@ -3,7 +3,7 @@ import { Op } from '../../base/model/codes.ts';
 import type { Txn } from '../../base/model/records.ts';
 import { formatZxid, zxidEquals } from '../../base/model/zxid.ts';
 import { HOLD_OBSERVER, type ObservingClock } from '../../client/session/internals.ts';
-import { GRACE } from '../../recipes/lease.ts';
+import { GRACE } from '../../recipes/runtime/lease.ts';
 import { NoopProbe, Violation } from '../probes/probe.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';

@@ -4,7 +4,7 @@ import { internalsOf } from '../../../src/client/session/internals.ts';
 import { compareZxid, type EnsembleNode } from '../../../src/index.ts';
 import { backupsAmong } from '../../../src/operations/archive/backup-names.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
-import { sessionOf } from '../../../src/recipes/kept-session.ts';
+import { sessionOf } from '../../../src/recipes/runtime/kept-session.ts';
 import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';

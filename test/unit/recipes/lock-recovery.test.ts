@@ -15,7 +15,7 @@ import {
   Semaphore,
 } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
-import { createOnce } from '../../../src/recipes/own-znode.ts';
+import { createOnce } from '../../../src/recipes/runtime/znodes/own-znode.ts';
 
 /* Locks and barriers when znodes are deleted, directories are nested or removed, and the quorum is lost. */
 

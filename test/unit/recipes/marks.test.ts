@@ -3,7 +3,7 @@ import { type Clock, type MultiOperation, type Session, ZabError } from 'zab-ens
 import { Counter } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
 import { INTERNALS } from '../../../src/client/session/internals.ts';
-import { ExactlyOnce } from '../../../src/recipes/exactly-once.ts';
+import { ExactlyOnce } from '../../../src/recipes/runtime/writer/exactly-once.ts';
 import { replaced } from './old-server.ts';
 
 let sim: Simulation;

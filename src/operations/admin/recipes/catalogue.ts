@@ -1,7 +1,7 @@
 import { monotonicNow } from '../../../base/util/host-timers.ts';
 import { Layout } from '../../../recipes/map/layout.ts';
-import { childPath, split } from '../../../recipes/own-znode.ts';
 import { parentsOf } from '../../../recipes/queues/layout.ts';
+import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { electionPath, historyPath, lastPath } from '../../../recipes/schedules/run-log.ts';
 import type { ServiceHost } from '../../../server/node/service.ts';
 import { contentionOf } from './locks.ts';

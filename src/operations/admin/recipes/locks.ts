@@ -4,7 +4,7 @@ import { compare, type EntryKind, entryOf } from '../../../recipes/locks/entries
 import { LATCH, LAYOUTS } from '../../../recipes/locks/layouts.ts';
 import { isLease } from '../../../recipes/locks/lease-pool.ts';
 import { signerOf } from '../../../recipes/locks/signature.ts';
-import { childPath } from '../../../recipes/own-znode.ts';
+import { childPath } from '../../../recipes/runtime/znodes/own-znode.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
 import type { Reader } from './reader.ts';
 import type { ContenderView, LockView, Some } from './views.ts';

@@ -1,8 +1,8 @@
-import { childPath, split } from '../../../recipes/own-znode.ts';
 import { parseFailure } from '../../../recipes/queues/failures.ts';
 import { tagPath } from '../../../recipes/queues/ids.ts';
 import { type ElementName, entryOf, failuresOf, parentsOf, type QueueParents } from '../../../recipes/queues/layout.ts';
-import { fieldsIn } from '../../../recipes/records.ts';
+import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
+import { fieldsIn } from '../../../recipes/values/records.ts';
 import { excerptOf, type Reader } from './reader.ts';
 import type { ElementView, QueueSummary, QueueView } from './views.ts';
 

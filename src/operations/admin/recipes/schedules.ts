@@ -1,4 +1,4 @@
-import { childPath } from '../../../recipes/own-znode.ts';
+import { childPath } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { nextDue } from '../../../recipes/schedules/pacer.ts';
 import { electionPath, historyPath, lastPath } from '../../../recipes/schedules/run-log.ts';
 import { ABANDONED, type History, parseHistory, recordsOf, withResult } from '../../../recipes/schedules/runs.ts';

@@ -11,8 +11,8 @@ import { copyOfData } from '../../../client/session/copies.ts';
 import { signalOf, withDeadline } from '../../../client/session/deadline.ts';
 import type { GuardedEmitter } from '../../../client/session/listeners.ts';
 import { WatchOwner, watchOf } from '../../../client/session/watch-owner.ts';
-import { SessionLoop } from '../../../recipes/kept-session.ts';
-import { isUnusable } from '../../../recipes/waits.ts';
+import { SessionLoop } from '../../../recipes/runtime/kept-session.ts';
+import { isUnusable } from '../../../recipes/runtime/waits.ts';
 import type { AbandonedSessions } from './abandoned.ts';
 import type { Sessions } from './sessions.ts';
 

@@ -7,11 +7,11 @@ const line = 'src/recipes/locks/ticket.ts';
 const hold = 'src/recipes/locks/hold.ts';
 const semaphore = 'src/recipes/locks/semaphore.ts';
 const pool = 'src/recipes/locks/lease-pool.ts';
-const presence = 'src/recipes/presence.ts';
+const presence = 'src/recipes/runtime/watches/presence.ts';
 const multiLock = 'src/recipes/locks/multi-lock.ts';
 const layouts = 'src/recipes/locks/layouts.ts';
-const own = 'src/recipes/own-znode.ts';
-const kept = 'src/recipes/kept-session.ts';
+const own = 'src/recipes/runtime/znodes/own-znode.ts';
+const kept = 'src/recipes/runtime/kept-session.ts';
 
 /** Faults in the wait queue of a lock and in its ownership. */
 const inLocks: readonly LockMutant[] = [
@@ -219,7 +219,7 @@ const inCommonGround: readonly LockMutant[] = [
     name: 'retry: a connection loss fails the call',
     why: 'an idempotent call is retried',
     rule: 'lock',
-    file: 'src/recipes/retry.ts',
+    file: 'src/recipes/runtime/retry.ts',
     find: 'if (!isTransient(error) || (!isIdempotent && isUnknown(error))) throw error;',
     replace: 'if (!isTransient(error) || isUnknown(error)) throw error;',
     seeds: 50,

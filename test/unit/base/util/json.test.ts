@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { JsonLimitError, parseLimitedJson } from '../../../../src/base/util/json.ts';
 import { parseSubtree } from '../../../../src/cli/subtree/file-format.ts';
 import { bestFormat } from '../../../../src/operations/admin/page/format.ts';
-import { recordCodec } from '../../../../src/recipes/records.ts';
 import { json } from '../../../../src/recipes/values/codecs.ts';
+import { recordCodec } from '../../../../src/recipes/values/records.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 
 const STRINGS = ['', 'a', '"', '\\', '\\"', '\\\\', '[{', ']}', ',:', '":', '\n', 'é'];

@@ -17,7 +17,7 @@ import {
   Semaphore,
   text,
 } from '../../../../src/recipes/index.ts';
-import { sessionOf } from '../../../../src/recipes/kept-session.ts';
+import { sessionOf } from '../../../../src/recipes/runtime/kept-session.ts';
 import { createSimulation, type Simulation } from '../../../../src/testing/index.ts';
 import { makeRig } from './fake-replica.ts';
 

@@ -1,0 +1,85 @@
+import type { Session } from '../../api/session.ts';
+import { asError } from '../../base/util/assert.ts';
+import { internalsOf } from '../../client/session/internals.ts';
+import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+import { abortable } from '../../io/async/waits.ts';
+import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import { isEnding } from './retry.ts';
+import { shutdownSignal } from './shutdown.ts';
+import { clockOf, onState } from './waits.ts';
+import { warn } from './warnings.ts';
+
+/*
+ * Releasing something takes a write, which needs a quorum, but a shutdown must finish without one. So the caller waits
+ * for a bounded time and the cleanup continues in the background, until the ensemble is back or the session ends.
+ */
+
+/** How long a caller whose signal is aborted still waits for its cleanup, ms. */
+const AFTER_ABORT = 1000;
+
+/**
+ * Settles as `cleanup` does, or resolves once the session has been suspended for its whole timeout: a healthy ensemble
+ * has expired it by then. After `stop` is aborted, and during a shutdown, one second of suspension is enough.
+ */
+export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?: AbortSignal): Promise<void> {
+  return abortable<void>(undefined, (resolve, reject) => {
+    const clock = clockOf(session);
+    const shutdown = shutdownSignal(session);
+    let timer: TimerHandle | null = null;
+    const clear = (): void => {
+      if (timer !== null) clock.clearTimer(timer);
+      timer = null;
+    };
+    const check = (): void => {
+      clear();
+      if (session.state !== 'suspended') return;
+      const since = internalsOf(session).suspendedAt?.() ?? clock.now();
+      const limit = stop?.aborted || shutdown?.aborted ? Math.min(AFTER_ABORT, session.timeout) : session.timeout;
+      timer = clock.setTimer(since + limit - clock.now(), () => resolve());
+    };
+    const stopped = { aborted: check };
+    const unsubscribe = onState(session, check);
+    listenToAbort(stop, stopped);
+    listenToAbort(shutdown, stopped);
+    check();
+    cleanup.then(() => resolve(), reject);
+    return () => {
+      unsubscribe();
+      unlistenToAbort(stop, stopped);
+      unlistenToAbort(shutdown, stopped);
+      clear();
+    };
+  });
+}
+
+/** For a cleanup that nobody awaits. It only fails for good, as for lack of permission. */
+export function cleanUpInBackground(session: Session, cleanup: Promise<unknown>): void {
+  cleanup.catch((error: unknown) => {
+    if (isEnding(session, error)) return;
+    const result = 'a recipe could not delete its znode, which can block others until the session ends';
+    warn(session, 'cleanup', `${result}: ${asError(error).message}`);
+  });
+}
+
+/** Settles as `cleanup` does, or resolves one second after `signal` is aborted. */
+export function awaitCleanupBriefly(
+  clock: Clock,
+  signal: AbortSignal | undefined,
+  cleanup: Promise<unknown>,
+): Promise<void> {
+  return abortable<void>(undefined, (resolve, reject) => {
+    let timer: TimerHandle | null = null;
+    const listener = {
+      aborted: (): void => {
+        timer = clock.setTimer(AFTER_ABORT, () => resolve());
+      },
+    };
+    if (signal?.aborted) listener.aborted();
+    else listenToAbort(signal, listener);
+    cleanup.then(() => resolve(), reject);
+    return () => {
+      unlistenToAbort(signal, listener);
+      if (timer !== null) clock.clearTimer(timer);
+    };
+  });
+}

@@ -1,0 +1,84 @@
+import type Long from 'long';
+import type { WaitOptions } from '../../api/kept-session.ts';
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { acrossCopies } from '../../base/util/across-copies.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
+import { isSameSession } from '../../client/session/internals.ts';
+import { MultiError } from '../../client/session/results.ts';
+
+/** Options of a recipe's write. */
+export interface WriteOptions extends WaitOptions {
+  /**
+   * A hold, a term, a scheduled run or a delivery. The write is applied only while that lasts, and otherwise rejects
+   * with ENDED_HOLD. The leader checks this, so it also holds for a process that was paused.
+   */
+  readonly fence?: { readonly token: Long } | { readonly tokens: ReadonlyMap<string, Long> } | undefined;
+}
+
+/** What makes a transaction conditional on a hold. */
+export interface Fence {
+  /** The hold lasts while these znodes exist. */
+  readonly paths: readonly string[];
+  /** Whether this process knows that it has ended. */
+  isOver(): boolean;
+  /** Set if the next holder reuses the path. The check then proves something only in the holder's own session. */
+  readonly session?: Session;
+}
+
+/** By token, so that a copy of a hold works too. */
+const fences = acrossCopies('fences', () => new WeakMap<object, Fence>());
+
+export function registerFence(token: object, fence: Fence): void {
+  fences.set(token, fence);
+}
+
+/** The fence of a hold; undefined without one. Throws BAD_ARGUMENTS. */
+export function fenceOf(hold: WriteOptions['fence'], path?: string): Fence | undefined {
+  if (hold === undefined) return undefined;
+  const { token, tokens } = Object(hold);
+  const fence = fences.get(token ?? tokens);
+  if (fence === undefined)
+    throw badArgument(`a fence must be a hold, a term, a run or a delivery, not ${show(hold)}`, path);
+  return fence;
+}
+
+export const fencedError = (path: string): ZabError =>
+  new ZabError('ENDED_HOLD', `ENDED_HOLD ${path}: the hold has ended, so the write was not applied`, 'not-done', path);
+
+/** Throws if a write of `session` is known to be refused. */
+export function checkFence(fence: Fence, session: Session): void {
+  if (fence.isOver()) throw fencedError(fence.paths[0]);
+  if (!isSameSession(fence.session ?? session, session))
+    throw badArgument(
+      "a write that is tied to a delivery must use its queue's session, and one that is tied to a held znode the session that owns it",
+      fence.paths[0],
+    );
+}
+
+/** The operations that fail once one of the holds has ended. */
+export function guardsOf(fences: Iterable<Fence>): MultiOperation[] {
+  return [...new Set([...fences].flatMap(({ paths }) => paths))].map((path) => ({ type: 'check', path }));
+}
+
+/** Sends a transaction with the checks of a fence, if there is one. For writes that need no marker. */
+export async function fencedMulti(
+  session: Session,
+  fence: Fence | undefined,
+  operations: readonly MultiOperation[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (fence !== undefined) checkFence(fence, session);
+  const guards = guardsOf(fence === undefined ? [] : [fence]);
+  await session.multi([...guards, ...operations], { signal }).catch((error: unknown) => {
+    throw error instanceof MultiError ? (guardError(error.results.slice(0, guards.length)) ?? error) : error;
+  });
+}
+
+/** The error for the results of {@link guardsOf}, if one of them has failed. */
+export function guardError(results: readonly (ZabError | null)[]): ZabError | undefined {
+  const failed = results.find((result) => result !== null) ?? undefined;
+  return failed?.code === 'NO_NODE' ? fencedError(failed.path as string) : failed;
+}

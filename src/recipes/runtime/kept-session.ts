@@ -1,0 +1,208 @@
+import type { KeptSession, KeptSessionEvents, WaitOptions } from '../../api/kept-session.ts';
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { detached } from '../../base/util/detached.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { show } from '../../base/validation/values.ts';
+import { badArgument } from '../../client/session/arguments.ts';
+import { Drain, ShutdownError } from '../../client/session/drain.ts';
+import { INTERNALS, internalsOf, type SessionInternals } from '../../client/session/internals.ts';
+import { GuardedEmitter, type ListenerErrors, silent } from '../../client/session/listeners.ts';
+import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+import { abortable, sleep, until } from '../../io/async/waits.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
+import type { Random } from '../../seams/random.ts';
+import { systemClock, systemRandom } from '../../seams/system-clock.ts';
+import { awaitCleanup } from './cleanup.ts';
+import { checkedOptions } from './options.ts';
+import { SessionClock } from './session-clock.ts';
+import { isUnusable, onEnd, withWaitOptions } from './waits.ts';
+import { listenerErrorsOf } from './warnings.ts';
+
+/** An attempt that fails after this many ms has waited itself. A longer pause after it would only prolong an outage. */
+const SLOW_ATTEMPT = 1000;
+
+/** Options of {@link keepSession}. */
+export interface KeepOptions {
+  /**
+   * Exponential backoff between attempts to open a session, in ms. It starts again after an attempt that took a second
+   * or longer.
+   *
+   * @default 50 to 5000
+   */
+  readonly backoff?: { readonly min?: number | undefined; readonly max?: number | undefined } | undefined;
+  /** The clock of the backoff, and the default of recipes. @default the clock of the latest session */
+  readonly clock?: Clock | undefined;
+}
+
+/** The session that a recipe should use now. */
+export const sessionOf = (source: Session | KeptSession, signal?: AbortSignal): Promise<Session> =>
+  'current' in source ? source.ready({ signal }) : Promise.resolve(source);
+
+/**
+ * Keeps a session open by opening a new one whenever it expires. `open` is, for example, `(signal) =>
+ * connect('zk1:2181', { signal })` or `(signal) => node.openSession({ signal })`.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+export function keepSession<Procedures = any>(
+  open: (signal: AbortSignal) => Promise<Session<Procedures>>,
+  options: KeepOptions = {},
+): KeptSession<Procedures> {
+  if (typeof open !== 'function')
+    throw badArgument(`keepSession takes a function that opens a session, not ${show(open)}`);
+  warnOfUnknown('keepSession', options, ['backoff', 'clock']);
+  warnOfUnknown('The backoff of keepSession', options?.backoff, ['min', 'max']);
+  return new SessionLoop(open, checkedOptions(options));
+}
+
+/** What the kept session of a node shares with that node. */
+interface Owner {
+  readonly drain: Drain;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly listenerFailed: ListenerErrors;
+}
+
+export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSession {
+  current: Session | undefined;
+  readonly #open: (signal: AbortSignal) => Promise<Session>;
+  readonly #clock: Clock;
+  #random: Random;
+  #logger: Logger | undefined;
+  readonly #min: number;
+  readonly #max: number;
+  readonly #closing = new AbortController();
+  readonly #done: Promise<void>;
+  /** Why the last attempt to open a session failed. */
+  #failure: unknown;
+  readonly #drain: Drain;
+  readonly [INTERNALS]: Partial<SessionInternals>;
+
+  constructor(
+    open: (signal: AbortSignal) => Promise<Session>,
+    { backoff = {}, clock = new SessionClock(systemClock()) }: KeepOptions,
+    owner?: Owner,
+  ) {
+    super((error, listener) => listenerErrorsOf(owner ?? this.current)(error, listener));
+    const { min = 50, max = Math.max(5000, min) } = backoff;
+    if (!(min > 0 && max >= min))
+      throw new ZabError('BAD_OPTIONS', 'option backoff: min must be greater than 0 and at most max');
+    this.#open = open;
+    this.#clock = clock;
+    this.#random = owner?.random ?? systemRandom();
+    this.#logger = owner?.logger;
+    this.#min = min;
+    this.#max = max;
+    this.#drain = owner?.drain ?? new Drain();
+    const logger = (): Logger | undefined => (this.#logger === silent ? undefined : this.#logger);
+    this[INTERNALS] = {
+      get logger() {
+        return logger();
+      },
+      drain: this.#drain,
+      clock,
+      random: { below: (bound) => this.#random.below(bound) },
+      unavailableReason: (): unknown =>
+        this.current ? internalsOf(this.current).unavailableReason?.() : (this.#failure ?? 'no session is open yet'),
+    };
+    this.#done = detached(() => this.#run());
+  }
+
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
+  ready(options?: WaitOptions): Promise<Session> {
+    return withWaitOptions({ clock: this.#clock, source: this }, options, ({ signal }) =>
+      abortable<Session>(signal, (resolve, reject) => {
+        const closed = { aborted: () => reject(this.#closing.signal.reason) };
+        this.on('session', resolve);
+        listenToAbort(this.#closing.signal, closed);
+        if (this.#closing.signal.aborted) closed.aborted();
+        else if (this.current !== undefined && !isUnusable(this.current)) resolve(this.current);
+        return () => {
+          this.off('session', resolve);
+          unlistenToAbort(this.#closing.signal, closed);
+        };
+      }),
+    );
+  }
+
+  close(): Promise<void> {
+    return this.end(new ZabError('SESSION_EXPIRED', 'SESSION_EXPIRED: the kept session was closed'));
+  }
+
+  /** Like `close`. Waits for a session reject with `reason`. */
+  async end(reason: ZabError): Promise<void> {
+    this.#closing.abort(reason);
+    await this.#done;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#closing;
+    for (let pause = this.#min; !signal.aborted; ) {
+      const began = this.#clock.now();
+      try {
+        const session = await this.#openUnless(signal);
+        this.#follow(session);
+        this.current = session;
+        this.#failure = undefined;
+        if (!signal.aborted) this.emit('session', session);
+        pause = this.#min;
+        const unfollow = this.#drain.follow(internalsOf(session).drain);
+        await ended(session, signal);
+        unfollow();
+        // A node that shuts down opens no further session.
+        if (this.#drain.signal.aborted) this.#closing.abort(this.#drain.signal.reason);
+        if (signal.aborted) await awaitCleanup(session, session.close(), signal).catch(() => {});
+        this.current = undefined;
+        if (!signal.aborted) this.emit('lost', session);
+      } catch (error) {
+        if (error instanceof ShutdownError) {
+          void this.#drain.start(error);
+          this.#closing.abort(error);
+        }
+        if (signal.aborted) return;
+        this.#failure = error;
+        this.emit('failed', error);
+        if (this.#clock.now() - began >= SLOW_ATTEMPT) pause = this.#min;
+        await sleep(this.#clock, pause, signal).catch(() => {});
+        pause = Math.min(2 * pause, this.#max);
+      }
+    }
+  }
+
+  #follow(session: Session): void {
+    const { clock, logger, random = this.#random } = internalsOf(session);
+    if (clock !== undefined && this.#clock instanceof SessionClock) this.#clock.follow(clock);
+    this.#random = random;
+    this.#logger = logger;
+  }
+
+  /** The caller's function might ignore the signal. A session that it opens too late is closed. */
+  async #openUnless(signal: AbortSignal): Promise<Session> {
+    const opening = Promise.resolve(this.#open(signal));
+    const session = await until(signal, opening).catch((error: unknown) => {
+      opening.then((late) => late.close()).catch(() => {});
+      throw error;
+    });
+    // If either case counted as a normal end of the session, the loop would spin without yielding.
+    if (typeof session?.on !== 'function')
+      throw badArgument(`the function passed to keepSession must return a session, not ${show(session)}`);
+    if (isUnusable(session))
+      throw badArgument(
+        'the function passed to keepSession returned a session that has ended: open a new one on each call',
+      );
+    return session;
+  }
+}
+
+/** Resolves when the session has ended, or when `signal` aborts. */
+function ended(session: Session, signal: AbortSignal): Promise<void> {
+  return abortable<void>(signal, (resolve) => onEnd(session, () => resolve())).catch(() => {});
+}

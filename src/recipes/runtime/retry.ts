@@ -1,0 +1,91 @@
+import type { Session } from '../../api/session.ts';
+import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
+import { internalsOf } from '../../client/session/internals.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+import { clockOf, connected, isClosing, isUnusable, onState, pause, randomOf } from './waits.ts';
+
+/* The one rule for the requests of all recipes: a transient error never ends a call, a watch or a cleanup. */
+
+/** The backoff of a request that even the session's reserve has refused, in ms. */
+const FIRST_PAUSE = 10;
+const LONGEST_PAUSE = 1000;
+
+export const hasCode = (error: unknown, ...codes: readonly ErrorCode[]): boolean =>
+  error instanceof ZabError && codes.includes(error.code);
+
+/** Whether the same request can succeed later in the same session. */
+export const isTransient = (error: unknown): boolean => hasCode(error, 'CONNECTION_LOSS', 'OVERLOADED', 'THROTTLED_OP');
+
+/** Whether a failed request might have been applied. */
+export const isUnknown = (error: unknown): boolean => error instanceof ZabError && error.outcome === 'unknown';
+
+/** Whether a request has failed because its session is ending or has ended, or because the node has stopped. */
+export const isEnding = (session: Session, error: unknown): boolean =>
+  error instanceof ZabError &&
+  (isUnusable(session) || hasCode(error, 'SESSION_EXPIRED', 'SESSION_MOVED', 'NODE_STOPPED'));
+
+/** Repeats a read or an idempotent write until it gets a reply. */
+export const retried = <T>(session: Session, signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> =>
+  repeat(session, signal, call, true);
+
+/** {@link retried} for a read that depends only on writes that its caller has awaited, and so need not wait for others. */
+export const readNow = <T>(session: Session, signal: AbortSignal | undefined, read: () => Promise<T>): Promise<T> =>
+  retried(session, signal, () => internalsOf(session).atOnce?.(read) ?? read());
+
+/**
+ * Repeats a write only while it has certainly not been applied. Rejects with a transient error if its reply is lost.
+ * `call` must pass `signal` on, because only the session knows the outcome of an aborted write.
+ */
+export const sentOnce = <T>(session: Session, signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> =>
+  repeat(session, signal, call, false);
+
+async function repeat<T>(
+  session: Session,
+  signal: AbortSignal | undefined,
+  call: () => Promise<T>,
+  isIdempotent: boolean,
+): Promise<T> {
+  for (let refusals = 0; ; ) {
+    await connected(session, signal);
+    try {
+      // An application that keeps its session at the limit would otherwise starve every release and renewal.
+      const request = (refusals > 0 && internalsOf(session).withReserve?.(call)) || call();
+      return await unlessAbandoned(session, isIdempotent ? signal : undefined, request);
+    } catch (error) {
+      if (!isTransient(error) || (!isIdempotent && isUnknown(error))) throw error;
+      if (hasCode(error, 'CONNECTION_LOSS') || ++refusals === 1) continue;
+      const longest = Math.min(FIRST_PAUSE * 2 ** (refusals - 2), LONGEST_PAUSE);
+      await pause(session, clockOf(session), 1 + randomOf(session).below(longest), signal);
+    }
+  }
+}
+
+/**
+ * Settles as `call` does. With `transparentFailover` a call waits while its session is suspended. If the session is
+ * then closed or `signal` is aborted, this rejects with CONNECTION_LOSS, as a call in any other session would. The call
+ * continues in the background.
+ */
+function unlessAbandoned<T>(session: Session, signal: AbortSignal | undefined, call: Promise<T>): Promise<T> {
+  if (!internalsOf(session).retainsCalls) return call;
+  return new Promise<T>((resolve, reject) => {
+    const check = (): void => {
+      if (session.state !== 'suspended' || !(isClosing(session) || signal?.aborted)) return;
+      const message = 'CONNECTION_LOSS: the call was abandoned while the session was suspended';
+      reject(new ZabError('CONNECTION_LOSS', message, 'unknown'));
+    };
+    const listener: Abortable = { aborted: check };
+    const unsubscribe = onState(session, check);
+    listenToAbort(signal, listener);
+    check();
+    void call.then(resolve, reject).finally(() => {
+      unsubscribe();
+      unlistenToAbort(signal, listener);
+    });
+  });
+}
+
+/** Swallows the error of a write whose outcome is unknown, for a caller that will read again. Rethrows any other. */
+export function unlessUnknown(error: unknown): false {
+  if (isUnknown(error)) return false;
+  throw error;
+}

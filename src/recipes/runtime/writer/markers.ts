@@ -1,0 +1,265 @@
+import type Long from 'long';
+import type { DataInput } from '../../../api/operations.ts';
+import type { Session } from '../../../api/session.ts';
+import { ZabError } from '../../../base/model/errors.ts';
+import { octetsFromText } from '../../../base/util/bytes.ts';
+import { Fifo } from '../../../base/util/fifo.ts';
+import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { abortable } from '../../../io/async/waits.ts';
+import type { Clock, TimerHandle } from '../../../seams/clock.ts';
+import { retried } from '../retry.ts';
+import { clockOf, onState } from '../waits.ts';
+import { childPath, remove, uniqueId } from '../znodes/own-znode.ts';
+import { createParent } from '../znodes/parents.ts';
+
+/** Where markers are created. */
+export interface MarkerLocation {
+  readonly parent: string;
+  /** The data of the parent, if it has to be created. */
+  readonly data: DataInput;
+  readonly clock: Clock;
+}
+
+/** An ephemeral znode whose version counts the transactions that used it. */
+export interface Marker {
+  readonly path: string;
+  readonly pool: Pool;
+  /** The zxid that created it, or a later one if the reply was lost. */
+  readonly czxid: Long;
+  version: number;
+  idleSince: number;
+  /**
+   * The session is not permitted to delete it. It stays in use, outside the budget, instead of leaking one marker per
+   * write.
+   */
+  isUndeletable?: boolean;
+}
+
+interface Waiter {
+  readonly location: MarkerLocation;
+  readonly resolve: (mark: Marker) => void;
+  readonly reject: (error: unknown) => void;
+  isOver: boolean;
+}
+
+/** The markers under one parent. */
+class Pool {
+  readonly parent: string;
+  /** The bytes that each of its markers counts against the budget. */
+  readonly weight: number;
+  readonly free: Marker[] = [];
+  readonly waiting = new Fifo<Waiter>();
+  /** Markers that are free, in use or being created. */
+  size = 0;
+  creating = 0;
+
+  constructor(parent: string) {
+    this.parent = parent;
+    this.weight = Math.max(MIN_WEIGHT, octetsFromText(parent).length + NAME_BYTES);
+  }
+
+  /** The oldest call that still waits. */
+  get first(): Waiter | undefined {
+    while (this.waiting.peek()?.isOver) this.waiting.shift();
+    return this.waiting.peek();
+  }
+
+  get needsMark(): boolean {
+    const hasCapacity = this.size < MAX_PER_PARENT && this.size * this.weight < BUDGET / 8;
+    return hasCapacity && this.first !== undefined && this.waiting.length > this.creating;
+  }
+}
+
+/** The maximum number of transactions in flight per session and parent. Further ones wait. */
+const MAX_PER_PARENT = 32;
+/**
+ * Bytes for the paths of a session's markers. The transaction that closes a session lists its ephemeral znodes, and
+ * Apache ZooKeeper fails on one over 1 MiB (ZOOKEEPER-4306).
+ */
+const BUDGET = 128 * 1024;
+/** Above this, idle markers are deleted immediately, to leave capacity for writes under another parent. */
+const HIGH_WATER = (3 / 4) * BUDGET;
+/** Limits a session to 1024 markers. */
+const MIN_WEIGHT = 128;
+const NAME_BYTES = 48;
+/** How long an idle marker is retained, in ms. */
+const IDLE = 4000;
+
+export const MARKER_PREFIX = 'mark-';
+
+const ofSessions = new WeakMap<Session, Markers>();
+
+/**
+ * A bounded pool of a session's markers. When it is full, the parents are served round-robin. Calls for one parent are
+ * served in order.
+ */
+export class Markers {
+  readonly #session: Session;
+  readonly #clock: Clock;
+  readonly #pools = new Map<string, Pool>();
+  /** Free markers, least recently used first. */
+  readonly #idle = new Set<Marker>();
+  /** Parents that wait for capacity, in service order. */
+  readonly #queued = new Set<Pool>();
+  /** The weight of all markers that might exist, and of those among them that are being deleted. */
+  #used = 0;
+  #leaving = 0;
+  #timer: TimerHandle | null = null;
+
+  private constructor(session: Session) {
+    this.#session = session;
+    this.#clock = clockOf(session);
+    onState(session, () => this.#planSweep());
+  }
+
+  static of(session: Session): Markers {
+    return getOrAdd(ofSessions, session, () => new Markers(session));
+  }
+
+  /** Borrows an existing marker for one transaction. Return it with `giveBack` or `discard`. */
+  take(location: MarkerLocation, signal?: AbortSignal): Marker | Promise<Marker> {
+    const free = this.#pools.get(location.parent)?.free.pop();
+    if (free !== undefined) {
+      this.#idle.delete(free);
+      return free;
+    }
+    return abortable<Marker>(signal, (resolve, reject) => {
+      const pool = getOrAdd(this.#pools, location.parent, () => new Pool(location.parent));
+      const waiter: Waiter = { location, resolve, reject, isOver: false };
+      pool.waiting.push(waiter);
+      this.#review(pool);
+      this.#evict();
+      return () => {
+        waiter.isOver = true;
+        if (pool.size === 0) this.#review(pool);
+      };
+    });
+  }
+
+  /** For a marker whose version is known. */
+  giveBack(mark: Marker): void {
+    const othersWait = this.#queued.size > (this.#queued.has(mark.pool) ? 1 : 0);
+    if (othersWait && !mark.isUndeletable) this.#delete(mark, true);
+    else this.#offer(mark);
+  }
+
+  /** For a marker that is gone, or whose version is unknown. */
+  discard(mark: Marker): void {
+    this.#delete(mark, false);
+  }
+
+  #offer(mark: Marker): void {
+    const { pool } = mark;
+    if (pool.first !== undefined) return pool.waiting.shift()!.resolve(mark);
+    this.#queued.delete(pool);
+    mark.idleSince = this.#clock.now();
+    pool.free.push(mark);
+    if (!mark.isUndeletable) this.#idle.add(mark);
+    this.#evict();
+    this.#planSweep();
+  }
+
+  /** Queues a parent that needs a marker, drops one that is unused, and distributes the free capacity. */
+  #review(changed: Pool): void {
+    if (changed.needsMark) this.#queued.add(changed);
+    else this.#queued.delete(changed);
+    if (changed.size === 0 && changed.first === undefined && this.#pools.get(changed.parent) === changed) {
+      this.#pools.delete(changed.parent);
+    }
+    while (this.#used < BUDGET && this.#queued.size > 0) {
+      const [pool] = this.#queued;
+      this.#queued.delete(pool);
+      if (pool.needsMark) this.#add(pool);
+      if (pool.needsMark) this.#queued.add(pool);
+    }
+  }
+
+  async #add(pool: Pool): Promise<void> {
+    const { location } = pool.first!;
+    const path = childPath(pool.parent, `${MARKER_PREFIX}${uniqueId(this.#session, location.clock.wall())}`);
+    this.#used += pool.weight;
+    pool.size++;
+    pool.creating++;
+    const czxid = await this.#create(pool, path, location).catch((error: unknown) => {
+      pool.first?.reject(error);
+      return undefined;
+    });
+    pool.creating--;
+    if (czxid !== undefined) return this.#offer({ path, pool, czxid, version: 0, idleSince: 0 });
+    this.#used -= pool.weight;
+    pool.size--;
+    this.#review(pool);
+  }
+
+  /**
+   * No transaction may be sent before this create is acknowledged. If both replies were lost and the marker were
+   * missing, it might never have existed, or might have been deleted after the transaction.
+   */
+  async #create(pool: Pool, path: string, { parent, data }: MarkerLocation): Promise<Long | undefined> {
+    const session = this.#session;
+    for (let hasParent = true; pool.first !== undefined; ) {
+      try {
+        if (!hasParent) await createParent(session, parent, undefined, data);
+        return (await retried(session, undefined, () => session.create(path, null, { mode: 'ephemeral' }))).stat.czxid;
+      } catch (error) {
+        if (!(error instanceof ZabError)) throw error;
+        if (error.code === 'NODE_EXISTS') return session.lastZxid;
+        // A second NO_NODE means that the parent was deleted again, or that the chroot is missing.
+        if (
+          error.code !== 'NO_NODE' ||
+          (!hasParent && (await retried(session, undefined, () => session.exists('/'))) === null)
+        ) {
+          throw new ZabError(error.code, error.message, 'not-done', error.path, { cause: error });
+        }
+        hasParent = false;
+      }
+    }
+    return undefined;
+  }
+
+  async #delete(mark: Marker, isIntact: boolean): Promise<void> {
+    const { pool } = mark;
+    const weight = mark.isUndeletable ? 0 : pool.weight;
+    const removal = remove(this.#session, mark.path);
+    this.#leaving += weight;
+    pool.size--;
+    this.#review(pool);
+    const isRefused = await removal.then(
+      () => false,
+      (error: unknown) => error instanceof ZabError && error.code === 'NO_AUTH',
+    );
+    this.#leaving -= weight;
+    this.#used -= weight;
+    if (isRefused && isIntact) {
+      const home = getOrAdd(this.#pools, pool.parent, () => pool);
+      home.size++;
+      this.#offer({ ...mark, pool: home, isUndeletable: true });
+    }
+    this.#review(pool);
+  }
+
+  /** Deletes the markers last used before `time`, and further ones while usage is above the high-water mark. */
+  #evict(time = Number.NEGATIVE_INFINITY): void {
+    for (const mark of this.#idle) {
+      if (mark.idleSince > time && this.#used - this.#leaving <= HIGH_WATER) return;
+      const { free } = mark.pool;
+      this.#idle.delete(mark);
+      free.splice(free.indexOf(mark), 1);
+      this.#delete(mark, true);
+    }
+  }
+
+  /** The timer runs only while the session is connected, so it never keeps a process alive on its own. */
+  #planSweep(): void {
+    if (this.#session.state !== 'connected') {
+      if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
+      this.#timer = null;
+    } else if (this.#timer === null && this.#idle.size > 0) {
+      this.#timer = this.#clock.setTimer(IDLE / 4, () => {
+        this.#timer = null;
+        this.#evict(this.#clock.now() - IDLE);
+        this.#planSweep();
+      });
+    }
+  }
+}

@@ -1,0 +1,144 @@
+import type Long from 'long';
+import type { CreateMode, CreateOptions, DataInput, MultiOperation } from '../../../api/operations.ts';
+import type { Session } from '../../../api/session.ts';
+import { ZabError } from '../../../base/model/errors.ts';
+import type { Stat } from '../../../base/model/records.ts';
+import { acrossCopies } from '../../../base/util/across-copies.ts';
+import { until } from '../../../io/async/waits.ts';
+import { cleanUpInBackground } from '../cleanup.ts';
+import { confirming } from '../lease.ts';
+import { hasCode, isTransient, isUnknown, retried, sentOnce } from '../retry.ts';
+import { isOver } from '../waits.ts';
+import { syncedChildren } from './synced-children.ts';
+
+/** A znode that a recipe has created. */
+export interface OwnZnode {
+  readonly path: string;
+  /** The zxid of the transaction that created it. */
+  readonly czxid: Long;
+}
+
+/** The number of names that this process has generated for each session. */
+const names = acrossCopies('name-counts', () => new WeakMap<Session, number>());
+
+/** A unique name, built from the session id, the time and a counter. */
+export function uniqueId(session: Session, wallTime: number): string {
+  const count = (names.get(session) ?? 0) + 1;
+  names.set(session, count);
+  return `${session.id.toString(16)}-${wallTime.toString(36)}-${count}`;
+}
+
+/** Splits a path into its parent and its name. */
+export function split(path: string): readonly [parent: string, name: string] {
+  const at = path.lastIndexOf('/');
+  return [path.slice(0, at) || '/', path.slice(at + 1)];
+}
+
+/** The path of a child znode. */
+export const childPath = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
+
+export interface CreateOnceOptions extends CreateOptions {
+  /** Operations that create its parents in the same transaction. */
+  readonly parents?: readonly MultiOperation[];
+}
+
+/**
+ * Creates a znode exactly once. `path` must end in a name unique to this call. If the reply is lost, the znode is
+ * looked up by that name instead of being created twice. An orphan would block the whole queue until the session ends.
+ * `sent` is called right after each request, so that reads can be pipelined after it.
+ */
+export async function createOnce(
+  session: Session,
+  path: string,
+  data: DataInput,
+  options: CreateOnceOptions,
+  signal?: AbortSignal,
+  sent?: () => void,
+): Promise<OwnZnode> {
+  for (;;) {
+    try {
+      const { path: createdPath, stat } = await sentOnce(session, signal, () => {
+        const creating = confirming(session, create(session, path, data, options, signal));
+        sent?.();
+        return creating;
+      });
+      if (stat !== null) return { path: createdPath, czxid: stat.czxid };
+    } catch (error) {
+      if (hasCode(error, 'ABORTED') && isUnknown(error)) removeLater(session, path, options);
+      if (!isTransient(error)) throw error;
+    }
+    const found = await find(session, path, options, signal).catch((reason: unknown) => {
+      removeLater(session, path, options);
+      throw reason;
+    });
+    if (found !== undefined) return found;
+  }
+}
+
+/** Resolves to the znode's path and to a Stat with the zxid of the transaction, if the server sent one. */
+function create(
+  session: Session,
+  path: string,
+  data: DataInput,
+  { parents = [], ...options }: CreateOnceOptions,
+  signal: AbortSignal | undefined,
+): Promise<{ readonly path: string; readonly stat: Stat | null }> {
+  if (parents.length === 0) return session.create(path, data, { ...options, signal });
+  return session.multi([...parents, { type: 'create', path, data, ...options }], { signal }).then((results) => {
+    const created = results.filter((result) => result.type === 'create');
+    // In a multi only the creation of a container returns a Stat.
+    return { path: created[parents.length].path, stat: created[0].stat };
+  });
+}
+
+/** Finds the znode of a create whose reply was lost. After the sync that create can no longer take effect. */
+async function find(
+  session: Session,
+  path: string,
+  { mode }: CreateOptions,
+  signal?: AbortSignal,
+): Promise<OwnZnode | undefined> {
+  const isSequential = mode?.includes('Sequential');
+  if (!isSequential) await retried(session, signal, () => session.sync(split(path)[0], { signal }));
+  const createdPath = isSequential ? await numbered(session, path, mode!, signal) : path;
+  if (createdPath === undefined) return undefined;
+  const stat = await retried(session, signal, () => session.exists(createdPath, { signal }));
+  return stat === null ? undefined : { path: createdPath, czxid: stat.czxid };
+}
+
+/** The path of the sequential znode that was created as `path`, if there is one. */
+async function numbered(
+  session: Session,
+  path: string,
+  mode: CreateMode,
+  signal: AbortSignal | undefined,
+): Promise<string | undefined> {
+  const [parent, prefix] = split(path);
+  try {
+    const children = await until(signal, syncedChildren(session, parent));
+    const name = children.find((child) => child.startsWith(prefix));
+    return name && childPath(parent, name);
+  } catch (error) {
+    if (hasCode(error, 'NO_NODE')) return undefined;
+    if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR' || mode !== 'ephemeralSequential')
+      throw error;
+    // The list exceeds the reply limit. getEphemerals is only the fallback, because ZooKeeper 3.5 lacks it.
+    return (await retried(session, signal, () => session.getEphemerals(path, { signal })))[0];
+  }
+}
+
+/** Deletes the znode that an abandoned create might have left. */
+function removeLater(session: Session, path: string, options: CreateOptions): void {
+  const removal = find(session, path, options).then((found) => found && remove(session, found.path));
+  cleanUpInBackground(session, removal);
+}
+
+/** Deletes a znode. Resolves when it is gone, even if it was deleted with its session. */
+export async function remove(session: Session, path: string): Promise<void> {
+  try {
+    await retried(session, undefined, () => session.delete(path));
+  } catch (error) {
+    if (error instanceof ZabError && (error.code === 'NO_NODE' || isOver(session))) return;
+    throw error;
+  }
+}

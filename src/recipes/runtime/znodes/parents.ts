@@ -1,0 +1,137 @@
+import type { CreateMode, DataInput, MultiOperation } from '../../../api/operations.ts';
+import type { Session } from '../../../api/session.ts';
+import type { WatchEvent } from '../../../api/watches.ts';
+import { ZabError } from '../../../base/model/errors.ts';
+import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { internalsOf } from '../../../client/session/internals.ts';
+import { parentsOf } from '../../../tree/paths.ts';
+import { hasCode, readNow, retried } from '../retry.ts';
+import { childPath, split } from './own-znode.ts';
+
+/** Calls `write`, which creates a child of `parent`. If the parent is missing, creates it and retries. */
+export async function withParent<T>(
+  session: Session,
+  parent: string,
+  write: () => Promise<T>,
+  signal?: AbortSignal,
+  data?: DataInput,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await write();
+    } catch (error) {
+      if (!(error instanceof ZabError) || error.code !== 'NO_NODE' || split(error.path ?? '')[0] !== parent)
+        throw error;
+      await createParent(session, parent, signal, data);
+    }
+  }
+}
+
+/**
+ * Creates a parent znode and its ancestors unless it exists. `data` defaults to empty rather than null, because kazoo's
+ * semaphore fails on a parent whose data is null.
+ */
+export async function createParent(
+  session: Session,
+  parent: string,
+  signal?: AbortSignal,
+  data: DataInput = '',
+): Promise<void> {
+  try {
+    await retried(session, signal, () => session.createPath(parent, data, { signal }));
+  } catch (error) {
+    if (!hasCode(error, 'NODE_EXISTS')) throw error;
+  }
+}
+
+/**
+ * A child that prevents the removal of a container. Curator sorts it after all lock entries, so it blocks no client.
+ */
+const ANCHOR = 'persistent';
+
+/** Makes a container permanent as soon as a client stores data in it. The data would otherwise be deleted with it. */
+function keepWhenWritten(session: Session, path: string): void {
+  let isKept = false;
+  // An event alone proves nothing: after a reconnect, a recreated container is reported as changed.
+  const watch = ({ type }: WatchEvent): void => {
+    if (type !== 'deleted' && !isKept) check().catch(() => {});
+  };
+  const check = (): Promise<void> =>
+    readNow(session, undefined, async () => {
+      const { stat } = await session.getData(path, { watch });
+      if (stat.version === 0) return;
+      await session.create(childPath(path, ANCHOR), '');
+      isKept = true;
+    });
+  check().catch(() => {});
+}
+
+/** How many parents a network session remembers having used. */
+const REMEMBERED = 256;
+const recentParents = new WeakMap<Session, Set<string>>();
+
+/**
+ * A guess at which of `parent` and its ancestors are missing, the outermost first. It saves a transaction that would
+ * fail. A network session has to read, so it assumes that the parents which it has used recently exist. Never rejects.
+ */
+export function missingParents(session: Session, parent: string): string[] | Promise<string[]> {
+  const paths = [...parentsOf(parent), parent].filter((path) => path !== '/');
+  const { hasZnode } = internalsOf(session);
+  if (hasZnode !== undefined) return paths.slice(paths.findLastIndex(hasZnode) + 1);
+  const recent = getOrAdd(recentParents, session, () => new Set<string>());
+  const unknown = paths.slice(paths.findLastIndex((path) => recent.has(path)) + 1);
+  for (const path of paths) {
+    recent.delete(path);
+    recent.add(path);
+  }
+  for (const path of recent) if (recent.size <= REMEMBERED || !recent.delete(path)) break;
+  if (unknown.length === 0) return [];
+  return Promise.all(unknown.map((path) => session.exists(path))).then(
+    (stats) => unknown.slice(stats.findLastIndex((stat) => stat !== null) + 1),
+    () => [],
+  );
+}
+
+/**
+ * Calls `write`, which creates a child of `parent`, until the parents exist. `write` must put the operations that it
+ * receives at the start of its transaction. They create the missing parents as containers, which the leader removes
+ * when they are empty.
+ *
+ * A single transaction is needed for two reasons: the leader cannot remove a container before the child exists, and a
+ * crashed client cannot leave a container that never had a child, which would never be removed.
+ *
+ * With `mayHave: 'data'`, `parent` itself becomes permanent when it is given data, like its ancestors. That adds a
+ * child, so it is unsuitable where children are counted. `expected` is the result of {@link missingParents}.
+ */
+export async function inContainers<T>(
+  session: Session,
+  parent: string,
+  write: (parents: readonly MultiOperation[]) => Promise<T>,
+  mayHave?: 'data',
+  expected: readonly string[] = [],
+): Promise<T> {
+  let mode: CreateMode = 'container';
+  /** The outermost comes first. */
+  const missing = [...expected];
+  for (let isGuess = missing.length > 0; ; isGuess = false) {
+    try {
+      // Not null, because kazoo's semaphore fails on a parent whose data is null.
+      const result = await write(
+        missing.map((path): MultiOperation => ({ type: 'create', path, data: path === parent ? '' : null, mode })),
+      );
+      for (const path of missing)
+        if (mode === 'container' && (path !== parent || mayHave === 'data')) keepWhenWritten(session, path);
+      return result;
+    } catch (error) {
+      if (!(error instanceof ZabError)) throw error;
+      const { code, outcome, path = '' } = error;
+      const next = missing.length === 0 ? parent : split(missing[0])[0];
+      if (code === 'NO_NODE' && split(path)[0] === next && next !== '/') missing.unshift(next);
+      else if (code === 'NODE_EXISTS' && missing.includes(path)) missing.splice(0, missing.indexOf(path) + 1);
+      else if (code === 'UNIMPLEMENTED' && mode === 'container') mode = 'persistent';
+      // The parent might exist after all, where the session may not create it.
+      else if (isGuess && outcome === 'not-done') missing.length = 0;
+      else throw error;
+    }
+  }
+}

@@ -1,0 +1,30 @@
+import type { Session } from '../../../api/session.ts';
+import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { retried } from '../retry.ts';
+
+interface Reads {
+  /** The end of the last read. It never rejects. */
+  ended: Promise<unknown>;
+  /** The read that has not been sent yet. */
+  next?: Promise<readonly string[]> | undefined;
+}
+
+const reads = new WeakMap<Session, Map<string, Reads>>();
+
+/**
+ * The children of a znode after a sync that follows this call. Concurrent calls share a read, or each of a thousand
+ * cancelled waiters would receive a list of thousands of names.
+ */
+export function syncedChildren(session: Session, parent: string): Promise<readonly string[]> {
+  const all = getOrAdd(reads, session, () => new Map<string, Reads>());
+  const own = getOrAdd(all, parent, (): Reads => ({ ended: Promise.resolve() }));
+  if (own.next !== undefined) return own.next;
+  const next = own.ended.then(async () => {
+    own.next = undefined;
+    await retried(session, undefined, () => session.sync(parent));
+    return (await retried(session, undefined, () => session.getChildren(parent))).children;
+  });
+  own.next = next;
+  own.ended = next.catch(() => {}).then(() => own.next === undefined && all.delete(parent));
+  return next;
+}
