@@ -1,10 +1,10 @@
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../../client/session/internals.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { retried } from './retry.ts';
+import { runtimeOf } from './runtime.ts';
 import { clockOf, connected, isUnusable, onState, pause, sessionEndedError } from './waits.ts';
 
 /*
@@ -131,9 +131,7 @@ class Lease {
   }
 }
 
-const leases = new WeakMap<Session, Lease>();
-
-const leaseOf = (session: Session): Lease => getOrAdd(leases, session, () => new Lease(session));
+const leaseOf = (session: Session): Lease => runtimeOf(session).one(Lease);
 
 /** Returns `write`, a request that was just sent. Its reply saves {@link confirmed} a round trip. */
 export function confirming<T>(session: Session, write: Promise<T>): Promise<T> {
