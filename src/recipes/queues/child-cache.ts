@@ -48,6 +48,10 @@ export class ChildCache {
     return this.#stopWatch !== undefined;
   }
 
+  get size(): number {
+    return this.#names.size;
+  }
+
   has(name: string): boolean {
     return this.#names.has(name);
   }

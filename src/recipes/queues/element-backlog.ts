@@ -60,6 +60,11 @@ export class ElementBacklog {
     return this.#delays.pause;
   }
 
+  /** The number of claims of all consumers, as of the last refresh or later. */
+  get claimCount(): number {
+    return this.#taken.size;
+  }
+
   /** The first `count` unclaimed elements that the caller does not skip, including delayed ones that are due. */
   first(count: number, rejections: Rejections, signal: AbortSignal): Promise<ElementName[]> {
     const finding = this.#last.then(async () => {
