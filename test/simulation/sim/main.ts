@@ -10,6 +10,7 @@ import { formatLine } from '../../../src/testing/time/trace.ts';
 import { bundle } from '../../support/bundle.ts';
 import { RunningChild } from '../../support/children.ts';
 import { LARGE_NURSERY } from '../../support/node-options.ts';
+import { HistoryViolation } from '../serial/excerpt.ts';
 import { PLANS, planNamed, planOf, runOf } from './plans.ts';
 import { RUN_TIMEOUT } from './run-timeout.ts';
 import { addTo, emptyTotals, printTotals, type Totals } from './totals.ts';
@@ -22,6 +23,7 @@ npm run sim -- --minutes 10 [--from 1] [--jobs 2]  as many seeds as fit
 npm run sim -- --seeds 500 [--from 1]              so many seeds
 npm run sim -- --liveness [--seeds 1000]           a connected quorum must write while all other faults last
 npm run sim -- --fleet [--liveness]                a fleet, with an application and its operators
+npm run sim:recipes -- --seeds 1000                the calls of the recipes must be strictly serializable
 
 Each seed draws its plan, unless --plan NAME gives one: ${Object.keys(PLANS).join(', ')}`;
 
@@ -79,7 +81,7 @@ async function one(seed: number): Promise<void> {
       `seed ${seed}, plan ${plan ?? planOf(seed)}: ${result.events} events in ${(result.simulatedMs / 1000).toFixed(1)} simulated seconds, nothing found`,
     );
   } else {
-    for (const line of report(result, number(values.story, 60))) console.log(line);
+    for (const line of reportOf(result, number(values.story, 60))) console.log(line);
     process.exitCode = 1;
   }
   if (values.trace !== undefined) writeFileSync(values.trace, traceOf(result));
@@ -98,11 +100,17 @@ async function work(share: Share): Promise<void> {
     const result = await runSeed(seed, runOf(seed, plan));
     const told: Told = {
       totals: totalsOf(result),
-      failure: result.failure === null ? null : [...report(result, 40), pageHint(seed)],
+      failure: result.failure === null ? null : [...reportOf(result, 40), pageHint(seed)],
     };
     await new Promise<void>((resolve) => void process.send?.(told, () => resolve()));
   }
   process.disconnect();
+}
+
+function reportOf(result: RunResult, lines: number): string[] {
+  const { seed, failure } = result;
+  if (!(failure instanceof HistoryViolation)) return report(result, lines);
+  return [`seed ${seed} failed: ${failure.message}`, `replay: npm run sim:recipes -- --seed ${seed}`];
 }
 
 /** How to get the page of a seed. */

@@ -1,5 +1,6 @@
 import type { RunOptions } from '../../../src/testing/explore/run.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
+import { recipes } from '../serial/plan.ts';
 import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
 import { bursts } from './bursts.ts';
 import { changeStreams } from './change-streams.ts';
@@ -46,6 +47,7 @@ export const SEPARATE = {
   liveness,
   fleet,
   departures,
+  recipes,
   'fleet-liveness': fleetLiveness,
   'largest-fleet': largeFleet(200),
   'wrong-clocks': wrongClocks,

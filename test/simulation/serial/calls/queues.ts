@@ -1,0 +1,91 @@
+import type { Delivery } from '../../../../src/recipes/index.ts';
+import type { Caller } from '../caller.ts';
+import type { Call, Step } from '../history.ts';
+import { drawId, drawPut, drawQueue } from './arguments.ts';
+import { transaction } from './transactions.ts';
+
+export function put(caller: Caller): Promise<Call> {
+  const [{ queue, on }, { value, ...terms }] = [drawQueue(caller), drawPut(caller)];
+  return caller.write('queue.put', `${on}${terms.id ?? ''}`, async ({ options, might, pad }) => {
+    const step: Step = { op: 'put', on, value, ...terms };
+    might([step]);
+    const result: unknown = await queue.put(pad(value), { ...options, ...terms });
+    return [{ ...step, result: result !== false }];
+  });
+}
+
+export function putAll(caller: Caller): Promise<Call> {
+  const [{ queue, on }, values] = [drawQueue(caller), [caller.unique(), caller.unique()]];
+  return caller.write('queue.putAll', on, async ({ options, might, pad }) => {
+    const steps = values.map((value): Step => ({ op: 'put', on, value }));
+    might(steps);
+    await queue.putAll(values.map(pad), options);
+    return steps;
+  });
+}
+
+export async function remove(caller: Caller): Promise<void> {
+  // A take that times out can claim an element for a moment, which no history shows and `remove` would notice.
+  if (caller.stage.mix.consumers === 'impatient') return;
+  const [{ queue, on }, id] = [drawQueue(caller), drawId(caller)];
+  await caller.write('queue.remove', `${on}${id}`, async ({ options, might }) => {
+    might([{ op: 'remove', on, id }]);
+    return [{ op: 'remove', on, id, result: await queue.remove(id, options) }];
+  });
+}
+
+/** Takes elements and ends their deliveries. A single consumer syncs first, so that its view counts. */
+export async function consume(caller: Caller): Promise<void> {
+  if (!caller.mayConsume) return;
+  const { chance, stage } = caller;
+  const { queue, on } = drawQueue(caller);
+  const [inOrder, isImpatient] = [stage.mix.consumers === 'single', stage.mix.consumers === 'impatient'];
+  const held = new Map<string, Delivery<string>>();
+  const take = async (): Promise<Step[]> => {
+    if (inOrder) await caller.sync();
+    const count = chance.pick([1, 1, 1, 3]);
+    const found = await (isImpatient
+      ? queue.takeAll(count, { timeout: chance.between(1, 150) })
+      : Promise.all([queue.tryTake()]));
+    for (const delivery of found) if (delivery) held.set(caller.unique('d'), delivery);
+    if (inOrder && held.size === 0) return [{ op: 'empty', on }];
+    return Array.from(held, ([hold, { value }]) => ({ op: 'take', on, value, hold, inOrder }));
+  };
+  caller.mayConsume = !inOrder;
+  await caller.call('queue.take', take, isImpatient ? ['OPERATION_TIMEOUT'] : []);
+  await Promise.all(Array.from(held, ([hold, delivery]) => finish(caller, on, hold, delivery)));
+  caller.mayConsume = true;
+}
+
+async function finish(caller: Caller, on: string, hold: string, delivery: Delivery<string>): Promise<void> {
+  const done: Step[] = [{ op: 'done', on, hold }];
+  caller.deliveryFence = { hold: delivery, step: { op: 'holds', on, hold } };
+  if (caller.chance.chance(0.5)) await caller.pause();
+  if (caller.draws('txDone'))
+    await transaction(caller, (tx) => {
+      tx.done(delivery);
+      return done;
+    });
+  else if (caller.chance.chance(0.8)) await caller.call('delivery.done', () => delivery.done().then(() => done));
+  await caller.call('delivery.release', async () => {
+    // A release does nothing while the transaction of a cancelled call is in flight.
+    for (await delivery.release(); !delivery.lost.aborted; await delivery.release()) await caller.instance.sleep(20);
+    return [{ op: 'release', on, hold }];
+  });
+  caller.deliveryFence = undefined;
+}
+
+/** Takes all that is left in a queue, once every other call has ended. */
+export function drain(caller: Caller, index: number): Promise<Call> {
+  const [queue, on, inOrder] = [caller.queues[index], `q${index}`, caller.stage.mix.consumers === 'single'];
+  return caller.call('drain', async () => {
+    await caller.sync();
+    const steps: Step[] = [];
+    while ((await queue.counts()).entries > 0) {
+      const deliveries = await queue.takeAll(8);
+      for (const { value } of deliveries) steps.push({ op: 'take', on, value, hold: 'last', inOrder });
+      await Promise.all(deliveries.map((delivery) => delivery.done()));
+    }
+    return [...steps, { op: 'empty', on }];
+  });
+}

@@ -1,0 +1,87 @@
+import type { Chance } from '../../../src/testing/time/chance.ts';
+
+const MAP = ['set', 'delete', 'update', 'trySet', 'expire', 'renewLate', 'peek', 'transaction'] as const;
+const VALUE = ['setValue', 'updateValue', 'trySetValue', 'getValue', 'add', 'getCount'] as const;
+const QUEUE = ['put', 'putAll', 'remove', 'consume'] as const;
+const ACTIONS = [...MAP, ...VALUE, ...QUEUE, 'publish', 'lock'] as const;
+const TRAITS = [
+  'ttl',
+  'lasting',
+  'readOnly',
+  'throw',
+  'timeout',
+  'abort',
+  'oversize',
+  'id',
+  'keepId',
+  'priority',
+  'txPut',
+  'txDone',
+] as const;
+
+export type ActionName = (typeof ACTIONS)[number];
+export type Trait = (typeof TRAITS)[number];
+
+/** What the calls of one episode are drawn from. A mix of everything would seldom repeat any one race. */
+export interface Mix {
+  readonly theme: string;
+  readonly actions: readonly ActionName[];
+  /** The probability of each trait in a call that can have it. */
+  readonly traits: Partial<Record<Trait, number>>;
+  /** The numbers of maps, of keys in each, of queues, and of ids in each. */
+  readonly maps: number;
+  readonly keys: number;
+  readonly queues: number;
+  readonly ids: number;
+  /** Whether one instance takes all elements, or all compete, or all compete with calls that time out. */
+  readonly consumers: 'single' | 'competing' | 'impatient';
+  /** The longest pause between the calls of a task, in ms. */
+  readonly pause: number;
+}
+
+/** Each theme replaces parts of a random mix. */
+const THEMES: Readonly<Record<string, Partial<Mix>>> = {
+  anything: {},
+  everything: { actions: ACTIONS },
+  maps: { actions: MAP },
+  values: { actions: VALUE },
+  queues: { actions: [...QUEUE, 'consume', 'transaction'] },
+  deletes: { actions: ['set', 'delete', 'delete', 'update', 'update'], traits: { throw: 1 }, maps: 1, pause: 20 },
+  refusals: { actions: ['update', 'set', 'updateValue', 'setValue'], traits: { throw: 0.5, oversize: 0.1 }, maps: 1 },
+  leases: {
+    actions: ['set', 'renewLate', 'renewLate', 'transaction', 'transaction', 'transaction'],
+    traits: { ttl: 1, readOnly: 1 },
+    maps: 1,
+    keys: 3,
+    pause: 60,
+  },
+  logins: { actions: ['set', 'trySet', 'update', 'peek'], traits: { ttl: 1, lasting: 0.7 }, keys: 3 },
+  timeouts: { actions: ['updateValue', 'add', 'transaction'], traits: { timeout: 0.5 }, maps: 1, keys: 1 },
+  fences: { actions: ['lock', 'set', 'peek', 'peek'], maps: 1, keys: 1 },
+  outbox: {
+    actions: ['publish', 'consume', 'consume'],
+    traits: { txDone: 1, readOnly: 1, id: 1 },
+    maps: 1,
+    keys: 1,
+    queues: 1,
+    ids: 1,
+  },
+  jobs: { actions: ['put', 'consume'], traits: { txPut: 0.7, txDone: 0.8, id: 0.8, keepId: 0.2 }, queues: 1, ids: 2 },
+  order: { actions: ['put', 'put', 'remove', 'consume'], traits: { id: 0.8 }, queues: 1, ids: 5, consumers: 'single' },
+};
+
+export function drawMix(chance: Chance, hasWrongClocks: boolean): Mix {
+  const theme = hasWrongClocks && chance.chance(0.25) ? 'logins' : chance.pick(Object.keys(THEMES));
+  return {
+    theme,
+    actions: chance.shuffle(ACTIONS).slice(0, chance.between(2, 8)),
+    traits: Object.fromEntries(TRAITS.map((trait) => [trait, chance.pick([0, 0.1, trait === 'oversize' ? 0 : 0.5])])),
+    maps: chance.between(1, 2),
+    keys: chance.between(1, 3),
+    queues: chance.between(1, 2),
+    ids: chance.between(1, 3),
+    consumers: chance.pick(['single', 'competing', 'competing', 'impatient'] as const),
+    pause: chance.pick([5, 20, 60]),
+    ...THEMES[theme],
+  };
+}
