@@ -65,7 +65,9 @@ export async function runEpisode(
   );
 
   await Promise.all(callers.map((caller) => caller.open()));
-  await faults.during(act(callers, stage), STORM, chance.pick(chosen).id);
+  const far = chosen.findLast(({ id }) => id !== sim.leader)!;
+  if (stage.mix.lag !== 'none') faults.distance(far.id, stage.mix.lag === 'sending');
+  await faults.during(act(callers, stage), STORM);
   if (stage.mix.traits.ttl && chance.chance(0.2)) await sim.advance(LATE + 500);
   await readAll(callers);
   await Promise.all(callers.flatMap((caller) => caller.maps.map((map) => map.close())));
@@ -85,9 +87,14 @@ async function act(callers: readonly Caller[], { chance, mix }: Stage): Promise<
   const task = async (caller: Caller): Promise<void> => {
     while (left > 0) {
       await caller.pause();
-      const length = chance.pick([1, 1, 1, 1, 2, 3]);
+      const length = chance.pick([1, 1, 1, 2, 3]);
       left -= length;
-      await Promise.all(Array.from({ length }, () => ACTIONS[chance.pick(mix.actions)](caller)));
+      const isStaggered = chance.chance(0.5);
+      const calls = Array.from({ length }, async (_, i) => {
+        if (i > 0 && isStaggered) await caller.pause();
+        await ACTIONS[chance.pick(mix.actions)](caller);
+      });
+      await Promise.all(calls);
     }
   };
   await Promise.all([...callers, ...callers].map(task));

@@ -44,8 +44,8 @@ export class Faults {
     await sim.settled();
   }
 
-  /** Injects some kinds of faults until `work` ends, for at most `ms`. Then heals them. The machine `far` can lag throughout. */
-  async during(work: Promise<void>, ms: number, far: number): Promise<void> {
+  /** Injects some kinds of faults until `work` ends, for at most `ms`. Then heals them. */
+  async during(work: Promise<void>, ms: number): Promise<void> {
     const [sim, chance] = [this.#sim, this.#chance];
     const kinds = chance.shuffle(KINDS).slice(0, chance.between(1, 3));
     const gap = chance.pick([40, 100, 400]);
@@ -54,7 +54,6 @@ export class Faults {
       this.#inject(chance.pick(kinds));
       timer = sim.clock.setTimer(chance.between(5, gap), inject);
     };
-    if (chance.chance(0.7)) this.#distance(far);
     let timer = sim.clock.setTimer(chance.below(gap), inject);
     sim.clock.setTimer(chance.below(300), () => this.#stepClocks());
     await Promise.race([work, new Promise<void>((resolve) => sim.clock.setTimer(ms, resolve))]);
@@ -72,9 +71,9 @@ export class Faults {
     return [...this.#sim.servers, ...this.#sim.clients.map(({ id }) => id)];
   }
 
-  /** Delays what a machine sends, so that its writes are long in flight, or what it receives, so that it reads old states. */
-  #distance(id: number): void {
-    const [isOutbound, min] = [this.#chance.chance(0.5), this.#chance.between(10, 40)];
+  /** Delays what a machine sends or what it receives, until the faults are healed. */
+  distance(id: number, isOutbound: boolean): void {
+    const min = this.#chance.between(10, 40);
     for (const server of this.#sim.servers.filter((other) => other !== id)) {
       const [from, to] = isOutbound ? [id, server] : [server, id];
       this.#sim.network.slow(from, to, { latency: { min, max: min + 2 } });

@@ -35,6 +35,8 @@ export interface Mix {
   readonly ids: number;
   /** Whether one instance takes all elements, or all compete, or all compete with calls that time out. */
   readonly consumers: 'single' | 'competing' | 'impatient';
+  /** One instance can have writes that are long in flight, or read old states. */
+  readonly lag: 'sending' | 'receiving' | 'none';
   /** The longest pause between the calls of a task, in ms. */
   readonly pause: number;
 }
@@ -46,11 +48,20 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
   maps: { actions: MAP },
   values: { actions: VALUE },
   queues: { actions: [...QUEUE, 'consume', 'transaction'] },
-  deletes: { actions: ['set', 'delete', 'delete', 'update', 'update'], traits: { throw: 1 }, maps: 1, pause: 20 },
+  'stale reads': {
+    actions: ['set', 'delete', 'update', 'transaction', 'transaction'],
+    traits: { throw: 1, readOnly: 1 },
+    maps: 1,
+    keys: 1,
+    lag: 'receiving',
+    pause: 40,
+  },
+  reversals: { actions: ['set', 'delete', 'update'], traits: { timeout: 0.2, abort: 0.2 }, maps: 1, keys: 1, pause: 5 },
   refusals: { actions: ['update', 'set', 'updateValue', 'setValue'], traits: { throw: 0.5, oversize: 0.1 }, maps: 1 },
   leases: {
     actions: ['set', 'renewLate', 'renewLate', 'transaction', 'transaction', 'transaction'],
     traits: { ttl: 1, readOnly: 1 },
+    lag: 'sending',
     maps: 1,
     keys: 3,
     pause: 60,
@@ -61,6 +72,9 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
   outbox: {
     actions: ['publish', 'consume', 'consume'],
     traits: { txDone: 1, readOnly: 1, id: 1 },
+    consumers: 'single',
+    lag: 'sending',
+    pause: 60,
     maps: 1,
     keys: 1,
     queues: 1,
@@ -81,6 +95,7 @@ export function drawMix(chance: Chance, hasWrongClocks: boolean): Mix {
     queues: chance.between(1, 2),
     ids: chance.between(1, 3),
     consumers: chance.pick(['single', 'competing', 'competing', 'impatient'] as const),
+    lag: chance.pick(['sending', 'receiving', 'none'] as const),
     pause: chance.pick([5, 20, 60]),
     ...THEMES[theme],
   };
