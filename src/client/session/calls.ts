@@ -114,7 +114,8 @@ export class Call implements Abortable {
 
 /** The error for a call whose signal has aborted: ABORTED, or OPERATION_TIMEOUT if that was its `timeout`. */
 export function abortError(signal: AbortSignal, path: string | undefined, outcome: 'not-done' | 'unknown'): ZabError {
-  if (signal instanceof Deadline && signal.hasPassed) return signal.error(path, outcome);
+  const timeout = signal instanceof Deadline ? signal.errorOfCall(path, outcome) : undefined;
+  if (timeout !== undefined) return timeout;
   const what =
     outcome === 'unknown'
       ? 'aborted by its signal after it was sent: it might still be applied'

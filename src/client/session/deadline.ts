@@ -1,7 +1,7 @@
 import type { CallOptions } from '../../api/operations.ts';
 import { type Outcome, ZabError } from '../../base/model/errors.ts';
 import { isSignal, show } from '../../base/validation/values.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+import { type Abortable, LightSignal, type Listener, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { badArgument } from './arguments.ts';
 import { internalsOf } from './internals.ts';
@@ -9,78 +9,123 @@ import { internalsOf } from './internals.ts';
 /** The longest timer of a {@link Clock}, in ms. */
 const MAX_TIMER = 2 ** 31 - 1;
 
+/** Creates the error of a timeout. A call of a session passes its path and what became of its request. */
+type TimeoutError = (path?: string, outcome?: Outcome) => ZabError;
+
 /**
- * The `timeout` and the `signal` of a call as one signal, for {@link listenToAbort} only. Its timer runs only while
- * something listens. So a call that needs no wait sets no timer, and a call that has settled leaves none behind.
+ * A signal that aborts after a timeout, or when the caller's signal or an interrupt does.
+ *
+ * The deadline of a session's call has no owner. Its timer runs only while something listens, so a call that needs no
+ * wait sets no timer, and a call that has settled leaves none behind. A recipe owns its deadline instead: the timer runs
+ * from `start` to `end`.
  */
-export class Deadline {
+export class Deadline extends LightSignal {
+  /** Both times are by the monotonic clock. Without a timeout they are 0 and Infinity. */
+  readonly startedAt: number;
+  readonly deadline: number;
   readonly #clock: Clock;
   readonly #timeout: number;
-  readonly #at: number;
+  readonly #error: TimeoutError;
   readonly #caller: AbortSignal | undefined;
-  readonly #source: object | undefined;
-  readonly #notify: Abortable = { aborted: () => this.#listener?.handleEvent() };
-  #listener: { handleEvent(): void } | null = null;
+  readonly #interrupt: AbortSignal | undefined;
+  #relay: Abortable | undefined;
   #timer: TimerHandle | null = null;
+  #isOwned = false;
+  /** Whether the time ran out before a signal aborted. */
   #hasPassed = false;
 
-  /** `source` is the session, which might know why it cannot serve calls. */
-  constructor(clock: Clock, timeout: number, caller: AbortSignal | undefined, source: object | undefined) {
+  constructor(clock: Clock, timeout: number, error: TimeoutError, caller?: AbortSignal, interrupt?: AbortSignal) {
+    super();
+    this.startedAt = timeout === Number.POSITIVE_INFINITY ? 0 : clock.now();
+    this.deadline = this.startedAt + timeout;
     this.#clock = clock;
     this.#timeout = timeout;
-    this.#at = clock.now() + timeout;
+    this.#error = error;
     this.#caller = caller;
-    this.#source = source;
+    this.#interrupt = interrupt;
   }
 
-  /** Whether the time ran out before the caller's signal aborted. */
-  get hasPassed(): boolean {
-    return this.#hasPassed;
+  override get aborted(): boolean {
+    if (!this.#isOwned && !this.hasListeners) this.#followSignals();
+    return super.aborted;
   }
 
-  get aborted(): boolean {
-    return this.#hasPassed || this.#caller?.aborted === true;
+  override get reason(): unknown {
+    return this.aborted ? super.reason : undefined;
   }
 
-  get reason(): unknown {
-    return this.#hasPassed ? this.error(undefined, 'not-done') : this.#caller?.reason;
+  /** The share of the timeout that has passed; 0 without one. */
+  get spent(): number {
+    if (this.#hasPassed) return 1;
+    return this.#timer === null ? 0 : (this.#clock.now() - this.startedAt) / this.#timeout;
   }
 
-  error(path: string | undefined, outcome: Outcome): ZabError {
-    const cause = this.#source && internalsOf(this.#source).unavailableReason?.();
-    const why = cause === undefined ? '' : `: ${cause instanceof Error ? cause.message : String(cause)}`;
-    const what = outcome === 'unknown' ? 'it was sent and might still be applied' : 'nothing was changed';
-    const message = `OPERATION_TIMEOUT${path ? ` ${path}` : ''}: timed out after ${this.#timeout} ms${why}; ${what}`;
-    return new ZabError('OPERATION_TIMEOUT', message, outcome, path);
+  /** The error of a session's call whose own timeout has passed. An owner explains the abort itself. */
+  errorOfCall(path: string | undefined, outcome: Outcome): ZabError | undefined {
+    return this.#hasPassed && !this.#isOwned ? this.#error(path, outcome) : undefined;
   }
 
-  addEventListener(_type: 'abort', listener: { handleEvent(): void }): void {
-    this.#listener = listener;
-    listenToAbort(this.#caller, this.#notify);
-    this.#setTimer();
+  start(): this {
+    this.#isOwned = true;
+    this.#followSignals();
+    this.#watch(this.#timeout);
+    return this;
   }
 
-  #setTimer(): void {
-    const left = Math.max(0, this.#at - this.#clock.now());
-    this.#timer = this.#clock.setTimer(Math.min(left, MAX_TIMER), () => {
-      if (left > MAX_TIMER) return this.#setTimer();
-      this.#pass();
-      this.#notify.aborted();
+  end(): void {
+    if (this.#relay !== undefined) {
+      unlistenToAbort(this.#caller, this.#relay);
+      unlistenToAbort(this.#interrupt, this.#relay);
+    }
+    if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
+    this.#timer = null;
+  }
+
+  override listen(listener: Abortable | Listener): void {
+    if (!this.#isOwned && !this.hasListeners && !this.aborted) this.#watch(this.deadline - this.#clock.now());
+    super.listen(listener);
+  }
+
+  override unlisten(listener: Abortable | Listener): void {
+    super.unlisten(listener);
+    if (this.#isOwned || this.hasListeners || this.#timer === null) return;
+    this.end();
+    // The next step of a call that has several must not start late.
+    if (this.#clock.now() > this.deadline) this.#pass();
+  }
+
+  #watch(left: number): void {
+    if (this.#caller || this.#interrupt) {
+      this.#relay ??= { aborted: () => this.#followSignals() };
+      listenToAbort(this.#caller, this.#relay);
+      listenToAbort(this.#interrupt, this.#relay);
+    }
+    if (left !== Number.POSITIVE_INFINITY) this.#setTimer(left);
+  }
+
+  #setTimer(left: number): void {
+    this.#timer = this.#clock.setTimer(Math.min(Math.max(0, left), MAX_TIMER), () => {
+      if (left > MAX_TIMER) this.#setTimer(this.deadline - this.#clock.now());
+      else this.#pass();
     });
   }
 
-  #pass(): void {
-    this.#hasPassed ||= !this.#caller?.aborted;
+  #followSignals(): void {
+    if (this.#caller?.aborted) this.abort(this.#caller.reason);
+    else if (this.#interrupt?.aborted) this.abort(this.#interrupt.reason);
   }
 
-  removeEventListener(): void {
-    this.#listener = null;
-    unlistenToAbort(this.#caller, this.#notify);
-    if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
-    this.#timer = null;
-    // The next step of a call that has several must not start late.
-    if (this.#clock.now() > this.#at) this.#pass();
+  #pass(): void {
+    if (this.aborted) return;
+    this.#hasPassed = true;
+    this.abort(this.#error());
   }
+}
+
+/** The message of a timeout. `cause` is an error or a text that says what the call was waiting for. */
+export function timeoutMessage(path: string | undefined, timeout: number, cause: unknown): string {
+  const why = cause === undefined ? '' : `: ${cause instanceof Error ? cause.message : String(cause)}`;
+  return `OPERATION_TIMEOUT${path ? ` ${path}` : ''}: timed out after ${timeout} ms${why}`;
 }
 
 /** The signal that ends a call with these options. Its `timeout` starts now. Throws BAD_ARGUMENTS. */
@@ -91,7 +136,12 @@ export function signalOf(options: CallOptions | undefined, clock: Clock, source?
   if (!(typeof timeout === 'number' && timeout >= 0))
     throw badArgument(`the timeout must be a non-negative number of ms, not ${show(timeout)}`);
   if (signal && !isSignal(signal)) throw badArgument(`the signal must be an AbortSignal, not ${show(signal)}`);
-  return new Deadline(clock, timeout, signal, source) as unknown as AbortSignal;
+  const error: TimeoutError = (path, outcome = 'not-done') => {
+    const message = timeoutMessage(path, timeout, source && internalsOf(source).unavailableReason?.());
+    const what = outcome === 'unknown' ? 'it was sent and might still be applied' : 'nothing was changed';
+    return new ZabError('OPERATION_TIMEOUT', `${message}; ${what}`, outcome, path);
+  };
+  return new Deadline(clock, timeout, error, signal).signal;
 }
 
 /** The options for every step of a call that has several, so that one `timeout` covers them all. */

@@ -4,18 +4,26 @@ export interface Abortable {
   aborted(): void;
 }
 
-type Listener = (() => void) | { handleEvent(): void };
+export type Listener = (() => void) | { handleEvent(): void };
 
 /**
  * An AbortController and its signal in one object, for code that needs one per call. The runtime's own, with the error
  * that ends it, costs as much as a replicated write. The application only ever gets {@link LightSignal.native}.
  */
 export class LightSignal {
-  aborted = false;
+  #isAborted = false;
   #reason: unknown;
   #reasonOf: (() => unknown) | undefined;
   #listeners: Set<Abortable | Listener> | undefined;
   #controller: AbortController | undefined;
+
+  get aborted(): boolean {
+    return this.#isAborted;
+  }
+
+  protected get hasListeners(): boolean {
+    return this.#listeners !== undefined && this.#listeners.size > 0;
+  }
 
   /** For this library's own waits and requests. */
   get signal(): AbortSignal {
@@ -44,8 +52,8 @@ export class LightSignal {
 
   /** Calls `reasonOf` only if the reason is read. */
   abortWith(reasonOf: () => unknown): void {
-    if (this.aborted) return;
-    this.aborted = true;
+    if (this.#isAborted) return;
+    this.#isAborted = true;
     this.#reasonOf = reasonOf;
     if (this.#controller === undefined) this.#notify();
     else this.#controller.abort(this.reason);

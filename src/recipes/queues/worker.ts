@@ -223,7 +223,7 @@ export class Worker<T> {
     } catch (error) {
       throw limit.signal.aborted ? limit.signal.reason : error;
     } finally {
-      limit.clear();
+      limit.end();
     }
   }
 

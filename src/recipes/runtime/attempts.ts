@@ -1,6 +1,7 @@
 import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { Deadline } from '../../client/session/deadline.ts';
 import type { Clock } from '../../seams/clock.ts';
 
 /* What queue workers and schedules share: how long a job can run, how often it is retried, and how its error is stored. */
@@ -35,19 +36,11 @@ export function checkedTimeout(timeout: number | undefined, path: string): numbe
   throw badArgument(`the timeout must be a positive number of ms, not ${show(timeout)}`, path);
 }
 
-/** The time limit of an attempt: its signal aborts with OPERATION_TIMEOUT, unless it is cleared first. */
-export function timeLimit(
-  clock: Clock,
-  timeout: number,
-  path: string,
-): { readonly signal: AbortSignal; readonly clear: () => void } | undefined {
+/** Starts the deadline of an attempt, if it has a timeout. */
+export function timeLimit(clock: Clock, timeout: number, path: string): Deadline | undefined {
   if (timeout === Number.POSITIVE_INFINITY) return undefined;
-  const limit = new AbortController();
-  const timer = clock.setTimer(timeout, () => {
-    const message = `OPERATION_TIMEOUT ${path}: the job did not finish within ${timeout} ms, and may still be running`;
-    limit.abort(new ZabError('OPERATION_TIMEOUT', message, 'unknown', path));
-  });
-  return { signal: limit.signal, clear: () => clock.clearTimer(timer) };
+  const message = `OPERATION_TIMEOUT ${path}: the job did not finish within ${timeout} ms, and may still be running`;
+  return new Deadline(clock, timeout, () => new ZabError('OPERATION_TIMEOUT', message, 'unknown', path)).start();
 }
 
 /** Rounds `delay` up to an integer. Throws BAD_ARGUMENTS if it is invalid. */

@@ -4,13 +4,15 @@ import { ZabError } from '../../base/model/errors.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { isSignal, show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { Deadline, timeoutMessage } from '../../client/session/deadline.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { type Abortable, LightSignal, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+import { listenToAbort } from '../../io/async/abort.ts';
 import { abortable, anySignal } from '../../io/async/waits.ts';
-import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import type { Clock } from '../../seams/clock.ts';
 import type { Random } from '../../seams/random.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';
+import { runtimeOf } from './runtime.ts';
 import { acceptWrite } from './shutdown.ts';
 
 /** Describes a wait. Its timeout error names the path and the cause, if one is known. */
@@ -60,8 +62,7 @@ export function checkedWait<O extends WaitOptions>(options: O | undefined, path?
 
 export function timeoutError({ source, path, cause: causeOf }: WaitSubject, timeout: number): ZabError {
   const cause = (source && internalsOf(source).unavailableReason?.()) ?? causeOf?.();
-  const why = cause === undefined ? '' : `: ${cause instanceof Error ? cause.message : String(cause)}`;
-  const message = `OPERATION_TIMEOUT${path === undefined ? '' : ` ${path}`}: timed out after ${timeout} ms${why}`;
+  const message = timeoutMessage(path, timeout, cause);
   return new ZabError('OPERATION_TIMEOUT', message, 'not-done', path, cause instanceof Error ? { cause } : undefined);
 }
 
@@ -73,63 +74,18 @@ export function explainAbort(error: unknown, reason: unknown): unknown {
   return new ZabError(reason.code, message, 'unknown', reason.path ?? error.path, { cause: error });
 }
 
-/** Combines the signal and the timeout of one wait into one signal. Call `end` when the wait is over. */
-export class Wait implements Abortable {
-  /** By the monotonic clock. Without a timeout the first is Infinity, and the second is not set. */
-  readonly deadline: number = Number.POSITIVE_INFINITY;
-  readonly startedAt: number = 0;
-  readonly #limits = new LightSignal();
-  readonly #clock: Clock;
-  readonly #caller: AbortSignal | undefined;
-  readonly #interrupt: AbortSignal | undefined;
-  #timer: TimerHandle | null = null;
-  #hasTimedOut = false;
-
+/** The deadline of a recipe's call, started with the caller's options. Call `end` when the wait is over. */
+export class Wait extends Deadline {
   constructor(subject: WaitSubject, options?: WaitOptions) {
-    const { signal, timeout } = checkedWait(options, subject.path, subject.usage ?? PLAIN_WAIT);
-    this.#clock = subject.clock;
-    this.#caller = signal;
-    this.#interrupt = subject.interrupt;
-    if (signal?.aborted || this.#interrupt?.aborted) this.aborted();
-    else {
-      listenToAbort(signal, this);
-      listenToAbort(this.#interrupt, this);
-    }
-    if (timeout !== undefined && timeout !== Number.POSITIVE_INFINITY) {
-      this.startedAt = this.#clock.now();
-      this.deadline = this.startedAt + timeout;
-      this.#timer = this.#clock.setTimer(timeout, () => {
-        this.#hasTimedOut = true;
-        this.#limits.abort(timeoutError(subject, timeout));
-      });
-    }
-  }
-
-  get signal(): AbortSignal {
-    return this.#limits.signal;
-  }
-
-  /** The share of its timeout that has passed; 0 without one. */
-  get spent(): number {
-    if (this.#hasTimedOut) return 1;
-    return this.#timer === null ? 0 : (this.#clock.now() - this.startedAt) / (this.deadline - this.startedAt);
-  }
-
-  /** Called when the caller's signal or the interrupt aborts. */
-  aborted(): void {
-    this.#limits.abort((this.#caller?.aborted ? this.#caller : this.#interrupt)?.reason);
+    const { clock, path, interrupt, usage = PLAIN_WAIT } = subject;
+    const { signal, timeout = Number.POSITIVE_INFINITY } = checkedWait(options, path, usage);
+    super(clock, timeout, () => timeoutError(subject, timeout), signal, interrupt);
+    this.start();
   }
 
   /** The error to report: the abort reason or the timeout if that caused `error`, otherwise `error`. */
   explain(error: unknown): unknown {
     return this.signal.aborted ? explainAbort(error, this.signal.reason) : error;
-  }
-
-  end(): void {
-    unlistenToAbort(this.#caller, this);
-    unlistenToAbort(this.#interrupt, this);
-    if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
-    this.#timer = null;
   }
 }
 
@@ -192,25 +148,26 @@ export function sessionEndedError(session: Session): ZabError {
   );
 }
 
-const stateListeners = new WeakMap<Session, Set<() => void>>();
+/** These listeners share one registration on the session, because removing one of thousands from its emitter is slow. */
+class StateListeners {
+  readonly all = new Set<() => void>();
 
-/**
- * Calls `listener` when the session's state or the terms of its lease change, and when `close()` is called. Returns a
- * function that removes the listener. All listeners share one registration on the session, because removing one of
- * thousands from its emitter is slow.
- */
-export function onState(session: Session, listener: () => void): () => void {
-  let listeners = stateListeners.get(session);
-  if (listeners === undefined) {
-    const all = new Set<() => void>();
+  constructor(session: Session) {
     const changed = (): void => {
-      for (const notify of [...all]) if (all.has(notify)) notify();
+      for (const notify of [...this.all]) if (this.all.has(notify)) notify();
     };
     session.on('state', changed);
     listenToAbort(internalsOf(session).closing, { aborted: changed });
     internalsOf(session).lease?.listeners.add(changed);
-    stateListeners.set(session, (listeners = all));
   }
+}
+
+/**
+ * Calls `listener` when the session's state or the terms of its lease change, and when `close()` is called. Returns a
+ * function that removes the listener.
+ */
+export function onState(session: Session, listener: () => void): () => void {
+  const listeners = runtimeOf(session).one(StateListeners).all;
   listeners.add(listener);
   return () => listeners.delete(listener);
 }

@@ -1,26 +1,18 @@
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { type ListenerErrors, logListenerErrors, silent } from '../../client/session/listeners.ts';
 import { systemClock } from '../../seams/system-clock.ts';
 import { messageOf } from './attempts.ts';
-
-const throttles = new WeakMap<object, LogThrottle>();
+import { runtimeOf } from './runtime.ts';
 
 /**
  * Reports a problem that no caller or listener has received: to the logger of a session or kept session, or else as a
  * process warning. Each `kind` is reported at most once a minute.
  */
 export function warn(source: object, kind: string, text: string): void {
-  if (
-    !getOrAdd(throttles, source, () => new LogThrottle()).admits(
-      kind,
-      (internalsOf(source).clock ?? systemClock()).now(),
-    )
-  )
-    return;
-  const { logger } = internalsOf(source);
+  const { logger, clock = systemClock() } = internalsOf(source);
+  if (!runtimeOf(source).one(LogThrottle).admits(kind, clock.now())) return;
   if (logger === undefined) emitHostWarning(text);
   else logger('warn', text);
 }

@@ -60,7 +60,7 @@ export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, att
   } finally {
     isOver = true;
     ended?.();
-    limit?.clear();
+    limit?.end();
     either?.unsubscribe();
   }
   return { status: signal.reason === limit?.signal.reason ? 'failed' : 'interrupted', error: signal.reason };
