@@ -134,6 +134,7 @@ export class ZnodeTree {
   readonly sessions = new LongMap<SessionInfo>();
   /** The last transaction applied. */
   lastZxid: Long = ZXID_NONE;
+  #lastTime: number | undefined;
   onEvent: TreeListener | null = null;
   /** The comparison with the tree that this one will replace, if one is needed. */
   comparison?: TreeComparison;
@@ -303,6 +304,23 @@ export class ZnodeTree {
     return words[CHILDREN] === 0 && isDisposable(words, now);
   }
 
+  /**
+   * The time of the last transaction; undefined for a new tree. A snapshot does not store it, so until the next
+   * transaction this scans all znodes for the last one that was written.
+   */
+  lastTime(): number | undefined {
+    if (this.#lastTime !== undefined) return this.#lastTime;
+    // Each server stamps the configuration with its own clock.
+    const config = this.table.find(CONFIG_PATH);
+    let last: Stat | undefined;
+    for (let slot = 1; slot < this.table.end; slot++) {
+      if (slot === config || !this.table.isUsed(slot)) continue;
+      const stat = this.stat(slot);
+      if (stat.mtime > 0 && (last === undefined || compareZxid(stat.mzxid, last.mzxid) > 0)) last = stat;
+    }
+    return last?.mtime;
+  }
+
   // ---- changes ----
 
   /**
@@ -323,6 +341,7 @@ export class ZnodeTree {
     // Only after all parts of a multi. If a snapshot's zxid covered half of one, a restart would
     // lose the other half (ZOOKEEPER-3127).
     if (compareZxid(header.zxid, this.lastZxid) > 0) this.lastZxid = header.zxid;
+    this.#lastTime = header.time;
     if (this.digestOn) this.#checkDigest(header.zxid, txn.digest);
     if (!wantResult) return null;
     if (results !== null) return { zxid: header.zxid, err, path: null, stat: null, results };

@@ -7,7 +7,7 @@ import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
-import { LeaderTime } from '../runtime/leader-time.ts';
+import type { Sighting, TimeEstimate } from '../runtime/time.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { type Codec, decoded, isThenable } from '../values/codecs.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
@@ -26,8 +26,8 @@ export interface MapChange<T> {
 export type Revision = Pick<Stat, 'mzxid' | 'mtime' | 'version'>;
 
 /** The znode that makes a key expire. It applies only if the same transaction wrote the entry. */
-export interface Expiry extends Revision {
-  /** By the leader's wall clock. */
+export interface Expiry extends Revision, Sighting {
+  /** The stored deadline, by the ensemble's time. */
   readonly deadline: number;
 }
 
@@ -77,7 +77,7 @@ export const isSame = (a: Revision | undefined, b: Revision | undefined): boolea
  * are collected, and applied together in a microtask.
  */
 export class Contents<T> {
-  readonly time: LeaderTime;
+  readonly time: TimeEstimate;
   /** Includes the keys that have expired and are not deleted yet. */
   readonly #entries = new Map<string, Entry<T>>();
   /** How many of them have a value. */
@@ -107,8 +107,8 @@ export class Contents<T> {
   #steps: Step[] = [];
   #isApplying = false;
 
-  constructor(mirror: TreeMirror, layout: Layout, codec: Codec<T, never>, clock: Clock) {
-    this.time = new LeaderTime(clock);
+  constructor(mirror: TreeMirror, layout: Layout, codec: Codec<T, never>, time: TimeEstimate) {
+    this.time = time;
     this.#mirror = mirror;
     this.#layout = layout;
     this.#codec = codec;
@@ -132,7 +132,7 @@ export class Contents<T> {
   }
 
   #isLive(slot: Slot<T>): boolean {
-    return slot instanceof Entry ? this.time.now < slot.deadline : slot !== undefined;
+    return slot instanceof Entry ? this.time.now < slot.deadline || !this.hasExpired(slot.key) : slot !== undefined;
   }
 
   #valueOf(slot: Slot<T>): T | undefined {
@@ -147,7 +147,8 @@ export class Contents<T> {
 
   get size(): number {
     const { now } = this.time;
-    return this.#valueCount - this.#deadlines.first(Number.POSITIVE_INFINITY, ({ time }) => time <= now).length;
+    const due = this.#deadlines.first(Number.POSITIVE_INFINITY, ({ time }) => time <= now);
+    return this.#valueCount - due.filter(({ name }) => this.hasExpired(name)).length;
   }
 
   *keys(): Generator<string, undefined> {
@@ -172,10 +173,16 @@ export class Contents<T> {
     return this.#mirror.getData(this.#layout.entryOf(key))?.data ?? new Uint8Array();
   }
 
-  /** When a key expires; undefined if it does not. */
-  deadlineOf(key: string): number | undefined {
+  /** The expiry that applies to a key, if any. */
+  expiryOf(key: string): Expiry | undefined {
     const expiry = this.expiries.get(key);
-    return expiry !== undefined && isSame(expiry, this.revisions.get(key)) ? expiry.deadline : undefined;
+    return expiry !== undefined && isSame(expiry, this.revisions.get(key)) ? expiry : undefined;
+  }
+
+  /** The value of `time.now` at which a key expires, if it does. It holds only in this process and must not be stored. */
+  deadlineOf(key: string): number | undefined {
+    const expiry = this.expiryOf(key);
+    return expiry && expiry.deadline + this.time.graceOf(expiry);
   }
 
   /** Reads what the mirror already has. Concurrent changes arrive as events. */
@@ -265,7 +272,7 @@ export class Contents<T> {
   /** Makes reads find the value and the deadline that an entry has now. */
   #publish(entry: Entry<T>): void {
     const { key, stored } = entry;
-    const deadline = (stored === undefined ? undefined : this.deadlineOf(key)) ?? Number.POSITIVE_INFINITY;
+    const deadline = (stored === undefined ? undefined : this.expiryOf(key)?.deadline) ?? Number.POSITIVE_INFINITY;
     const slot = deadline === Number.POSITIVE_INFINITY ? stored : entry;
     if (deadline !== entry.deadline) {
       entry.deadline = deadline;
@@ -299,9 +306,8 @@ export class Contents<T> {
     if (znode === undefined) this.expiries.delete(key);
     else {
       const { mzxid, mtime, version } = znode.stat;
-      expiry = { mzxid, mtime, version, deadline: deadlineIn(znode) };
+      expiry = { mzxid, mtime, version, deadline: deadlineIn(znode), seenAt: this.time.saw(mtime) };
       this.expiries.set(key, expiry);
-      this.time.saw(mtime);
     }
     this.listener?.expiryChanged(key, expiry);
     return this.#entries.get(key);

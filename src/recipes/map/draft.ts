@@ -142,7 +142,7 @@ export class Draft<T, Input> {
   entry(key: string): Put | undefined {
     if (!this.has(key)) return undefined;
     const { contents } = this.parts;
-    const deadline = contents.deadlineOf(key);
+    const deadline = contents.expiryOf(key)?.deadline;
     return (
       this.#writes.get(key) ?? {
         get data() {
@@ -156,7 +156,8 @@ export class Draft<T, Input> {
   ttlOf(key: string): number | undefined {
     const entry = this.entry(key);
     if (entry?.expiry === undefined) return entry && Number.POSITIVE_INFINITY;
-    return entry.expiry.startsWith('+') ? Number(entry.expiry) : Math.ceil(Number(entry.expiry) - this.#now);
+    if (entry.expiry.startsWith('+')) return Number(entry.expiry);
+    return Math.ceil((this.parts.contents.deadlineOf(key) ?? Number(entry.expiry)) - this.#now);
   }
 
   /** With `keepsExpiry`, an existing key keeps its expiry. Otherwise the key is written without being read. */

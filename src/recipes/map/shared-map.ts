@@ -18,6 +18,7 @@ import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { checkedOptions, recipePath } from '../runtime/options.ts';
 import { repeatably } from '../runtime/repeatable.ts';
+import { timeOf } from '../runtime/time.ts';
 import {
   clockOf,
   type Usage,
@@ -112,7 +113,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const mirror = isNode
       ? new NodeMirror(from, this.path, clock)
       : new CopiedMirror(from, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits });
-    const contents = new Contents(mirror, layout, codec, clock);
+    const contents = new Contents(mirror, layout, codec, timeOf({ session: source(), clock }));
     const catchUp = (session: Session, signal: AbortSignal): Promise<void> | undefined => {
       if (!isNode) return mirror.reached(session.lastZxid, { signal }).then(contents.apply);
       // A node reports a change before its session does, but only while it serves and is not stopped.

@@ -6,7 +6,8 @@ import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { NamedHeap } from '../../io/async/named-heap.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { inSession } from '../runtime/in-session.ts';
-import { hasCode, isUnknown, retried } from '../runtime/retry.ts';
+import { hasCode, isUnknown } from '../runtime/retry.ts';
+import { READING_LIFETIME } from '../runtime/time.ts';
 import { randomOf } from '../runtime/waits.ts';
 import type { Attempt } from './attempt.ts';
 import type { Expiry, Revision } from './contents.ts';
@@ -59,13 +60,11 @@ export interface SweeperHost<T, Input> {
  * Deletes the expired keys of a map. TTL znodes would not do: their lifetime is fixed at their creation, the leader
  * checks them once a minute, and Apache ZooKeeper disables them by default.
  *
- * Deadlines refer to the leader's clock. The local clock only decides when to ask the leader for the time.
+ * The sweeper deletes only by a fresh reading of the ensemble's time. The estimate decides when to take one.
  */
 export class Sweeper<T, Input> {
   readonly #host: SweeperHost<T, Input>;
   readonly #due = new NamedHeap<Due>((a, b) => a.time - b.time);
-  /** The leader's wall clock minus the local one, as far as it is known. */
-  #offset = 0;
   #timer: TimerHandle | null = null;
   /** The first deadline when the timer was set. */
   #planned: number | undefined;
@@ -77,10 +76,6 @@ export class Sweeper<T, Input> {
     this.#host = host;
   }
 
-  get #leaderTime(): number {
-    return this.#host.clock.wall() + this.#offset;
-  }
-
   /** Learns the leader's time, and deletes the keys that expired while no map was open. Never rejects. */
   async start(): Promise<void> {
     this.#isSweeping = true;
@@ -90,35 +85,38 @@ export class Sweeper<T, Input> {
 
   track(key: string, expiry: Expiry | undefined): void {
     if (expiry === undefined || expiry.deadline === Number.POSITIVE_INFINITY) this.#due.remove(key);
-    else {
-      this.#due.add({ name: key, time: expiry.deadline });
-      this.#offset = Math.max(this.#offset, expiry.mtime - this.#host.clock.wall());
-    }
+    else this.#due.add({ name: key, time: expiry.deadline });
     if (this.#due.top?.time !== this.#planned) this.plan();
   }
 
   /** Sets the timer. It runs only while the map is current, so it never keeps a process alive on its own. */
   plan(): void {
-    const { clock, source, closing } = this.#host;
+    const { clock, source, closing, parts } = this.#host;
     if (this.#timer !== null) clock.clearTimer(this.#timer);
     this.#timer = null;
     this.#planned = this.#due.top?.time;
     if (this.#planned === undefined || this.#isSweeping || closing.aborted || !this.#host.isCurrent()) return;
-    const wait = this.#planned + randomOf(source()).below(SPREAD) - this.#leaderTime;
+    const wait = this.#planned + randomOf(source()).below(SPREAD) - parts.contents.time.now;
     const pause = this.#pausedUntil - clock.now();
     this.#timer = clock.setTimer(Math.max(0, pause, Math.min(wait, LONGEST_WAIT)), () => {
       this.#timer = null;
-      void this.#sweep(this.#leaderTime);
+      void this.#sweep(parts.contents.time.now);
     });
   }
 
-  /** Does nothing unless a key might be due at `estimate`. */
+  /** Does nothing unless a key might be due at `estimate`, or a stale estimate is about to decide on one. */
   async #sweep(estimate: number): Promise<void> {
-    const { clock, closing } = this.#host;
+    const { source, parts, clock, closing } = this.#host;
+    const { time } = parts.contents;
+    const first = this.#due.top?.time;
+    const isNear = first !== undefined && first <= Math.max(estimate, clock.wall()) + READING_LIFETIME;
+    let hasWork = first !== undefined && first <= estimate;
     this.#isSweeping = true;
     try {
-      if (this.#due.top !== undefined && this.#due.top.time <= estimate) {
-        const now = await this.#askLeader();
+      if (hasWork || (isNear && time.isStale)) {
+        const read = (session: Session): Promise<Now> => time.read(session, parts.layout.internal, closing);
+        const now = await inSession(source(), closing, read, true);
+        hasWork = true;
         for (let keys = this.#dueAt(now); keys.length > 0; keys = this.#dueAt(now)) {
           const deletable = keys.filter((key) => !this.#isBlocked(key, now));
           await Promise.all(byCounter(deletable).map((group) => this.#delete(group, now)));
@@ -129,7 +127,7 @@ export class Sweeper<T, Input> {
       if (!isUnknown(error)) this.#pausedUntil = clock.now() + RETRY_PAUSE;
       // Another map, or the next one that is opened, deletes what a stopping node leaves.
       const isEnding = closing.aborted || hasCode(error, 'NODE_STOPPED');
-      if (!isUnknown(error) && !isEnding && this.#host.isCurrent()) this.#host.failed(error);
+      if (hasWork && !isUnknown(error) && !isEnding && this.#host.isCurrent()) this.#host.failed(error);
     }
     this.#isSweeping = false;
     this.plan();
@@ -153,17 +151,6 @@ export class Sweeper<T, Input> {
     if (isDue(this.#host.parts.contents.expiries.get(key), now))
       this.#due.add({ name: key, time: now.mtime + RETRY_PAUSE });
     this.#host.failed(error);
-  }
-
-  async #askLeader(): Promise<Now> {
-    const { source, parts, clock, closing: signal } = this.#host;
-    const touch = (session: Session) =>
-      retried(session, signal, () => session.setData(parts.layout.internal, '', { signal }));
-    const sentAt = clock.now();
-    const now = await inSession(source(), signal, touch, true);
-    this.#offset = now.mtime - clock.wall();
-    parts.contents.time.set(now.mtime, sentAt);
-    return now;
   }
 
   async #delete(keys: readonly string[], now: Now): Promise<void> {

@@ -1,9 +1,10 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import { retried } from '../runtime/retry.ts';
+import { timeOf } from '../runtime/time.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
-import { ensembleTime, learnTime } from './ensemble-time.ts';
+import { learnTime } from './delays.ts';
 import { createQueueParent } from './generation.ts';
 import { isLinkConflict, repairLinks } from './id-upkeep.ts';
 import { type CallerId, type FreeId, link } from './ids.ts';
@@ -66,7 +67,7 @@ export async function reserveFor(
 export function creates(context: QueueContext, batch: Batch & FreeId, { next }: Reservation): MultiOperation[] {
   const { elements, priority, delay, id, cleanup } = batch;
   const directory = directoryOf(context, batch);
-  const name = delay === 0 ? entryPrefix(priority) : delayedPrefix(ensembleTime(context, 'most'), delay, priority);
+  const name = delay === 0 ? entryPrefix(priority) : delayedPrefix(timeOf(context).bound('most'), delay, priority);
   const prefix = childPath(directory, name);
   const first = next.get(directory);
   if (first === undefined)

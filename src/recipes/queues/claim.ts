@@ -8,12 +8,13 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { goneError } from '../locks/hold.ts';
 import { cleanUpInBackground } from '../runtime/cleanup.ts';
 import { hasCode, retried, sentOnce } from '../runtime/retry.ts';
+import { timeOf } from '../runtime/time.ts';
 import { isOver, isUnusable, onEnd, sessionEndedError } from '../runtime/waits.ts';
 import { onZnode } from '../runtime/watches/watched-state.ts';
 import { refused } from '../runtime/writer/exactly-once.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import { type QueueContext, transactions } from './context.ts';
-import { ensembleTime, learnTime } from './ensemble-time.ts';
+import { learnTime } from './delays.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
 import { createQueueParent, endGenerations, generationPath, notDone } from './generation.ts';
 import { isLinkConflict, withLink } from './id-upkeep.ts';
@@ -151,7 +152,7 @@ export class Claim {
     await learnTime(this.context);
     const path = childPath(
       parents.delayed,
-      delayedPrefix(ensembleTime(this.context, 'most'), delay, this.entry.priority, attempts),
+      delayedPrefix(timeOf(this.context).bound('most'), delay, this.entry.priority, attempts),
     );
     return this.#moveTo(path, (id) => arrival(this.context, { from: this.path, data: this.data, id }, path));
   }

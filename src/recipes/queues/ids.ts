@@ -3,6 +3,7 @@ import type { MultiOperation } from '../../api/operations.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { unlessMissing } from '../locks/contenders.ts';
 import { readNow, retried } from '../runtime/retry.ts';
+import { timeOf } from '../runtime/time.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { fieldsIn } from '../values/records.ts';
 import type { QueueContext } from './context.ts';
@@ -92,7 +93,7 @@ export async function inspectId(
   signal?: AbortSignal,
   now?: number,
 ): Promise<(Link & { readonly element: string }) | FreeId | 'kept'> {
-  const { parents } = context;
+  const { session, parents } = context;
   const path = indexPath(parents, id);
   for (;;) {
     const found = await linkOf(context, id, signal);
@@ -107,7 +108,11 @@ export async function inspectId(
     }
     // The element might have moved since the index was read.
     if (!(await statOf(context, path, signal))?.mzxid.equals(index.mzxid)) continue;
-    if (keep > 0 && (now ?? (await leaderTime(context, signal))) < Number(index.ctime) + keep) return 'kept';
+    if (keep > 0) {
+      const time =
+        now ?? (await unlessMissing(timeOf(context).read(session, idsOf(parents), signal)).catch(notDone))?.mtime;
+      if (time !== undefined && time < index.ctime + keep) return 'kept';
+    }
     const isTagged = element !== undefined && ownLink(found, tag?.czxid);
     return { cleanup: isTagged ? unlink(parents, found, element) : [{ type: 'delete', path, version: index.version }] };
   }
@@ -128,13 +133,6 @@ async function linkOf(context: QueueContext, id: string, signal?: AbortSignal): 
   const { tag, keep } = fieldsIn(index.text());
   const element = typeof tag === 'string' ? taggedElement(context.parents, tag) : undefined;
   return { id, keep: typeof keep === 'number' ? keep : 0, element, index: index.stat };
-}
-
-/** The clock that set the ctime of an index, so that the clocks of producers do not matter. */
-async function leaderTime({ session, parents }: QueueContext, signal?: AbortSignal): Promise<number> {
-  const touch = retried(session, signal, () => session.setData(idsOf(parents), null, { signal }));
-  const stat = await unlessMissing(touch).catch(notDone);
-  return stat === undefined ? Number.POSITIVE_INFINITY : Number(stat.mtime);
 }
 
 export const read = ({ session }: QueueContext, path: string, signal?: AbortSignal): Promise<ZnodeData | undefined> =>

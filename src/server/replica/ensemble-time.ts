@@ -16,6 +16,15 @@ interface Reading {
 /** How far a clock is certainly ahead of `offset`; negative if it is behind. */
 const distance = ({ least, most }: Reading, offset: number): number => Math.min(Math.max(offset, least), most) - offset;
 
+export interface TimeHost {
+  isVoter(id: number): boolean;
+  /** The own wall clock has stepped. The others might have too, so the readings are suspect. */
+  stepped(): void;
+  /** The time of the last stored transaction; undefined in a new ensemble. */
+  lastTime(): number | undefined;
+  warn(text: string): void;
+}
+
 /**
  * The time that a leader writes into transactions: the median of the voters' wall clocks
  * (docs/internals/protocol/extension.md#time). The readings advance with the monotonic clock, so a step of the leader's
@@ -23,19 +32,16 @@ const distance = ({ least, most }: Reading, offset: number): number => Math.min(
  */
 export class EnsembleTime {
   readonly #clock: Clock;
-  readonly #isVoter: (id: number) => boolean;
-  readonly #stepped: () => void;
+  readonly #host: TimeHost;
   readonly #readings = new Map<number, Reading>();
   /** The own wall clock at the last vote, as an offset like the others. */
   #own = 0;
   /** The result of the last vote, here or at an earlier leader. */
   #agreed: number | undefined;
 
-  /** `stepped` is called when the own wall clock has stepped. The others might have too, so the readings are suspect. */
-  constructor(clock: Clock, isVoter: (id: number) => boolean, stepped: () => void) {
-    this.#stepped = stepped;
+  constructor(clock: Clock, host: TimeHost) {
     this.#clock = clock;
-    this.#isVoter = isVoter;
+    this.#host = host;
   }
 
   /** While this server leads. In ms since 1970. */
@@ -45,7 +51,7 @@ export class EnsembleTime {
     const now = this.#clock.now();
     if (Math.abs(wall - now - this.#own) > STEP) {
       this.vote();
-      this.#stepped();
+      this.#host.stepped();
     }
     return this.#agreed === this.#own ? wall : Math.floor(now + (this.#agreed as number));
   }
@@ -75,14 +81,33 @@ export class EnsembleTime {
     const votes = [own];
     for (const [id, reading] of this.#readings) {
       if (now - reading.at > MEMORY) this.#readings.delete(id);
-      else if (this.#isVoter(id)) votes.push(Math.abs(distance(reading, own)) <= CLOCK_TOLERANCE ? own : reading.least);
+      else if (this.#host.isVoter(id))
+        votes.push(Math.abs(distance(reading, own)) <= CLOCK_TOLERANCE ? own : reading.least);
     }
     votes.sort((a, b) => a - b);
     const [lower, upper] = [votes[(votes.length - 1) >> 1], votes[votes.length >> 1]];
     // After the failure of one voter among three, only the time so far can tell which of the other two is right.
-    const before = this.#agreed ?? lower;
+    const before = this.#agreed ?? this.#chooseAtStart(lower, upper, now);
     this.#agreed = Math.abs(upper - before) < Math.abs(lower - before) ? upper : lower;
     this.#own = own;
+  }
+
+  /**
+   * Chooses between the two middle clocks when there is no time so far. If the later one wins wrongly, stored data
+   * expires early. If the earlier one does, data that is written until the correction expires early.
+   */
+  #chooseAtStart(lower: number, upper: number, now: number): number {
+    if (upper - lower <= CLOCK_TOLERANCE) return lower;
+    const last = this.#host.lastTime();
+    const tie = `clock skew: the voters' clocks differ by ${Math.round((upper - lower) / 1000)} s and none has a majority`;
+    if (last === undefined || now + lower < last - CLOCK_TOLERANCE) {
+      const why = last === undefined ? 'nothing is stored yet' : 'the earlier one is behind the last transaction';
+      this.#host.warn(`${tie}; the later one counts, because ${why}`);
+      return upper;
+    }
+    const risk = 'if it is wrong, a ttl or delay that starts before the correction ends early by that difference';
+    this.#host.warn(`${tie}; the earlier one counts, so that nothing stored expires early; ${risk}`);
+    return lower;
   }
 
   /** The servers whose clocks are wrong by the last vote, and how far each is ahead, in ms. */

@@ -65,11 +65,12 @@ export class Pings implements LinkExtension {
     this.#peer = peer;
     this.#clock = clock;
     this.#host = host;
-    this.time = new EnsembleTime(
-      clock,
-      (id) => peer.config.quorum.isVoter(id),
-      () => this.#askAgain(),
-    );
+    this.time = new EnsembleTime(clock, {
+      isVoter: (id) => peer.config.quorum.isVoter(id),
+      stepped: () => this.#askAgain(),
+      lastTime: () => host.published.tree.lastTime(),
+      warn: (text) => host.warn(text),
+    });
     this.contact = new Contact(clock, () => this.#isAlone);
   }
 

@@ -42,6 +42,15 @@ export const wrongClocks: Plan = (seed) => ({
       await settle(sim.servers);
       await sim.advance(sim.tickTime);
     }
+    // After a cold start without one of the right clocks, no server remembers the time.
+    const late = chance.pick(sim.servers.filter((id) => sim.machine(id) !== wrong));
+    const early = sim.servers.filter((id) => id !== late);
+    for (const id of sim.servers) sim.crash(id);
+    for (const id of early) sim.restart(id);
+    await settle(early);
+    await write();
+    sim.restart(late);
+    await settle(sim.servers);
     return new Map([['proposals', proposals]]);
   },
 });

@@ -10,3 +10,15 @@ test('a slice of a snapshot ends with a large znode, however many were asked for
   source.close();
   expect(dump(reload(rig.tree))).toEqual(dump(rig.tree));
 });
+
+test('a tree from a snapshot knows the time of its last write', () => {
+  const rig = new Rig();
+  expect(rig.tree.lastTime()).toBeUndefined();
+  for (const [path, time] of Object.entries({ '/a': 9000, '/b': 5000 })) {
+    const txn = rig.propose(create(path));
+    rig.tree.apply({ ...txn, header: { ...txn.header, time } }, false);
+  }
+  const loaded = reload(rig.tree);
+  loaded.setConfig(text(''), loaded.lastZxid.add(1), 7000);
+  expect([rig.tree.lastTime(), loaded.lastTime()]).toEqual([5000, 5000]);
+});
