@@ -154,6 +154,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
         known: () => this.#entries.names(),
         child: (name, znode) => this.#take(name, znode),
         refused: (name, error) => this.#leaveOut(name, error),
+        isComplete: () => this.#isComplete,
         complete: (isComplete) => {
           if (isComplete) this.#publish();
           else this.#isComplete = false;

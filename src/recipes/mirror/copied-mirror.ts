@@ -93,7 +93,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     await this.#done;
   }
 
-  // ---- what the follower reports ----
+  // ---- what the tracker reports ----
 
   complete(): void {
     this.#confirm();
@@ -145,7 +145,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     this.#session = session;
     this.#tracker = tracker;
     const stopContact = onContact(session, () => {
-      if (!isCutOff(session)) return tracker.confirm();
+      if (!isCutOff(session)) return tracker.settled();
       if (this.#isCurrent && tracker.isComplete) this.#confirm();
       this.#setCurrent(false);
     });
@@ -194,7 +194,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   async #pollZxid(): Promise<void> {
     // Lets calls that need not wait complete first.
     await null;
-    if (this.#awaited > 0 && this.#isCurrent) this.#tracker?.confirm();
+    if (this.#awaited > 0 && this.#isCurrent) this.#tracker?.settled();
     await null;
     if (this.#isPolling) return;
     this.#isPolling = true;

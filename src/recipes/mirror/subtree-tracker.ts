@@ -6,8 +6,8 @@ import type { ZabError } from '../../base/model/errors.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { hasCode, isEnding, retried } from '../runtime/retry.ts';
-import { ReadWindow } from '../runtime/watches/read-window.ts';
+import { hasCode, isEnding } from '../runtime/retry.ts';
+import { ChildTracker, type ReadReply } from '../runtime/watches/child-tracker.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { Cut } from './cut.ts';
 import type { TreeCopy } from './tree-copy.ts';
@@ -21,12 +21,7 @@ const CUT_DELAY = 20;
  */
 const CUT_RETRY_DELAY = 500;
 
-interface ReadReply {
-  readonly znode: ZnodeData;
-  readonly names?: readonly string[];
-}
-
-/** What a follower reports. */
+/** What a tracker reports. */
 export interface TrackerHost {
   /** The copy has everything up to the session's `lastZxid`. */
   complete(): void;
@@ -56,39 +51,24 @@ export interface TrackerOptions {
  * A session receives the event of a change before any reply that reflects that change or a later one. So when nothing
  * remains to be read, the copy equals the subtree at the session's `lastZxid`.
  */
-export class SubtreeTracker {
-  readonly #session: Session;
-  readonly #root: string;
+export class SubtreeTracker extends ChildTracker {
   readonly #copy: TreeCopy;
   readonly #host: TrackerHost;
   readonly #options: TrackerOptions;
   #hasBegun = false;
   /** False before the first full scan and after `stop`, when events are ignored. */
   #isActive = false;
-  readonly #outdated: ReadWindow<ReadReply>;
   /** The cut in progress, if any. It receives the events, and no single reads are sent meanwhile. */
   #cut: Cut | null = null;
   #timer: TimerHandle | null = null;
-  #stopWatch = (): void => {};
   /** Requests one-shot watches if the server does not support recursive ones. */
   #readOptions: ReadOptions | undefined;
 
   constructor(session: Session, root: string, copy: TreeCopy, host: TrackerHost, options: TrackerOptions) {
-    this.#session = session;
-    this.#root = root;
+    super(session, root, options.clock);
     this.#copy = copy;
     this.#host = host;
     this.#options = options;
-    this.#outdated = new ReadWindow(options.clock, {
-      read: (path, isScan) => (this.#readOptions === undefined ? this.#read(path, isScan) : this.#readAndWatch(path)),
-      found: (path, { znode, names }, isScan) => {
-        copy.found(path, znode);
-        if (names !== undefined) this.#compare(path, names, isScan);
-      },
-      refused: (path, error) => this.#refused(path, error),
-      settled: () => this.#checkComplete(),
-      failed: this.#failed,
-    });
   }
 
   /**
@@ -96,48 +76,45 @@ export class SubtreeTracker {
    * nothing changed.
    */
   resume(): void {
-    if (this.#isActive) return this.#want(this.#root, false);
+    if (this.#isActive) return this.want(this.root, false);
     if (this.#hasBegun) return;
     this.#hasBegun = true;
-    this.#begin().catch(this.#failed);
+    this.#begin().catch((error: unknown) => this.failed(error));
   }
 
   /** The owner of the session learns of its end by itself. */
-  readonly #failed = (error: unknown): void => {
-    if (!this.#outdated.signal.aborted && !isEnding(this.#session, error)) this.#host.failed(error);
-  };
+  protected override failed(error: unknown): void {
+    if (!this.ending.signal.aborted && !isEnding(this.session, error)) this.#host.failed(error);
+  }
 
   /** Watches the subtree, syncs the server and starts reading. */
   async #begin(): Promise<void> {
-    this.#stopWatch = this.#session.watch(this.#root, this.#changed, { recursive: true });
-    const probe = this.#session.watch(this.#root, { recursive: true, capacity: 1 });
+    this.watch();
+    const probe = this.session.watch(this.root, { recursive: true, capacity: 1 });
     let isRefused = false;
     const listen = (): void => void probe.next().then(({ done }) => (done ? (isRefused = true) : listen()));
     listen();
     // A lagging server would roll the copy back to before what an earlier session read. The reply to the sync also
     // arrives after the reply to the watch.
     await this.#sync();
-    if (isRefused) this.#readOptions = { watch: this.#changed };
+    if (isRefused) {
+      this.unwatch();
+      this.#readOptions = { watch: (event) => this.receive(event) };
+    }
     void probe.return?.();
     this.#isActive = true;
-    this.#scan();
+    this.scan();
   }
 
-  stop(): void {
+  override stop(): void {
     this.#isActive = false;
-    this.#outdated.close();
-    this.#stopWatch();
+    super.stop();
     this.#setTimer(false);
   }
 
   /** Whether nothing remains to be read. */
   get isComplete(): boolean {
-    return this.#isActive && this.#timer === null && this.#cut === null && this.#outdated.isEmpty;
-  }
-
-  /** Results in `complete` now if nothing remains to be read. */
-  confirm(): void {
-    if (this.#isActive) this.#checkComplete();
+    return this.#isActive && this.#timer === null && this.#cut === null && !this.hasOutdated;
   }
 
   /** Results in `complete` with everything committed before this call, unless the session is lost. */
@@ -147,89 +124,86 @@ export class SubtreeTracker {
   }
 
   #sync(): Promise<void> {
-    return this.#request((session) => session.sync(this.#root, { signal: this.#outdated.signal }));
+    return this.request(() => this.session.sync(this.root, { signal: this.ending.signal }));
   }
 
-  #request<T>(call: (session: Session) => Promise<T>): Promise<T> {
-    return retried(this.#session, this.#outdated.signal, () => call(this.#session));
+  protected override receive(event: WatchEvent): void {
+    if (this.#isActive) super.receive(event);
   }
 
-  /** Reads the whole subtree. */
-  #scan(): void {
+  protected override scan(): void {
     this.#cut = null;
-    this.#outdated.clear();
     this.#copy.forget();
-    this.#want(this.#root, true);
+    super.scan();
   }
 
-  readonly #changed = (event: WatchEvent): void => {
+  protected override changed(event: WatchEvent): void {
     const { type, path } = event;
-    if (!this.#isActive) return;
-    if (type === 'overflow') return this.#scan();
     if (this.isComplete) this.#host.outdating();
     if (this.#options.omits?.(path)) return;
     if (this.#cut !== null) return this.#cut.add(event);
-    if (path === this.#root) return this.#want(path, false);
-    if (type === 'deleted') {
-      // Another event follows if it is recreated, so memory is only used for znodes that exist.
-      this.#outdated.delete(path);
-      this.#copy.missing(path);
-    } else this.#want(path, false);
+    if (path === this.root) return this.want(path, false);
+    super.changed(event);
     // The parent's Stat has changed too.
-    if (type === 'created' || type === 'deleted') this.#want(outer(parentOf(path)), false);
-  };
+    if (type === 'created' || type === 'deleted') this.want(outer(parentOf(path)), false);
+  }
 
-  /** `lists` also reads the children of a znode that is known. */
-  #want(path: string, lists: boolean): void {
+  protected override want(path: string, isScan: boolean): void {
     if (this.#timer === null) this.#setTimer(true);
-    if (this.#cut === null) this.#outdated.add(path, lists);
+    if (this.#cut === null) super.want(path, isScan);
   }
 
-  /** Reads a znode, with the names of its children if it is new or `lists` is true. */
-  async #read(path: string, lists: boolean): Promise<ReadReply> {
-    const znode = await this.#request((session) => session.getData(path));
-    if (!lists && this.#copy.has(path)) return { znode };
-    if (znode.stat.numChildren === 0) return { znode, names: [] };
-    return { znode, names: (await this.#request((session) => session.getChildren(path))).children };
+  /** Reads a znode, with the names of its children if it is new or part of a scan. */
+  protected override async read(path: string, isScan: boolean): Promise<ReadReply> {
+    if (this.#readOptions !== undefined) return this.#readAndWatch(path);
+    const znode = await this.request(() => this.session.getData(path));
+    if (!isScan && this.#copy.has(path)) return { znode };
+    if (znode.stat.numChildren === 0) return { znode, children: [] };
+    return { znode, children: (await this.request(() => this.session.getChildren(path))).children };
   }
 
-  /** Like `#read`, with one-shot watches. The data is read last, so that its Stat is not older than the names. */
+  /** Like `read`, with one-shot watches. The data is read last, so that its Stat is not older than the names. */
   async #readAndWatch(path: string): Promise<ReadReply> {
     // Parents report new children. A missing root needs a watch of its own for its creation.
-    if (path === this.#root) await this.#request((session) => session.exists(path, this.#readOptions));
-    const { children } = await this.#request((session) => session.getChildren(path, this.#readOptions));
-    return { znode: await this.#request((session) => session.getData(path, this.#readOptions)), names: children };
+    if (path === this.root) await this.request(() => this.session.exists(path, this.#readOptions));
+    const { children } = await this.request(() => this.session.getChildren(path, this.#readOptions));
+    return { znode: await this.request(() => this.session.getData(path, this.#readOptions)), children };
   }
 
-  /** Reads the new children, or all of them during a full scan, and removes the deleted ones. */
-  #compare(path: string, names: readonly string[], isScan: boolean): void {
-    const left = new Set(this.#copy.childrenOf(path));
-    for (const name of names) {
-      const child = childPath(path, name);
-      left.delete(name);
-      if (this.#options.omits?.(child)) continue;
-      if (isScan || !(this.#copy.has(child) || this.#outdated.has(child))) this.#want(child, isScan);
-    }
-    for (const name of left) {
-      const child = childPath(path, name);
-      // A child created after the listing has been reported by the watch and is about to be read.
-      if (!this.#outdated.has(child)) this.#copy.missing(child);
-    }
+  protected override covers(name: string, parent: string): boolean {
+    return !this.#options.omits?.(childPath(parent, name));
   }
 
-  #refused(path: string, error: unknown): void {
-    if (!hasCode(error, 'NO_NODE', 'NO_AUTH', 'BAD_ARGUMENTS')) {
+  protected override has(name: string, parent: string): boolean {
+    const path = childPath(parent, name);
+    return this.#copy.has(path) || this.isOutdated(path);
+  }
+
+  protected childrenOf(parent: string): Iterable<string> {
+    return this.#copy.childrenOf(parent);
+  }
+
+  protected override found(path: string, znode: ZnodeData): void {
+    this.#copy.found(path, znode);
+  }
+
+  protected missing(path: string): void {
+    this.#copy.missing(path);
+  }
+
+  protected refused(path: string, error: unknown): void {
+    if (!hasCode(error, 'NO_AUTH', 'BAD_ARGUMENTS')) {
       // Omitting the znode would mean requesting the same oversized reply after each change below it.
       if (hasCode(error, 'MARSHALLING_ERROR')) this.#host.unreadable(error as ZabError);
       throw error;
     }
     this.#copy.missing(path);
-    if (!hasCode(error, 'NO_NODE')) this.#host.unreadable(error as ZabError);
+    this.#host.unreadable(error as ZabError);
   }
 
-  #checkComplete(): void {
-    if (this.#cut !== null) return;
-    if (!this.#outdated.isEmpty || this.#session.state !== 'connected') return;
+  /** Results in `complete` now if nothing remains to be read. */
+  override settled(): void {
+    if (!this.#isActive || this.#cut !== null || this.hasOutdated || this.session.state !== 'connected') return;
     this.#setTimer(false);
     this.#host.complete();
   }
@@ -245,25 +219,24 @@ export class SubtreeTracker {
     if (isStrict && this.#readOptions !== undefined) return;
     this.#timer = clock.setTimer(isStrict ? cutDelay : maxDelay, () => {
       this.#setTimer(true);
-      if (this.#session.state !== 'connected' || this.#outdated.isScanning) return;
+      if (this.session.state !== 'connected' || this.isScanning) return;
       if (!isStrict) this.#host.delayed();
-      else if (this.#cut === null) this.#readCut().catch(this.#failed);
+      else if (this.#cut === null) this.#readCut().catch((error: unknown) => this.failed(error));
     });
   }
 
   /** Replaces the outstanding reads with a cut. */
   async #readCut(): Promise<void> {
-    const cut = new Cut(this.#session, this.#root, this.#outdated.paths);
+    const cut = new Cut(this.session, this.root, this.abandonReads());
     const isWanted = (): boolean => this.#isActive && this.#cut === cut;
     this.#cut = cut;
-    this.#outdated.clear();
     const state = await cut.find(isWanted).catch(() => undefined);
     if (!isWanted()) return;
     // Only a single read lists the children of a znode that was unreadable until now.
     if (state === undefined || this.#hasUnknownChildren(state.znodes)) {
       this.#cut = null;
       this.#setTimer(true, CUT_RETRY_DELAY);
-      for (const path of cut.outdated) this.#want(path, false);
+      for (const path of cut.outdated) this.want(path, false);
       return;
     }
     for (const [path, znode] of state.znodes) {
@@ -274,8 +247,8 @@ export class SubtreeTracker {
     if (!isWanted()) return;
     this.#cut = null;
     this.#setTimer(true);
-    for (const event of state.later()) this.#changed(event);
-    this.#checkComplete();
+    for (const event of state.later()) this.receive(event);
+    this.settled();
   }
 
   #hasUnknownChildren(znodes: ReadonlyMap<string, ZnodeData | null>): boolean {

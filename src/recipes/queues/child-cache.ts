@@ -1,9 +1,9 @@
 import type { WatchEvent } from '../../api/watches.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { readNow } from '../runtime/retry.ts';
+import { ChildTracker } from '../runtime/watches/child-tracker.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
-import { isMissing } from './layout.ts';
 
 /** A parent with more children than this is watched instead of listed, until it has half as many. */
 const LONG = 100;
@@ -23,116 +23,100 @@ export interface ListingObserver {
  * recursive watch, whose events name the children, so the cost of a refresh does not depend on their number. Only one
  * refresh may run at a time.
  */
-export class ChildCache {
-  readonly #context: QueueContext;
-  readonly #path: string;
+export class ChildCache extends ChildTracker {
   readonly #observer: ListingObserver;
-  #names = new Set<string>();
+  readonly #names = new Set<string>();
   /** Whether the parent is known to exist and to have few children, so that its Stat need not be read first. */
   #isShort = false;
-  #stopWatch: (() => void) | undefined;
   /** The `cversion` of the last list, plus the events since. */
   #version = 0;
   #unusedEvents = 0;
-  /** While the list is in flight: whether each child exists, by its last event. */
-  #meanwhile: Map<string, boolean> | undefined;
+  /** The number of children by the Stat of this refresh, or Infinity if it has read none. */
+  #expected = 0;
   #tooLong: { readonly error: ZabError; readonly count: number; readonly at: number } | undefined;
 
   constructor(context: QueueContext, path: string, observer: ListingObserver) {
-    this.#context = context;
-    this.#path = path;
+    super(context.session, path, context.clock);
     this.#observer = observer;
-  }
-
-  get isWatched(): boolean {
-    return this.#stopWatch !== undefined;
   }
 
   get size(): number {
     return this.#names.size;
   }
 
-  has(name: string): boolean {
+  override has(name: string): boolean {
     return this.#names.has(name);
   }
 
   /** Makes the names as current as a read would be. Rejects with MARSHALLING_ERROR for a list over the reply limit. */
   async refresh(signal: AbortSignal): Promise<void> {
-    const { session, clock } = this.#context;
+    const { session, clock } = this;
     this.#unusedEvents = 0;
     if (this.#isShort) return this.#list(Number.POSITIVE_INFINITY, signal);
-    const stat = await readNow(session, signal, () => session.exists(this.#path));
+    const stat = await readNow(session, signal, () => session.exists(this.root));
     const count = stat?.numChildren ?? 0;
     if (count < LONG / 2) this.unwatch();
-    if (stat === null || count === 0) return this.#become(new Set());
+    if (stat === null || count === 0) return this.missing(this.root);
     // Events precede the reply. Some are missing only if the server withholds them, as for an ACL.
     if (this.isWatched && ((this.#version - stat.cversion) | 0) >= 0) return;
     const tooLong = this.#tooLong;
     if (tooLong !== undefined && count > LONG && (count >= tooLong.count || clock.now() - tooLong.at < BACKOFF))
       throw tooLong.error;
-    if (count > LONG)
-      this.#stopWatch ??= session.watch(this.#path, (event) => this.#changed(event), { recursive: true });
+    if (count > LONG) this.watch();
     await this.#list(count, signal);
   }
 
-  /** Keeps the names. The next refresh lists the children again. */
-  unwatch(): void {
-    this.#stopWatch?.();
-    this.#stopWatch = undefined;
-    this.#meanwhile?.clear();
-  }
-
   /** `count` is the expected number of children. */
-  async #list(count: number, signal: AbortSignal): Promise<void> {
-    const { session, clock } = this.#context;
-    const meanwhile = new Map<string, boolean>();
-    this.#meanwhile = meanwhile;
+  #list(count: number, signal: AbortSignal): Promise<void> {
+    this.#expected = count;
     this.#isShort = false;
     this.#version = 0;
-    try {
-      const { children, stat } = await readNow(session, signal, () => session.getChildren(this.#path));
-      const names = new Set(children);
-      for (const [name, exists] of meanwhile) exists ? names.add(name) : names.delete(name);
+    return this.fetch(this.root, false, async () => {
+      const { children, stat } = await readNow(this.session, signal, () => this.session.getChildren(this.root));
       this.#version = (this.#version + stat.cversion) | 0;
-      this.#isShort = names.size <= LONG && !this.isWatched;
+      this.#isShort = children.length <= LONG && !this.isWatched;
       this.#tooLong = undefined;
-      this.#become(names);
-    } catch (error) {
-      this.unwatch();
-      if (isMissing(error)) return this.#become(new Set());
-      if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR') throw error;
-      const what = `${error.message}. The queue has too many elements in ${this.#path} to list: raise maxReplyBytes, and give producers a limit`;
-      this.#tooLong = {
-        error: new ZabError(error.code, what, 'not-done', this.#path, { cause: error }),
-        count,
-        at: clock.now(),
-      };
-      throw this.#tooLong.error;
-    } finally {
-      this.#meanwhile = undefined;
-    }
+      return { children };
+    });
   }
 
-  #changed({ type, path }: WatchEvent): void {
-    if (type === 'overflow' || (type === 'deleted' && path === this.#path)) return this.unwatch();
-    if (type !== 'created' && type !== 'deleted') return;
-    const [parent, name] = split(path);
-    if (parent !== this.#path) return;
+  protected refused(path: string, cause: unknown): never {
+    this.unwatch();
+    if (!(cause instanceof ZabError) || cause.code !== 'MARSHALLING_ERROR') throw cause;
+    const what = `${cause.message}. The queue has too many elements in ${path} to list: raise maxReplyBytes, and give producers a limit`;
+    const error = new ZabError(cause.code, what, 'not-done', path, { cause });
+    this.#tooLong = { error, count: this.#expected, at: this.clock.now() };
+    throw error;
+  }
+
+  /** Leaves the list to the next refresh, because no consumer might need it. */
+  protected override scan(): void {
+    this.unwatch();
+  }
+
+  protected override changed(event: WatchEvent): void {
+    const { type, path } = event;
+    if (type === 'deleted' && path === this.root) return this.unwatch();
+    if ((type !== 'created' && type !== 'deleted') || split(path)[0] !== this.root) return;
     this.#version = (this.#version + 1) | 0;
-    if (this.#meanwhile !== undefined) return void this.#meanwhile.set(name, type === 'created');
-    if (type === 'deleted') {
-      if (this.#names.delete(name)) this.#observer.removed(name);
-    } else if (!this.#names.has(name)) {
-      this.#names.add(name);
-      this.#observer.added(name);
-    }
-    if (++this.#unusedEvents > this.#names.size + SPARE_EVENTS) this.unwatch();
+    super.changed(event);
+    if (!this.hasOutdated && ++this.#unusedEvents > this.#names.size + SPARE_EVENTS) this.unwatch();
   }
 
-  #become(names: Set<string>): void {
-    const before = this.#names;
-    this.#names = names;
-    for (const name of before) if (!names.has(name)) this.#observer.removed(name);
-    for (const name of names) if (!before.has(name)) this.#observer.added(name);
+  protected childrenOf(): Iterable<string> {
+    return this.#names;
+  }
+
+  /** The name is all that a queue needs, so the child is not read. */
+  protected override present(name: string): void {
+    if (this.#names.has(name)) return;
+    this.#names.add(name);
+    this.#observer.added(name);
+  }
+
+  protected missing(path: string): void {
+    if (path === this.root) this.unwatch();
+    const names = path === this.root ? this.#names : [split(path)[1]];
+    for (const name of names) if (this.#names.delete(name)) this.#observer.removed(name);
   }
 }

@@ -3,7 +3,7 @@ import type { RecipeMutant } from '../mutant.ts';
 
 const claim = 'src/recipes/groups/path-claim.ts';
 const kept = 'src/recipes/groups/kept-znode.ts';
-const view = 'src/recipes/groups/children-view.ts';
+const tracker = 'src/recipes/runtime/watches/child-tracker.ts';
 const choices = 'src/recipes/groups/choices.ts';
 
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
@@ -47,8 +47,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'group: a read outlives the deletion of its member',
     why: 'a member that has left stays in the list',
     rule: 'group',
-    file: view,
-    find: '    this.#outdated.delete(name);\n',
+    file: tracker,
+    find: '    this.#pending.delete(path);\n',
     replace: '',
     seeds: 50,
   },
@@ -56,18 +56,18 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'group: missed events are not made up for',
     why: 'the list is that of before the connection was lost',
     rule: 'group',
-    file: view,
-    find: "if (type === 'overflow') return this.#list();",
-    replace: "if (type === 'overflow') return;",
+    file: tracker,
+    find: "if (event.type === 'overflow') this.scan();",
+    replace: "if (event.type === 'overflow') return;",
     seeds: 20,
   },
   {
-    name: 'group: only those who are there are read again',
+    name: 'group: a new list removes no member',
     why: 'a member that has left during a loss of the connection stays in the list',
     rule: 'group',
-    file: view,
-    find: '[...names, ...this.#reader.known()]',
-    replace: '[...names]',
+    file: tracker,
+    find: 'if (!names.has(name)) this.#drop(childPath(parent, name));',
+    replace: 'void name;',
     seeds: 40,
   },
   {
