@@ -3,6 +3,7 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
+import { unlessMissing } from '../locks/contenders.ts';
 import { fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { hasCode, retried } from '../runtime/retry.ts';
@@ -61,13 +62,8 @@ export class Barrier {
   async remove(options?: WriteOptions): Promise<void> {
     const fence = fenceOf(options?.fence, this.#path);
     return this.#calls.write(options, async (session, signal) => {
-      try {
-        await retried(session, signal, () =>
-          fencedMulti(session, fence, [{ type: 'delete', path: this.#path }], signal),
-        );
-      } catch (error) {
-        if (!hasCode(error, 'NO_NODE')) throw error;
-      }
+      const remove = (): Promise<void> => fencedMulti(session, fence, [{ type: 'delete', path: this.#path }], signal);
+      await unlessMissing(retried(session, signal, remove));
     });
   }
 

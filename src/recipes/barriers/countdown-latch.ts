@@ -4,6 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
+import { unlessMissing } from '../locks/contenders.ts';
 import { type Fence, fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { hasCode, isTransient, retried, sentOnce } from '../runtime/retry.ts';
@@ -150,16 +151,12 @@ export class CountdownLatch {
 
   /** Undefined if the latch does not exist yet. Throws BAD_ARGUMENTS if the znode is not this latch. */
   async #read(session: Session, signal: AbortSignal): Promise<LatchState | undefined> {
-    try {
-      const znode = await retried(session, signal, () => session.getData(this.#path, { signal }));
-      const [, left, count] = /^(\d+)\/(\d+)$/.exec(znode.text()) ?? [];
-      if (count === undefined) throw badArgument('this znode is not a latch', this.#path);
-      if (Number(count) !== this.#count)
-        throw badArgument(`the latch has a count of ${count}, not ${this.#count}`, this.#path);
-      return { left: Number(left), version: znode.stat.version };
-    } catch (error) {
-      if (hasCode(error, 'NO_NODE')) return undefined;
-      throw error;
-    }
+    const znode = await unlessMissing(retried(session, signal, () => session.getData(this.#path, { signal })));
+    if (znode === undefined) return undefined;
+    const [, left, count] = /^(\d+)\/(\d+)$/.exec(znode.text()) ?? [];
+    if (count === undefined) throw badArgument('this znode is not a latch', this.#path);
+    if (Number(count) !== this.#count)
+      throw badArgument(`the latch has a count of ${count}, not ${this.#count}`, this.#path);
+    return { left: Number(left), version: znode.stat.version };
   }
 }

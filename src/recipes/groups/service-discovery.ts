@@ -1,9 +1,9 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { namesIn } from '../locks/contenders.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
-import { hasCode, retried } from '../runtime/retry.ts';
 import { clockOf, withWaitOptions } from '../runtime/waits.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
 import { type NewService, ServiceRegistration } from './service-registration.ts';
@@ -48,13 +48,7 @@ export class ServiceDiscovery<Payload = unknown> {
     };
     return withWaitOptions(subject, options, async ({ signal }) => {
       const session = await sessionOf(this.#source, signal);
-      try {
-        const { children } = await retried(session, signal, () => session.getChildren(this.#basePath, { signal }));
-        return children.sort();
-      } catch (error) {
-        if (hasCode(error, 'NO_NODE')) return [];
-        throw error;
-      }
+      return (await namesIn(session, this.#basePath, signal)).toSorted();
     });
   }
 }

@@ -1,8 +1,8 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { retried } from '../runtime/retry.ts';
+import { runtimeOf } from '../runtime/runtime.ts';
 import { isOver } from '../runtime/waits.ts';
 import { announceDeletion, watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import { remove } from '../runtime/znodes/own-znode.ts';
@@ -42,17 +42,15 @@ export async function handOver(session: Session, ticket: string): Promise<void> 
 export function wakeLocalWaiters(session: Session, ticket: string, isAlone: boolean): void {
   // A ticket that was deleted proves nothing about the queue.
   if (watchedZnode(session, ticket) === undefined) return;
-  const sign = signs.get(session)?.get(ticket);
+  const sign = runtimeOf(session).all(HandOverSignal).get(ticket);
   if (sign !== undefined && isAlone) sign.wasGiven = true;
   announceDeletion(session, ticket);
 }
 
-interface HandOverSignal {
-  wasGiven: boolean;
+/** A signal that a session is watching for. Its runtime has them by ticket path. */
+class HandOverSignal {
+  wasGiven = false;
 }
-
-/** The hand-over signals that each session is watching for, by ticket path. */
-const signs = new WeakMap<Session, Map<string, HandOverSignal>>();
 
 /** Resolves when a ticket is gone, or turns out to be an unrelated znode with a similar name. */
 const vacated = (session: Session, ticket: string, signal?: AbortSignal): Promise<unknown> =>
@@ -60,10 +58,10 @@ const vacated = (session: Session, ticket: string, signal?: AbortSignal): Promis
 
 /** Watches for a ticket's hand-over signal for as long as the ticket exists. */
 function watchForSignal(session: Session, ticket: string): HandOverSignal {
-  const awaited = getOrAdd(signs, session, () => new Map<string, HandOverSignal>());
+  const awaited = runtimeOf(session).all(HandOverSignal);
   const known = awaited.get(ticket);
   if (known !== undefined) return known;
-  const sign: HandOverSignal = { wasGiven: false };
+  const sign = new HandOverSignal();
   awaited.set(ticket, sign);
   const watch = ({ type }: { readonly type: string }): void => {
     if (type === 'created') sign.wasGiven = true;

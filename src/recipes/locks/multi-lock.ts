@@ -37,11 +37,11 @@ export class MultiLock extends Acquirable<MultiHold> {
     this.#queues = sorted.map((path) => new WaitQueue(path, { ...checked, clock: this.clock }, lock));
   }
 
-  /** The holds start together at the end, so a connection loss during the wait puts none of them in doubt. */
   protected override get queueName(): string {
     return this.#queues.map(({ path }) => path).join('\n');
   }
 
+  /** The holds start together at the end, so a connection loss during the wait puts none of them in doubt. */
   protected async enter(
     session: Session,
     signal: AbortSignal,

@@ -1,5 +1,6 @@
 import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { runtimeOf } from '../runtime/runtime.ts';
 import type { QueueEntry } from './entries.ts';
 import { Listing } from './listing.ts';
 
@@ -10,8 +11,11 @@ export interface Neighbour {
   readonly hasTurn: Promise<boolean>;
 }
 
-const queues = new WeakMap<Session, Map<string, SharedWaitQueue>>();
-const ticketCounts = new WeakMap<Session, number>();
+/** The wait queues in which a session has tickets, and the number of its tickets in all of them. */
+export class JoinedQueues {
+  readonly byParent = new Map<string, SharedWaitQueue>();
+  tickets = 0;
+}
 
 /**
  * State shared by one session's tickets in one wait queue, while there are any. Without it, each of a thousand
@@ -36,16 +40,11 @@ export class SharedWaitQueue {
 
   /** Each call must be paired with a call of `leave`. */
   static join(session: Session, parent: string): SharedWaitQueue {
-    const all = getOrAdd(queues, session, () => new Map<string, SharedWaitQueue>());
-    const queue = getOrAdd(all, parent, () => new SharedWaitQueue(session, parent));
+    const joined = runtimeOf(session).one(JoinedQueues);
+    const queue = getOrAdd(joined.byParent, parent, () => new SharedWaitQueue(session, parent));
     queue.#tickets++;
-    ticketCounts.set(session, SharedWaitQueue.ticketsOf(session) + 1);
+    joined.tickets++;
     return queue;
-  }
-
-  /** In all wait queues. */
-  static ticketsOf(session: Session): number {
-    return ticketCounts.get(session) ?? 0;
   }
 
   get isShared(): boolean {
@@ -53,8 +52,9 @@ export class SharedWaitQueue {
   }
 
   leave(): void {
-    ticketCounts.set(this.#session, SharedWaitQueue.ticketsOf(this.#session) - 1);
-    if (--this.#tickets === 0) queues.get(this.#session)?.delete(this.#parent);
+    const joined = runtimeOf(this.#session).one(JoinedQueues);
+    joined.tickets--;
+    if (--this.#tickets === 0) joined.byParent.delete(this.#parent);
   }
 
   /** A logical time that is later than every listing requested so far. */

@@ -1,7 +1,8 @@
 import type { Session } from '../../api/session.ts';
 import { internalsOf } from '../../client/session/internals.ts';
+import { runtimeOf } from '../runtime/runtime.ts';
 import { uniqueId } from '../runtime/znodes/own-znode.ts';
-import { SharedWaitQueue } from './shared-wait-queue.ts';
+import { JoinedQueues } from './shared-wait-queue.ts';
 
 /* The name of a contender's znode says which process has created it. That costs no write, and leaves its data to the label. */
 
@@ -15,7 +16,7 @@ const MOST_SIGNED = 1000;
 export function signedId(session: Session, wallTime: number): string {
   const id = uniqueId(session, wallTime);
   const { processName } = internalsOf(session);
-  if (processName === undefined || SharedWaitQueue.ticketsOf(session) >= MOST_SIGNED) return id;
+  if (processName === undefined || runtimeOf(session).one(JoinedQueues).tickets >= MOST_SIGNED) return id;
   return `${id}-on-${processName.replace(':', '-')}`;
 }
 

@@ -1,7 +1,6 @@
-import type { Session } from '../../api/session.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { NamedHeap } from '../../io/async/named-heap.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
+import { runtimeOf } from '../runtime/runtime.ts';
 import { onState } from '../runtime/waits.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
@@ -12,10 +11,7 @@ import type { Rejections } from './rejections.ts';
 /** An unused backlog drops its watches after between one and two times this long, in ms. */
 const IDLE = 5 * 60_000;
 
-/** The backlogs that have watches, by the path of `entries`. All Queue objects of a session share them. */
-const watching = new WeakMap<Session, Map<string, ElementBacklog>>();
-
-/** One session's view of the available elements. */
+/** One session's view of the available elements. While it has watches, all Queue objects of the session share it. */
 export class ElementBacklog {
   readonly #context: QueueContext;
   readonly #free = new NamedHeap<ElementName>(byTurn);
@@ -48,7 +44,7 @@ export class ElementBacklog {
 
   /** The backlog that the session is watching, or else `previous` if it is of this session, or a new one. */
   static of(context: QueueContext, previous: ElementBacklog | undefined): ElementBacklog {
-    const shared = watching.get(context.session)?.get(context.parents.entries);
+    const shared = runtimeOf(context.session).all(ElementBacklog).get(context.parents.entries);
     return (
       shared ??
       (previous !== undefined && previous.#context.session === context.session ? previous : new ElementBacklog(context))
@@ -106,7 +102,7 @@ export class ElementBacklog {
     const { session, parents } = this.#context;
     this.#wasUsed = true;
     if (this.#stopListening !== undefined) return;
-    getOrAdd(watching, session, () => new Map()).set(parents.entries, this);
+    runtimeOf(session).all(ElementBacklog).set(parents.entries, this);
     // Events are lost with a connection, and the timer must not outlast a session or its node.
     this.#stopListening = onState(session, () => this.#drop());
     this.#checkIdle();
@@ -125,7 +121,7 @@ export class ElementBacklog {
     this.#idleTimer = null;
     this.#stopListening?.();
     this.#stopListening = undefined;
-    const shared = watching.get(session);
-    if (shared?.get(parents.entries) === this) shared.delete(parents.entries);
+    const shared = runtimeOf(session).all(ElementBacklog);
+    if (shared.get(parents.entries) === this) shared.delete(parents.entries);
   }
 }

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { runtimeOf } from '../runtime/runtime.ts';
 import type { Claim } from './claim.ts';
 
 /** The shortest wait for an element's time to run out, in ms. Another consumer can hold it beyond that time. */
@@ -16,8 +17,8 @@ interface Rejection {
   readonly codecs: WeakSet<object>;
 }
 
-/** By session or kept session, path and name, so that the time also runs out if each call uses a new Queue. */
-const rejected = new WeakMap<object, Map<string, Map<string, Rejection>>>();
+/** One queue's rejections by name. The runtime keeps them, so that the time also runs out if each call uses a new Queue. */
+class Rejected extends Map<string, Rejection> {}
 
 export interface RejectionTerms {
   readonly source: object;
@@ -52,8 +53,7 @@ export class Rejections {
   /** Records that the codec has rejected an element. Returns false if its time has run out. */
   add({ entry: { name }, czxid, attempts }: Claim): boolean {
     const { source, path, codec, clock, timeout } = this.#terms;
-    const paths = getOrAdd(rejected, source, () => new Map<string, Map<string, Rejection>>());
-    const all = getOrAdd(paths, path, () => new Map<string, Rejection>());
+    const all = getOrAdd(runtimeOf(source).all(Rejected), path, () => new Rejected());
     let rejection = all.get(name);
     // A further attempt shows that a worker could decode it, so its time starts again.
     if (!rejection?.czxid.equals(czxid) || rejection.attempts !== attempts)
@@ -68,7 +68,7 @@ export class Rejections {
     const all = this.#all;
     if (all === undefined) return () => false;
     for (const name of all.keys()) if (!entries.has(name)) all.delete(name);
-    if (all.size === 0) rejected.get(source)?.delete(path);
+    if (all.size === 0) runtimeOf(source).all(Rejected).delete(path);
     const now = clock.now();
     return (name) => {
       const rejection = all.get(name);
@@ -76,7 +76,7 @@ export class Rejections {
     };
   }
 
-  get #all(): Map<string, Rejection> | undefined {
-    return rejected.get(this.#terms.source)?.get(this.#terms.path);
+  get #all(): Rejected | undefined {
+    return runtimeOf(this.#terms.source).all(Rejected).get(this.#terms.path);
   }
 }

@@ -1,6 +1,7 @@
 import { Fifo } from '../../base/util/fifo.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { until } from '../../io/async/waits.ts';
+import { runtimeOf } from './runtime.ts';
 import type { Wait } from './waits.ts';
 
 /*
@@ -25,12 +26,9 @@ interface Waiter {
   isAdmitted: boolean;
 }
 
-/** The admissions that have pending calls, by source and key. */
-const admissions = new WeakMap<object, Map<string, CallAdmission>>();
-
 /** Runs `work` at once, unless the calls of `source` with this key are overloaded. */
 export async function admitted<T>(source: object, key: string, wait: Wait, work: () => Promise<T>): Promise<T> {
-  const all = getOrAdd(admissions, source, () => new Map<string, CallAdmission>());
+  const all = runtimeOf(source).all(CallAdmission);
   const admission = getOrAdd(all, key, () => new CallAdmission());
   admission.pending++;
   try {

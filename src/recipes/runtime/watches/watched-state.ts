@@ -5,6 +5,7 @@ import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { abortable } from '../../../io/async/waits.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
 import { hasCode, readNow } from '../retry.ts';
+import { runtimeOf } from '../runtime.ts';
 import { onEnd, sessionEndedError } from '../waits.ts';
 
 interface Waiter<T> {
@@ -105,11 +106,7 @@ class SessionCache {
   readonly children = new Map<string, WatchedState<string[]>>();
 }
 
-const caches = new WeakMap<Session, SessionCache>();
-
-function cacheOf(session: Session): SessionCache {
-  return getOrAdd(caches, session, () => new SessionCache());
-}
+const cacheOf = (session: Session): SessionCache => runtimeOf(session).one(SessionCache);
 
 function shared<T>(
   all: Map<string, WatchedState<T>>,
@@ -117,14 +114,11 @@ function shared<T>(
   path: string,
   read: (watch: Watcher) => Promise<T>,
 ): WatchedState<T> {
-  let known = all.get(path);
-  if (known === undefined) {
-    const made: WatchedState<T> = new WatchedState(session, read, () => {
-      if (all.get(path) === made) all.delete(path);
-    });
-    all.set(path, (known = made));
-  }
-  return known;
+  const evict = (): void => {
+    if (all.get(path) === state) all.delete(path);
+  };
+  const state: WatchedState<T> = getOrAdd(all, path, () => new WatchedState(session, read, evict));
+  return state;
 }
 
 const dataOf = (session: Session, path: string): WatchedState<ZnodeData> =>
@@ -140,7 +134,7 @@ export async function whenDeleted(session: Session, path: string, signal?: Abort
 
 /** The last read state of a znode that the session watches. Undefined if it is not known to exist. */
 export function watchedZnode(session: Session, path: string): ZnodeData | undefined {
-  return caches.get(session)?.data.get(path)?.value ?? undefined;
+  return cacheOf(session).data.get(path)?.value ?? undefined;
 }
 
 /**
@@ -148,7 +142,7 @@ export function watchedZnode(session: Session, path: string): ZnodeData | undefi
  * other tasks can continue immediately.
  */
 export function announceDeletion(session: Session, path: string): void {
-  caches.get(session)?.data.get(path)?.markDeleted();
+  cacheOf(session).data.get(path)?.markDeleted();
 }
 
 /**

@@ -2,10 +2,10 @@ import type { CreateMode, DataInput, MultiOperation } from '../../../api/operati
 import type { Session } from '../../../api/session.ts';
 import type { WatchEvent } from '../../../api/watches.ts';
 import { ZabError } from '../../../base/model/errors.ts';
-import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import { parentsOf } from '../../../tree/paths.ts';
 import { hasCode, readNow, retried } from '../retry.ts';
+import { runtimeOf } from '../runtime.ts';
 import { childPath, split } from './own-znode.ts';
 
 /** Calls `write`, which creates a child of `parent`. If the parent is missing, creates it and retries. */
@@ -68,7 +68,11 @@ function keepWhenWritten(session: Session, path: string): void {
 
 /** How many parents a network session remembers having used. */
 const REMEMBERED = 256;
-const recentParents = new WeakMap<Session, Set<string>>();
+
+/** The parents that a session has used, the most recent last. */
+class RecentParents {
+  readonly paths = new Set<string>();
+}
 
 /**
  * A guess at which of `parent` and its ancestors are missing, the outermost first. It saves a transaction that would
@@ -78,7 +82,7 @@ export function missingParents(session: Session, parent: string): string[] | Pro
   const paths = [...parentsOf(parent), parent].filter((path) => path !== '/');
   const { hasZnode } = internalsOf(session);
   if (hasZnode !== undefined) return paths.slice(paths.findLastIndex(hasZnode) + 1);
-  const recent = getOrAdd(recentParents, session, () => new Set<string>());
+  const recent = runtimeOf(session).one(RecentParents).paths;
   const unknown = paths.slice(paths.findLastIndex((path) => recent.has(path)) + 1);
   for (const path of paths) {
     recent.delete(path);

@@ -1,23 +1,22 @@
 import type { Session } from '../../../api/session.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { retried } from '../retry.ts';
+import { runtimeOf } from '../runtime.ts';
 
-interface Reads {
+class Reads {
   /** The end of the last read. It never rejects. */
-  ended: Promise<unknown>;
+  ended: Promise<unknown> = Promise.resolve();
   /** The read that has not been sent yet. */
-  next?: Promise<readonly string[]> | undefined;
+  next: Promise<readonly string[]> | undefined;
 }
-
-const reads = new WeakMap<Session, Map<string, Reads>>();
 
 /**
  * The children of a znode after a sync that follows this call. Concurrent calls share a read, or each of a thousand
  * cancelled waiters would receive a list of thousands of names.
  */
 export function syncedChildren(session: Session, parent: string): Promise<readonly string[]> {
-  const all = getOrAdd(reads, session, () => new Map<string, Reads>());
-  const own = getOrAdd(all, parent, (): Reads => ({ ended: Promise.resolve() }));
+  const all = runtimeOf(session).all(Reads);
+  const own = getOrAdd(all, parent, () => new Reads());
   if (own.next !== undefined) return own.next;
   const next = own.ended.then(async () => {
     own.next = undefined;
