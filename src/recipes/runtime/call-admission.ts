@@ -9,6 +9,9 @@ import type { Wait } from './waits.ts';
  * others writes and round trips. So once a session's calls time out in numbers, it lets only a few into the ensemble.
  * The others wait in the process, in order, where giving up is free. One that has spent half of its time there lets
  * the others go first.
+ *
+ * The figures in this file are from test/unit/recipes/capacity.long.test.ts, which requires 80% of a recipe's capacity
+ * at four times that load. Without admission a lock keeps 53%, a MultiLock 9%, and a semaphore and a latch under 1%.
  */
 
 /** A timeout among so many pending calls indicates overload. */
@@ -16,7 +19,7 @@ const CROWD = 8;
 const SMALLEST_WINDOW = 2;
 /**
  * A burst indicates overload too: calls with a timeout do not join more waiters than this before the first of them
- * succeed.
+ * succeed. Without this limit, all of a burst of 1,000 calls time out with an unknown outcome, instead of 100.
  */
 const BURST = 100;
 
@@ -78,6 +81,7 @@ class CallAdmission {
     }
   }
 
+  /** Without growth, 64% of a lock's readers still time out a second after a slow writer has left, instead of none. */
   #widen(): void {
     this.#window = this.pending > this.#running ? this.#window + 1 / 2 : Number.POSITIVE_INFINITY;
   }
@@ -97,10 +101,14 @@ class CallAdmission {
     this.#admit(hasTimedOut);
   }
 
-  /** Calls that are about to time out do not replace one that has, or all of a burst would be sent in vain. */
+  /**
+   * Calls that are about to time out do not replace one that has. Otherwise all of a burst of 1,000 calls are sent in
+   * vain, instead of 100.
+   */
   #admit(followsTimeout = false): void {
     if (this.#queues === undefined) return;
     const { fresh, late } = this.#queues;
+    // Without the late queue, a semaphore keeps 69% of its capacity instead of all, and a latch 71% instead of 97%.
     while ((fresh.peek()?.wait.spent ?? 0) > 1 / 2) late.push(fresh.shift()!);
     for (const queue of [fresh, late]) {
       for (let next = queue.peek(); next !== undefined; next = queue.peek()) {

@@ -155,6 +155,22 @@ it.each(['timeout', 'signal'])('a burst of waiters that give up by their %s caus
   if (kind === 'timeout') expect(unknown.length).toBeLessThanOrEqual(100);
 });
 
+it('the readers of a lock regain their rate after a writer has made them time out', async () => {
+  using sim = createSimulation({ seed: 1, simulateGlobals: true, latency: [0.3, 0.7], diskLatency: [5, 15] });
+  await sim.start();
+  let timeouts = 0;
+  sim.spawn(1, async ({ node }) => {
+    const { read, write } = new ReadWriteLock(node.session, '/lock');
+    void write.run(() => sleep(500));
+    for (; ; await sleep(4)) read.run(hold, { timeout: 300 }).catch(() => timeouts++);
+  });
+  await sim.advance(1500);
+  expect(timeouts).toBeGreaterThan(0);
+  timeouts = 0;
+  await sim.advance(400);
+  expect(timeouts).toBe(0);
+});
+
 it('deletes starve neither the expiry of other keys nor a further open', async () => {
   using sim = createSimulation({ seed: 1, simulateGlobals: true, latency: [0.3, 0.7], diskLatency: [5, 15] });
   await sim.start();
