@@ -23,10 +23,15 @@ async function begin(): Promise<void> {
 
 const open = (source: EnsembleNode | Session): Promise<SharedMap<number>> =>
   sim.run(SharedMap.open(source, '/map', { codec: int }));
-/** The clock of this client never steps. */
-const remote = (): Promise<Session> => sim.run(sim.client('remote').connect());
 const follower = (): number => sim.servers.find((id) => id !== sim.leader)!;
 const isStored = (key: string): boolean => sim.node(sim.leader!).tree.exists(`/map/${key}`) !== undefined;
+
+/** The clock of this client starts right and never steps, so nothing prompts it to read the time again. */
+function remote(): Promise<Session> {
+  const client = sim.client('remote');
+  client.machine.jumpWall(sim.clock.wall() - client.machine.clock.wall());
+  return sim.run(client.connect());
+}
 
 function stepAll(ms: number): void {
   for (const id of sim.servers) sim.machine(id).jumpWall(ms);
