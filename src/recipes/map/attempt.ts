@@ -1,62 +1,83 @@
 import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import type { Batch } from '../queues/batches.ts';
-import type { Delivery } from '../queues/delivery.ts';
-import type { QueuePart } from '../queues/transacted.ts';
+import type { Completion } from '../queues/delivery.ts';
+import { indexPath } from '../queues/ids.ts';
+import { type Batch, bytesOf, type QueuePart } from '../queues/puts.ts';
+import type { QueueStep } from '../queues/transacted.ts';
+import { queueUnder } from '../runtime/writer/compare-and-set.ts';
+import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
+import type { Answer } from '../runtime/writer/write-call.ts';
 import { Draft, type Journal, type MapParts } from './draft.ts';
-
-/** What a call has returned or thrown. */
-export type Outcome = { readonly value: unknown } | { readonly error: unknown };
+import type { Footprint } from './footprint.ts';
 
 /** What the calls of one transaction have read and written, in all recipes. */
 export class Attempt implements Journal {
   undo: (() => void)[] = [];
+  unread: (() => void)[] = [];
   bytes = 0;
   isPremature = false;
+  footprint: Footprint | undefined;
   readonly session: Session;
   readonly drafts = new Map<MapParts<unknown, never>, Draft<unknown, never>>();
-  readonly puts = new Map<QueuePart, Batch[]>();
-  /** The delivery that the transaction completes. Its call shares the transaction with no other. */
-  delivery: Delivery<unknown> | undefined;
-  #calls = 0;
+  /** The puts and completions in call order. A call's completion precedes its puts. */
+  readonly steps: QueueStep[] = [];
+  /** The size of the attempt before the call that ran last. */
+  #stepsBefore = 0;
+  #bytesBefore = 0;
 
   constructor(session: Session) {
     this.session = session;
   }
 
-  /** Runs one call. If it throws, or must wait for the next transaction and so gets no outcome, it writes nothing. */
-  run(body: (attempt: Attempt) => unknown): Outcome | undefined {
+  /** Runs one call. If it throws, it writes nothing, but its reads are still validated. */
+  run(body: (attempt: Attempt) => unknown, footprint: Footprint | undefined): Answer {
     this.undo = [];
+    this.unread = [];
     this.isPremature = false;
-    let outcome: Outcome;
+    this.footprint = footprint;
+    this.#stepsBefore = this.steps.length;
+    this.#bytesBefore = this.bytes;
     try {
-      outcome = { value: body(this) };
+      return { value: body(this) };
     } catch (error) {
-      outcome = { error };
+      this.#undoWrites();
+      return { error };
     }
-    if (this.isPremature || 'error' in outcome) for (const step of this.undo.toReversed()) step();
-    this.#calls++;
-    return this.isPremature ? undefined : outcome;
+  }
+
+  /** Removes all traces of the call that ran last. */
+  discardCall(): void {
+    this.#undoWrites();
+    for (const step of this.unread) step();
   }
 
   draftOf<T, Input>(parts: MapParts<T, Input>): Draft<T, Input> {
     return getOrAdd(this.drafts, parts, () => new Draft<unknown, never>(parts, this)) as Draft<T, Input>;
   }
 
-  put(given: QueuePart, batch: Batch): void {
-    // The puts of two objects for one queue would conflict with each other.
-    const queue = [...this.puts.keys()].find(({ path }) => path === given.path) ?? given;
-    const batches = getOrAdd(this.puts, queue, () => []);
-    batches.push(batch);
-    this.bytes += batch.elements[0].length + 2 * queue.path.length;
-    this.undo.push(() => batches.pop() && batches.length === 0 && this.puts.delete(queue));
+  put(queue: QueuePart, batch: Batch): void {
+    const { parents, limit } = queue;
+    this.steps.push({ queue, batch });
+    this.bytes += bytesOf(parents, batch);
+    if (batch.id !== undefined) this.footprint?.write(indexPath(parents, batch.id.id));
+    if (limit === Number.POSITIVE_INFINITY) return;
+    this.footprint?.read(parents.entries, queueUnder(parents.marks));
+    this.footprint?.write(parents.entries);
   }
 
-  complete(delivery: Delivery<unknown>): void {
-    if (this.delivery !== undefined) throw badArgument('a transaction can complete only one delivery');
-    this.isPremature ||= this.#calls > 0;
-    this.delivery = delivery;
-    this.undo.push(() => (this.delivery = undefined));
+  complete(completion: Completion): void {
+    if ('claim' in (this.steps[this.#stepsBefore] ?? {}))
+      throw badArgument('a transaction can complete only one delivery');
+    this.isPremature ||= this.steps.includes(completion);
+    this.steps.splice(this.#stepsBefore, 0, completion);
+    this.bytes += 3 * (OPERATION_BYTES + completion.claim.path.length);
+    this.footprint?.write(completion.claim.path);
+  }
+
+  #undoWrites(): void {
+    for (const step of this.undo.splice(0).reverse()) step();
+    this.steps.length = this.#stepsBefore;
+    this.bytes = this.#bytesBefore;
   }
 }

@@ -5,10 +5,12 @@ import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkedOptions, refuseLookalikes } from '../runtime/options.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
+import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';
 import { type Contents, isSame, type Revision } from './contents.ts';
+import type { Footprint } from './footprint.ts';
 import { immutable, readable } from './immutable.ts';
-import { checkKey, type Layout } from './layout.ts';
+import { checkKey, counterIndexOf, type Layout } from './layout.ts';
 
 /** The data of an entry, and that of its expiry znode if it has one. */
 export interface Put {
@@ -68,21 +70,25 @@ export function putOf<Input>(
 export interface Journal {
   /** Each function takes back a write of the call that is running. */
   undo: (() => void)[];
+  /** Each function forgets a read that only this call has made. */
+  unread: (() => void)[];
+  /** Records the znodes that the call uses, if that is needed. */
+  footprint: Footprint | undefined;
   /** The estimated size of all writes. */
   bytes: number;
   /** Set if the running call needs a version that an earlier one will only create, so that it must wait. */
   isPremature: boolean;
 }
 
-/** The estimated size of an operation, apart from its path and its data. */
-const OPERATION_BYTES = 100;
-
 /**
  * The reads and writes of one attempt in one map, made by one call after the other. It must be filled and finished
- * without yielding, so that it reads a single state. A key whose deadline has passed counts as missing.
+ * without yielding, so that it reads a single state. A key whose deadline has passed counts as missing, and the
+ * transaction deletes it. Otherwise a renewal that is in flight could revive a key that a call has seen as expired.
  */
 export class Draft<T, Input> {
   readonly parts: MapParts<T, Input>;
+  /** Whether `finish` has deleted an expired entry that was only read. */
+  deletesExpired = false;
   readonly #journal: Journal;
   readonly #reads = new Map<string, Revision | undefined>();
   /** Null deletes the key. */
@@ -117,7 +123,7 @@ export class Draft<T, Input> {
 
   get(key: string): T | undefined {
     const { contents, codec, layout } = this.parts;
-    const put = this.#writes.get(key);
+    const put = this.#written(key);
     if (put === null) return undefined;
     if (put !== undefined) return readable(immutable(decoded(codec, bytesOf(put.data), layout.entryOf(key))));
     if (this.#read(key) === undefined) return undefined;
@@ -127,13 +133,14 @@ export class Draft<T, Input> {
   }
 
   has(key: string): boolean {
-    const put = this.#writes.get(key);
+    const put = this.#written(key);
     return put === undefined ? this.#read(key) !== undefined : put !== null;
   }
 
   /** The version of a key before the writes of the call that is running. */
   versionOf(key: string): string | undefined {
     const journal = this.#journal;
+    this.#noteRead(key);
     journal.isPremature ||= (this.#writers.get(key) ?? journal.undo) !== journal.undo;
     return versionOf(this.#read(key));
   }
@@ -199,7 +206,10 @@ export class Draft<T, Input> {
   }
 
   /** The operations that verify the reads, and those that make the changes. */
-  finish(): { readonly checks: readonly MultiOperation[]; readonly changes: readonly MultiOperation[] } {
+  finish(sparesExpired = false): {
+    readonly checks: readonly MultiOperation[];
+    readonly changes: readonly MultiOperation[];
+  } {
     const { layout, contents } = this.parts;
     const checks: MultiOperation[] = [];
     const changes = this.#obsolete
@@ -211,7 +221,9 @@ export class Draft<T, Input> {
     for (const key of keys.keys()) {
       const path = layout.entryOf(key);
       const revision = contents.revisions.get(key);
-      const put = this.#writes.get(key);
+      const isDropped = !sparesExpired && !this.#writes.has(key) && revision !== this.#live(key);
+      const put = isDropped ? null : this.#writes.get(key);
+      this.deletesExpired ||= isDropped;
       const version = this.#reads.has(key) ? revision?.version : undefined;
       if (revision === undefined) {
         if (put) changes.push({ type: 'create', path, data: put.data });
@@ -251,12 +263,30 @@ export class Draft<T, Input> {
       (before?.data.length ?? 0) +
       (before === undefined ? OPERATION_BYTES + 2 * key.length : 0);
     this.#writes.set(key, put);
+    journal.footprint?.write(this.parts.layout.entryOf(key));
+    if (put === null) journal.footprint?.write(this.parts.layout.counterOf(key));
     journal.undo.push(() =>
       before === undefined ? this.#writes.delete(key) && this.#writers.delete(key) : this.#writes.set(key, before),
     );
   }
 
+  /** Begins a read: what this attempt has written to the key, if anything. */
+  #written(key: string): Put | null | undefined {
+    this.#noteRead(key);
+    return this.#writes.get(key);
+  }
+
+  #noteRead(key: string): void {
+    const { footprint } = this.#journal;
+    if (footprint === undefined) return;
+    const { layout, contents } = this.parts;
+    footprint.read(layout.entryOf(key), layout.queueOf(key));
+    if (contents.revisions.has(key)) footprint.read(layout.counterOf(key), layout.queueOf(String(counterIndexOf(key))));
+  }
+
   #read(key: string): Revision | undefined {
+    if (this.#reads.has(key)) return this.#live(key);
+    this.#journal.unread.push(() => this.#reads.delete(key));
     const now = this.parts.contents.revisions.get(key);
     this.#reads.set(key, now && { mzxid: now.mzxid, mtime: now.mtime, version: now.version });
     return this.#live(key);

@@ -99,7 +99,7 @@ export class Layout {
     return this.#counters + counterIndexOf(key);
   }
 
-  /** The queue of the sessions that contend for one key or, without a key, with transactions. */
+  /** The queue of the sessions that contend for one key or deletion counter, or else for the whole map. */
   queueOf(key?: string): string {
     return `${this.#markers}turns${key === undefined ? '' : `-${hashOf(key).toString(16)}`}`;
   }

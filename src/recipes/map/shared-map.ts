@@ -18,6 +18,7 @@ import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { checkedOptions, recipePath } from '../runtime/options.ts';
 import { repeatably } from '../runtime/repeatable.ts';
+import { synced } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
 import {
   clockOf,
@@ -28,15 +29,18 @@ import {
   withWaitOptions,
 } from '../runtime/waits.ts';
 import { listenerErrorsOf, warn, warnOfUnheard } from '../runtime/warnings.ts';
+import { WriteCall } from '../runtime/writer/write-call.ts';
+import { Writer } from '../runtime/writer/writer.ts';
 import { bytesOf, type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
 import { withUnknownFields } from '../values/unknown-fields.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';
 import { checkKey, Layout } from './layout.ts';
+import type { MapCall, MapWrite } from './planner.ts';
+import { MapPlanner } from './planner.ts';
 import { Sweeper } from './sweeper.ts';
 import { MAP_PARTS, type MapTransaction, type MapWriteOptions, requiredExpiry, Transaction } from './transaction.ts';
-import { Writer } from './writer.ts';
 
 const OPEN: Usage = {
   call: 'SharedMap.open',
@@ -94,7 +98,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   readonly #mirror: TreeMirror;
   readonly #parts: MapParts<T, Input>;
   readonly #contents: Contents<T>;
-  readonly #writer: Writer;
+  readonly #writer: Writer<MapCall>;
   readonly #sweeper: Sweeper<T, Input>;
   readonly #subject: WaitSubject;
   readonly #closing = new AbortController();
@@ -135,15 +139,15 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       path: this.path,
       interrupt: closing,
     };
-    const writer = new Writer(parts, this.#subject, isNode ? from.tree : undefined);
-    this.#writer = writer;
+    this.#writer = new Writer<MapCall>((own) => new MapPlanner(own, parts, clock));
+    const submit = (write: MapWrite): Promise<unknown> => this.#submit(write);
     const isCurrent = (): boolean => mirror.isCurrent;
     const failed = (error: unknown): void => {
       if (!this.emit('failed', error))
         warnOfUnheard(source(), this.path, 'failed', 'expired keys could not be deleted yet', error);
     };
     const hasChildren = (key: string): boolean => (mirror.getChildren(layout.entryOf(key))?.length ?? 0) > 0;
-    this.#sweeper = new Sweeper({ source, parts, writer, clock, closing, isCurrent, hasChildren, failed });
+    this.#sweeper = new Sweeper({ source, parts, submit, clock, closing, isCurrent, hasChildren, failed });
   }
 
   /**
@@ -271,9 +275,13 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   /** Resolves when the map shows every write that any client completed before the call. */
   sync(options?: WaitOptions): Promise<void> {
-    return withWaitOptions(this.#subject, options, ({ signal }) =>
-      inSession(this.#source(), signal, (session) => this.#writer.sync(session, signal), true),
-    );
+    return withWaitOptions(this.#subject, options, ({ signal }) => {
+      const sync = async (session: Session): Promise<void> => {
+        await synced(session, this.path, signal);
+        await this.#parts.catchUp(session, signal);
+      };
+      return inSession(this.#source(), signal, sync, true);
+    });
   }
 
   // ---- writes ----
@@ -284,17 +292,14 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     warnOfUnknown('SharedMap.set', options, SET_OPTIONS, SET_ADVICE);
     const keepsExpiry = options?.keepTtl === true;
     const body = (attempt: Attempt): void => attempt.draftOf(this.#parts).set(key, put, keepsExpiry);
-    await this.#writer.submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, body }, options);
+    await this.#submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, body }, options);
   }
 
   /** Deletes an entry, and resolves to whether it existed. Rejects with NOT_EMPTY if its znode has children. */
   async delete(key: string, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
     warnOfUnknown('SharedMap.delete', options, WRITE_OPTIONS);
-    return this.#writer.submit(
-      { key, isBlind: true, body: (attempt) => attempt.draftOf(this.#parts).discard(key) },
-      options,
-    );
+    return this.#submit({ key, isBlind: true, body: (attempt) => attempt.draftOf(this.#parts).discard(key) }, options);
   }
 
   /** Makes a key expire `ttl` ms from now, or never with `Infinity`. Resolves to false if it does not exist. */
@@ -302,7 +307,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     checkKey(key, this.path);
     warnOfUnknown('SharedMap.expire', options, WRITE_OPTIONS);
     const expiry = requiredExpiry(ttl, this.path);
-    return this.#writer.submit({ key, body: (attempt) => attempt.draftOf(this.#parts).expire(key, expiry) }, options);
+    return this.#submit({ key, body: (attempt) => attempt.draftOf(this.#parts).expire(key, expiry) }, options);
   }
 
   /**
@@ -321,7 +326,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       draft.set(key, put, keepsExpiry);
       return true;
     };
-    return this.#writer.submit({ key, bytes: put.data.length, body }, options);
+    return this.#submit({ key, bytes: put.data.length, body }, options);
   }
 
   /**
@@ -358,7 +363,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       draft.set(key, { data, expiry }, keepsExpiry);
       return stored.value;
     };
-    return this.#writer.submit({ key, body }, options);
+    return this.#submit({ key, body }, options);
   }
 
   /**
@@ -372,13 +377,13 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const inContext = bound(body);
     const run = (attempt: Attempt): Result =>
       this.#synchronous(repeatably(this.path, () => Transaction.run(attempt, this.#parts, inContext)));
-    return this.#writer.submit({ key: undefined, body: run }, options);
+    return this.#submit({ key: undefined, body: run }, options);
   }
 
   /** Stops updating the map. Its last state remains readable. Pending and later writes reject with ABORTED. */
   async close(): Promise<void> {
     this.#closing.abort(new ZabError('ABORTED', `ABORTED: the map at ${this.path} was closed`, 'not-done', this.path));
-    this.#writer.close(this.#closing.signal.reason);
+    this.#writer.cancelAll(this.#closing.signal.reason);
     this.#sweeper.plan();
     await this.#mirror.close();
   }
@@ -386,6 +391,13 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** The same as {@link close}. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Resolves when the map shows the write. Throws for invalid options, and if the write is not accepted. */
+  #submit<Result>(write: MapWrite<Result>, options?: WriteOptions): Promise<Result> {
+    const call = new WriteCall(write, this.#subject, options);
+    this.#parts.checkOpen();
+    return this.#writer.submit(call);
   }
 
   #checkFunction(value: unknown): void {

@@ -14,7 +14,7 @@ import type { Expiry, Revision } from './contents.ts';
 import type { MapParts } from './draft.ts';
 import { hasChildrenError } from './errors.ts';
 import { counterIndexOf } from './layout.ts';
-import type { Writer } from './writer.ts';
+import type { MapWrite } from './planner.ts';
 
 /** The most keys that are deleted at a time. */
 const BATCH = 1000;
@@ -48,7 +48,7 @@ function byCounter(keys: readonly string[]): string[][] {
 export interface SweeperHost<T, Input> {
   readonly source: () => Session | KeptSession;
   readonly parts: MapParts<T, Input>;
-  readonly writer: Writer;
+  readonly submit: (write: MapWrite) => Promise<unknown>;
   readonly clock: Clock;
   readonly closing: AbortSignal;
   isCurrent(): boolean;
@@ -154,7 +154,7 @@ export class Sweeper<T, Input> {
   }
 
   async #delete(keys: readonly string[], now: Now): Promise<void> {
-    const { parts, writer } = this.#host;
+    const { parts, submit } = this.#host;
     const body = (attempt: Attempt): void => {
       const draft = attempt.draftOf(parts);
       for (const key of keys) {
@@ -165,7 +165,7 @@ export class Sweeper<T, Input> {
       }
     };
     try {
-      await writer.submit({ key: counterIndexOf(keys[0]), isBackground: true, body });
+      await submit({ key: counterIndexOf(keys[0]), isBackground: true, body });
     } catch (error) {
       const codes = ['BAD_ARGUMENTS', 'NOT_EMPTY', 'NO_AUTH'];
       if (!(error instanceof ZabError) || !codes.includes(error.code)) throw error;

@@ -1,14 +1,15 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { acrossCopies } from '../../base/util/across-copies.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { isSameSession } from '../../client/session/internals.ts';
-import type { Delivery } from '../queues/delivery.ts';
+import type { Completion, Delivery } from '../queues/delivery.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
 import { QUEUE_PARTS } from '../queues/transacted.ts';
 import { PUT_ADVICE } from '../queues/usages.ts';
-import { checkFence, type Fence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import type { Attempt } from './attempt.ts';
 import { type Draft, expiryOf, type MapParts, putOf } from './draft.ts';
 import { checkKey } from './layout.ts';
@@ -58,7 +59,8 @@ export interface MapTransaction<T, Input = T> {
   done(delivery: Delivery<unknown>): void;
 }
 
-export const MAP_PARTS = new WeakMap<object, MapParts<unknown, never>>();
+/** By SharedMap. The maps of a transaction can come from different copies of the package. */
+export const MAP_PARTS = acrossCopies('map-parts', () => new WeakMap<object, MapParts<unknown, never>>());
 
 /** A {@link MapTransaction}, which is valid until its function returns. */
 export class Transaction<T, Input> implements MapTransaction<T, Input> {
@@ -135,13 +137,14 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
   }
 
   done(delivery: Delivery<unknown>): void {
-    const fence = this.#partOf(
-      typeof delivery?.done === 'function' ? fenceOf(delivery) : undefined,
+    const fence = typeof delivery?.done === 'function' ? fenceOf(delivery) : undefined;
+    const completion = this.#partOf(
+      fence && 'claim' in fence ? (fence as Completion) : undefined,
       'a delivery',
       delivery,
-    ) as Fence;
-    checkFence(fence, this.#attempt.session);
-    this.#attempt.complete(delivery);
+    );
+    checkFence(completion, this.#attempt.session);
+    this.#attempt.complete(completion);
   }
 
   #draftFor(key: string): Draft<T, Input> {

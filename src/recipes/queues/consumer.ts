@@ -4,12 +4,17 @@ import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { abortable } from '../../io/async/waits.ts';
+import { namesIn } from '../locks/contenders.ts';
+import { synced } from '../runtime/retry.ts';
+import { runtimeOf } from '../runtime/runtime.ts';
+import { childStats } from '../runtime/znodes/child-stats.ts';
 import type { Claim } from './claim.ts';
 import type { QueueContext } from './context.ts';
 import { ElementBacklog } from './element-backlog.ts';
 import type { Rejections } from './rejections.ts';
+import { releasesIn } from './releases.ts';
 import { retryInQueue } from './retry-in-queue.ts';
-import { type ClaimResults, claimElements } from './taker.ts';
+import { claimElement } from './taker.ts';
 
 /*
  * A consumer finds and claims elements for the calls of one Queue. A *claim* is an ephemeral znode in `taken` with the
@@ -19,8 +24,11 @@ import { type ClaimResults, claimElements } from './taker.ts';
  *
  * A *search* picks elements from the backlog, claims them in shared transactions, and divides the claims among the
  * calls. Concurrent calls of a session share one search, even across Queue objects, so they do not race each other.
+ * A call that finds nothing, or keeps losing, joins a wait queue in which only the first watches for elements.
+ *
  * After a lost race a search skips a random number of elements, up to the *spread*, so that sessions choose different
- * ones. A call that finds nothing, or keeps losing, joins a wait queue in which only the first watches for elements.
+ * ones. A single consumer must take its elements in order, although it too can lose one, to `remove`. So skipping starts
+ * only with proof of another consumer, and ends as soon as no other has a claim.
  *
  * A search runs no application code, and every claim that it wins is either given to a call or released (`share`).
  * Otherwise a call that is aborted while its claim is in flight would hide the element for as long as the session
@@ -43,13 +51,15 @@ type Found = Claim[] | undefined;
 interface TakeRequest {
   readonly context: QueueContext;
   readonly count: number;
+  /**
+   * Whether the search must see every put that was complete before the call. A claim proves that its element was free,
+   * but not that it was the first, or that there is none.
+   */
+  readonly syncs: boolean;
   readonly rejections: Rejections;
   readonly resolve: (found: Found) => void;
   readonly reject: (error: unknown) => void;
 }
-
-/** The consumers that are searching, by their label and queue. */
-const searching = new WeakMap<Session, Map<string, Consumer>>();
 
 export class Consumer {
   readonly #label: DataInput | undefined;
@@ -63,8 +73,8 @@ export class Consumer {
   /** The upper bound of skipped elements: zero while there is no contention. */
   #spread = 0;
   #randomState = 0;
-  /** The consecutive searches that have lost every race. */
-  #losses = 0;
+  /** How many of its claims have not ended. */
+  #held = 0;
 
   /** `label` is the data of the claims. The consumer skips the elements in `rejections`. */
   constructor(label: DataInput | undefined, rejections: Rejections) {
@@ -78,9 +88,9 @@ export class Consumer {
   }
 
   /** Waits until there is an element, and claims at most `count`. */
-  async take(context: QueueContext, count: number, signal: AbortSignal): Promise<Claim[]> {
+  async take(context: QueueContext, count: number, signal: AbortSignal, syncs = false): Promise<Claim[]> {
     for (let i = 0; i < MAX_TRIES; i++) {
-      const found = await this.tryTake(context, count, signal);
+      const found = await this.tryTake(context, count, signal, syncs && i === 0);
       if (found === undefined) continue;
       if (found.length > 0) return found;
       break;
@@ -104,21 +114,22 @@ export class Consumer {
   }
 
   /** Claims at most `count` elements without waiting for one. */
-  async tryTake(context: QueueContext, count: number, signal: AbortSignal): Promise<Found> {
-    const all = getOrAdd(searching, context.session, () => new Map<string, Consumer>());
+  async tryTake(context: QueueContext, count: number, signal: AbortSignal, syncs = false): Promise<Found> {
+    // The runtime has the consumers that are searching.
+    const all = runtimeOf(context.session).all(Consumer);
     const key = JSON.stringify([context.parents.entries, String(this.#label)]);
     const searcher = getOrAdd(all, key, () => this);
     try {
-      return await searcher.#request(context, count, this.#rejections, signal);
+      return await searcher.#request({ context, count, syncs, rejections: this.#rejections }, signal);
     } finally {
       this.#backlog = searcher.#backlog;
       if (searcher.#requests.size === 0 && all.get(key) === searcher) all.delete(key);
     }
   }
 
-  #request(context: QueueContext, count: number, rejections: Rejections, signal: AbortSignal): Promise<Found> {
+  #request(terms: Omit<TakeRequest, 'resolve' | 'reject'>, signal: AbortSignal): Promise<Found> {
     return abortable<Found>(signal, (resolve, reject) => {
-      const request: TakeRequest = { context, count, rejections, resolve, reject };
+      const request: TakeRequest = { ...terms, resolve, reject };
       this.#requests.add(request);
       if (!this.#isRunning) this.#run();
       return () => {
@@ -143,6 +154,8 @@ export class Consumer {
       const stop = new LightSignal();
       this.#search = { requests, stop };
       try {
+        if ([...requests].some(({ syncs }) => syncs))
+          await synced(context.session, context.parents.entries, stop.signal);
         const wanted = [...requests].reduce((sum, { count }) => sum + count, 0);
         share(requests, await this.#claim(context, wanted, rejections, stop.signal));
       } catch (error) {
@@ -154,28 +167,35 @@ export class Consumer {
   }
 
   async #claim(context: QueueContext, count: number, rejections: Rejections, signal: AbortSignal): Promise<Found> {
-    const skipped = this.#draw(context.session, count);
-    this.#backlog = ElementBacklog.of(context, this.#backlog);
-    const entries = await this.#backlog.first(count + skipped, rejections, signal);
+    const { session, parents } = context;
+    // An element whose release is in flight still looks claimed, and would be passed over.
+    await releasesIn(context);
+    const drawn = this.#draw(session, count);
+    const backlog = (this.#backlog = ElementBacklog.of(context, this.#backlog));
+    const entries = await backlog.first(count + drawn, rejections, signal);
     if (entries.length === 0 || signal.aborted) return [];
+    const skipped = backlog.claimCount > this.#held ? drawn : 0;
     // No element is left behind for one of a lower priority.
     const peers = entries.findLastIndex(({ priority }) => priority === entries[0].priority) + 1;
     const from = Math.min(skipped, Math.max(0, peers - count));
-    const chosen = entries.slice(from, from + count);
-    // One lost race fails a whole transaction, so the transactions shrink until one succeeds.
-    const width = Math.max(1, Math.min(chosen.length, MAX_WIDTH) >> Math.min(6, Math.max(0, this.#losses - 1)));
-    const label = this.#label === undefined ? (internalsOf(context.session).processName ?? '') : this.#label;
-    const claiming: Promise<ClaimResults>[] = [];
-    for (let at = 0; at < chosen.length; at += width)
-      claiming.push(claimElements(context, chosen.slice(at, at + width), label));
-    const results = (await Promise.all(claiming)).flat();
-    const answers = results.filter((result) => result.status === 'fulfilled');
-    const found = answers.flatMap(({ value }) => value ?? []);
-    const hasLost = found.length < answers.length;
-    this.#spread = hasLost
-      ? Math.min(4 * this.#spread + 3 * count, mostSkipped(count))
-      : Math.floor(0.9 * this.#spread);
-    this.#losses = found.length > 0 ? 0 : this.#losses + 1;
+    const label = this.#label === undefined ? (internalsOf(session).processName ?? '') : this.#label;
+    let key: symbol;
+    const results = await Promise.allSettled(
+      entries.slice(from, from + count).map((entry, i) => {
+        if (i % MAX_WIDTH === 0) key = Symbol('claims');
+        return claimElement(context, entry, label, key);
+      }),
+    );
+    const answers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+    const found = answers.filter((answer) => typeof answer === 'object');
+    for (const { lost } of found) if (!lost.aborted && ++this.#held) lost.addEventListener('abort', () => this.#held--);
+    if (found.length === answers.length) this.#spread = Math.floor(0.9 * this.#spread);
+    else if (
+      this.#spread > 0 ||
+      answers.includes('taken') ||
+      (await hasRival(session, parents.taken).catch(() => false))
+    )
+      this.#spread = Math.min(4 * this.#spread + 3 * count, mostSkipped(count));
     if (found.length > 0) return found;
     const failure = results.find((result) => result.status === 'rejected');
     if (failure !== undefined) throw failure.reason;
@@ -190,6 +210,14 @@ export class Consumer {
     const step = Math.min(count, most);
     return step * ((this.#randomState >>> 8) % (Math.floor(most / step) + 1));
   }
+}
+
+/** Whether another session has a claim. */
+async function hasRival(session: Session, taken: string): Promise<boolean> {
+  const claims = (await namesIn(session, taken)).map((name) => ({ name }));
+  for await (const [, stat] of childStats(session, taken, claims))
+    if (stat !== null && !stat.ephemeralOwner.equals(session.id)) return true;
+  return false;
 }
 
 /** Distributes claims among the requests, and releases those that no call still wants. */

@@ -1,12 +1,13 @@
+import type { MultiOperation } from '../../api/operations.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { retried } from '../runtime/retry.ts';
+import { retried, synced } from '../runtime/retry.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
-import { type QueueContext, transactions } from './context.ts';
+import type { QueueContext } from './context.ts';
+import { writeElement } from './element-writes.ts';
 import { forgetFailure, readFailure, sweepFailures } from './failures.ts';
-import { withLink } from './id-upkeep.ts';
-import { type Link, linkAt, namesOf, ownLink, statOf, unlink } from './ids.ts';
+import { linkAt, namesOf, ownLink, statOf, unlink } from './ids.ts';
 import { type ElementName, entryOf, isMissing } from './layout.ts';
 import { enqueue } from './moves.ts';
 
@@ -88,6 +89,7 @@ export async function retryDeadLetter(
 
 /** Resolves to the number of dead letters. */
 export async function retryDeadLetters(context: QueueContext, signal: AbortSignal): Promise<number> {
+  await synced(context.session, context.parents.deadLetters, signal);
   const entries = await listDeadLetters(context, signal);
   // Move the first one alone: it might have to create parents, and the others would overtake it.
   for (let from = 0, to = 1; from < entries.length; from = to, to += PAGE) {
@@ -104,16 +106,13 @@ export async function discardDeadLetter(
   signal: AbortSignal,
 ): Promise<boolean> {
   const path = childPath(context.parents.deadLetters, name);
-  try {
-    const [stat, found] = await Promise.all([statOf(context, path, signal), linkAt(context, path, signal)]);
-    const discard = (link: Link | undefined): Promise<unknown> =>
-      transactions(context).multi([{ type: 'delete', path }, ...unlink(context.parents, link, path)], signal);
-    if (stat === null) await discard(undefined);
-    else await withLink(context, { path, czxid: stat.czxid, link: ownLink(found, stat.czxid) }, signal, discard);
-  } catch (error) {
-    if (isMissing(error, path)) return false;
-    throw error;
-  }
-  forgetFailure(context, name);
-  return true;
+  const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
+    const [stat, found] = await Promise.all([statOf(context, path, planning), linkAt(context, path, planning)]);
+    return stat === null
+      ? []
+      : [{ type: 'delete', path }, ...unlink(context.parents, ownLink(found, stat.czxid), path)];
+  };
+  const wasThere = await writeElement(context, { key: path, plan }, signal);
+  if (wasThere) forgetFailure(context, name);
+  return wasThere;
 }

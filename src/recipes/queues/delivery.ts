@@ -10,6 +10,7 @@ import { goneError, type Hold } from '../locks/hold.ts';
 import { observerOf } from '../runtime/activity.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
+import type { Fence } from '../runtime/fence.ts';
 import { registerFence } from '../runtime/fence.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { isTransient, isUnknown } from '../runtime/retry.ts';
@@ -75,6 +76,13 @@ export async function awaitOutcome(
   }
 }
 
+/** The fence of a delivery, with what the transaction of a map needs to complete it. */
+export interface Completion extends Fence {
+  readonly claim: Claim;
+  /** A transaction with the claim's `removal` is in flight. */
+  sent(outcome: Promise<unknown>): void;
+}
+
 /** Moves a claimed element to the dead letters, and reports it. */
 export type SetAside = (claim: Claim, signal: AbortSignal) => Promise<void>;
 
@@ -95,11 +103,15 @@ export class ElementDelivery<T> implements Delivery<T> {
     const { context, takenPath, lost } = claim;
     this.value = value;
     this.token = fencingToken(claim.token);
-    registerFence(this.token, {
+    const completion: Completion = {
+      claim,
       paths: [takenPath],
       session: context.session,
       isOver: () => this.#isOver || lost.aborted,
-    });
+      // The transaction reports its own error. It can still meet a conflict, so the delivery lasts until its outcome.
+      sent: (outcome) => void this.#follow(claim.removing(outcome)).catch(() => {}),
+    };
+    registerFence(this.token, completion);
     this.#claim = claim;
     this.#setAside = setAside;
     this.#stop = stop;
@@ -230,14 +242,21 @@ export class ElementDelivery<T> implements Delivery<T> {
         this.#claim.takenPath,
       );
     this.#isOver = true;
+    await this.#follow(how());
+  }
+
+  async #follow(ending: Promise<void>): Promise<void> {
+    this.#ending = ending;
     try {
-      await (this.#ending = how());
+      await ending;
+      this.#isOver = true;
     } catch (error) {
-      this.#isOver = isUnknown(error) || isTransient(error);
-      if (this.#isOver) this.#claim.abandon();
+      const isInDoubt = isUnknown(error) || isTransient(error);
+      if (isInDoubt || this.#ending === ending) this.#isOver = isInDoubt;
+      if (isInDoubt) this.#claim.abandon();
       throw error;
     } finally {
-      this.#ending = undefined;
+      if (this.#ending === ending) this.#ending = undefined;
     }
   }
 }

@@ -1,17 +1,13 @@
-import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
-import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { until } from '../../io/async/waits.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { hasCode, retried } from '../runtime/retry.ts';
+import { runtimeOf } from '../runtime/runtime.ts';
 import { withWaitOptions } from '../runtime/waits.ts';
-import { childPath, split } from '../runtime/znodes/own-znode.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
-import { createQueueParent, notDone } from './generation.ts';
-import { inspectId, isFree, type Link, linkAt, ownLink, read, statOf, taggedElement } from './ids.ts';
-import { idsOf, isMissing, tagsOf } from './layout.ts';
+import { inspectId, linkAt, read, statOf, taggedElement } from './ids.ts';
+import { isMissing, tagsOf } from './layout.ts';
 
 /*
  * Deletes the links whose elements are gone. The data of the tags' parent is the number of tags at which the next sweep
@@ -26,13 +22,15 @@ const PAGE = 128;
 const PATIENCE = 250;
 
 /** The parents of the tags that a session is sweeping. */
-const sweeping = new WeakMap<Session, Set<string>>();
+class Sweeps {
+  readonly running = new Set<string>();
+}
 
 /** Starts a sweep if one is due. Never rejects: a later put tries again. */
 export async function sweepIdsIfDue(context: QueueContext, signal: AbortSignal): Promise<void> {
   const { session, parents, clock } = context;
   const directory = tagsOf(parents);
-  const running = getOrAdd(sweeping, session, () => new Set<string>());
+  const { running } = runtimeOf(session).one(Sweeps);
   if (running.has(directory)) return;
   const sweep = async (): Promise<void> => {
     const znode = await read(context, directory);
@@ -49,7 +47,7 @@ export async function sweepIdsIfDue(context: QueueContext, signal: AbortSignal):
 }
 
 /** Resolves to the number of tags that remain. */
-async function sweepIds(context: QueueContext, now: number, signal?: AbortSignal): Promise<number> {
+export async function sweepIds(context: QueueContext, now: number, signal?: AbortSignal): Promise<number> {
   const tags = await namesIn(context.session, tagsOf(context.parents), signal);
   let left = 0;
   for (let from = 0; from < tags.length; from += PAGE) {
@@ -72,8 +70,8 @@ async function cleanupOf(
   if (element === undefined || (await statOf(context, element, signal)) !== null) return [];
   const own = await linkAt(context, element, signal);
   if (own === undefined) return [{ type: 'delete', path: childPath(tagsOf(context.parents), tag) }];
-  const found = await inspectId(context, own.id, signal, now);
-  return isFree(found) ? found.cleanup : [];
+  const found = await inspectId(context, own.id, signal, { now });
+  return found.isFree ? found.operations : [];
 }
 
 /** Does nothing if another client has changed the link. */
@@ -83,43 +81,6 @@ async function apply(
   signal?: AbortSignal,
 ): Promise<void> {
   await retried(session, signal, () => session.multi(cleanup, { signal })).catch((error: unknown) => {
-    if (!isMissing(error) && !hasCode(error, 'BAD_VERSION')) notDone(error);
+    if (!isMissing(error) && !hasCode(error, 'BAD_VERSION')) throw error;
   });
-}
-
-/** Whether a transaction was refused because a link was not as its sender had read it. */
-export function isLinkConflict({ parents }: QueueContext, error: unknown): boolean {
-  if (!(error instanceof ZabError) || error.outcome !== 'not-done') return false;
-  const isOfLink = [idsOf(parents), tagsOf(parents)].includes(split(error.path ?? '')[0]);
-  return isOfLink && ['NO_NODE', 'NODE_EXISTS', 'BAD_VERSION'].includes(error.code);
-}
-
-/** Removes the lasting causes of a link conflict. The sender must then read its links again. */
-export async function repairLinks(
-  context: QueueContext,
-  { code, path }: ZabError,
-  signal?: AbortSignal,
-): Promise<void> {
-  const [ids, tags] = [idsOf(context.parents), tagsOf(context.parents)];
-  if (code === 'NO_NODE') for (const directory of [ids, tags]) await createQueueParent(context, directory, signal);
-  // An operator has deleted a parent of elements, so their names repeat.
-  else if (code === 'NODE_EXISTS' && path?.startsWith(tags)) await sweepIds(context, Number.POSITIVE_INFINITY, signal);
-}
-
-/** Runs a transaction on an element and its link, and repeats it with the current link after a conflict. */
-export async function withLink<T>(
-  context: QueueContext,
-  element: { readonly path: string; readonly czxid: Long; readonly link: Link | undefined },
-  signal: AbortSignal | undefined,
-  write: (link: Link | undefined) => Promise<T>,
-): Promise<T> {
-  for (let { link } = element; ; ) {
-    try {
-      return await write(link);
-    } catch (error) {
-      if (link === undefined || !isLinkConflict(context, error)) throw error;
-      await repairLinks(context, error as ZabError, signal);
-      link = ownLink(await linkAt(context, element.path, signal), element.czxid);
-    }
-  }
 }

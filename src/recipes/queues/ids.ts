@@ -2,12 +2,11 @@ import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { unlessMissing } from '../locks/contenders.ts';
-import { readNow, retried } from '../runtime/retry.ts';
+import { readNow } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { fieldsIn } from '../values/records.ts';
 import type { QueueContext } from './context.ts';
-import { notDone } from './generation.ts';
 import { entryOf, idsOf, type QueueParents, tagsOf } from './layout.ts';
 
 /*
@@ -32,9 +31,13 @@ export interface Link extends CallerId {
   readonly index: ZnodeData['stat'];
 }
 
-/** An id that no element has, with the operations that delete what is left of its link. */
-export interface FreeId {
-  readonly cleanup: readonly MultiOperation[];
+/** What a lookup has found of an id. */
+export interface IdState {
+  readonly isFree: boolean;
+  /** For a free id they delete what is left of its link. Otherwise they fail unless the id is still in use. */
+  readonly operations: readonly MultiOperation[];
+  /** Set if an element has the id. */
+  readonly link?: Link;
 }
 
 /** How events and dead letters identify an element. */
@@ -44,7 +47,7 @@ export const namesOf = (
 ): { readonly id: string; readonly callerId?: string } => (callerId === undefined ? { id } : { id, callerId });
 
 /** Znode names exclude many characters, so all but a few UTF-16 code units are escaped. */
-const indexPath = (parents: QueueParents, id: string): string =>
+export const indexPath = (parents: QueueParents, id: string): string =>
   childPath(idsOf(parents), `id-${id.replace(/[^\w.:@-]/g, (unit) => `%${unit.charCodeAt(0).toString(16)};`)}`);
 
 const tagName = (element: string): string => element.split('/').slice(-2).join('.');
@@ -84,48 +87,39 @@ export const ownLink = (found: Link | undefined, czxid: Long | undefined): Link 
   czxid !== undefined && found?.index.mzxid.equals(czxid) ? found : undefined;
 
 /**
- * The link of the element that has this id. Otherwise `kept` if the id is still in use, or what is left of it. `now` is
- * the time of the ensemble's leader, if the caller knows it. The context's `leaving` element counts as completed.
+ * Looks an id up at the session's server. `now` is the ensemble's time, if the caller knows it. The elements at the
+ * paths in `completed` count as gone.
  */
 export async function inspectId(
   context: QueueContext,
   id: string,
   signal?: AbortSignal,
-  now?: number,
-): Promise<(Link & { readonly element: string }) | FreeId | 'kept'> {
+  { now, completed }: { readonly now?: number; readonly completed?: readonly string[] } = {},
+): Promise<IdState> {
   const { session, parents } = context;
   const path = indexPath(parents, id);
+  const readTime = async (): Promise<number> =>
+    (await unlessMissing(timeOf(context).read(session, idsOf(parents), signal)))?.mtime ?? Number.POSITIVE_INFINITY;
   for (;;) {
     const found = await linkOf(context, id, signal);
-    if (found === undefined) return { cleanup: [] };
+    if (found === undefined) return { isFree: true, operations: [] };
     const { element, keep, index } = found;
     const paths = element === undefined ? [] : [element, tagPath(parents, element)];
     const [stat, tag] = await Promise.all(paths.map((one) => statOf(context, one, signal)));
     if (element !== undefined && ownLink(found, stat?.czxid)) {
-      if (element !== context.leaving) return { ...found, element };
+      if (!completed?.includes(element))
+        return { isFree: false, operations: [{ type: 'check', path: element }], link: found };
       // The same transaction completes the element that has this id, which deletes the link and frees the id.
-      if (keep === 0) return { cleanup: [] };
+      if (keep === 0) return { isFree: true, operations: [] };
     }
     // The element might have moved since the index was read.
     if (!(await statOf(context, path, signal))?.mzxid.equals(index.mzxid)) continue;
-    if (keep > 0) {
-      const time =
-        now ?? (await unlessMissing(timeOf(context).read(session, idsOf(parents), signal)).catch(notDone))?.mtime;
-      if (time !== undefined && time < index.ctime + keep) return 'kept';
-    }
     const isTagged = element !== undefined && ownLink(found, tag?.czxid);
-    return { cleanup: isTagged ? unlink(parents, found, element) : [{ type: 'delete', path, version: index.version }] };
+    const isKept = keep > 0 && (now ?? (await readTime())) < index.ctime + keep;
+    const znodes = isTagged ? [{ path: tagPath(parents, element) }, { path }] : [{ path, version: index.version }];
+    return { isFree: !isKept, operations: znodes.map((znode) => ({ type: isKept ? 'check' : 'delete', ...znode })) };
   }
 }
-
-/** Like {@link inspectId}, but never outdated: a stale read would ignore the put of an id that is free again. */
-export async function findId(context: QueueContext, id: string, signal?: AbortSignal): ReturnType<typeof inspectId> {
-  const { session, parents } = context;
-  await retried(session, signal, () => session.sync(parents.marks, { signal }));
-  return inspectId(context, id, signal);
-}
-
-export const isFree = (found: Link | FreeId | 'kept'): found is FreeId => found !== 'kept' && 'cleanup' in found;
 
 async function linkOf(context: QueueContext, id: string, signal?: AbortSignal): Promise<Link | undefined> {
   const index = await read(context, indexPath(context.parents, id), signal);

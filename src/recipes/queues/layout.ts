@@ -1,6 +1,6 @@
 import { ZabError } from '../../base/model/errors.ts';
 import { MAX_ATTEMPTS } from '../runtime/attempts.ts';
-import { childPath, split } from '../runtime/znodes/own-znode.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
 
 /*
  * The znodes of a queue. `entries` and `taken` match kazoo's LockingQueue: an element is a sequential znode in
@@ -99,15 +99,7 @@ export function entryOf(name: string): ElementName | undefined {
 export const byTurn = (a: ElementName, b: ElementName): number =>
   a.priority - b.priority || (a.sequence - b.sequence) | 0;
 
-/** Whether a sequential create with `prefix` failed because the parent's counter produced a name in use. */
-export const isOutOfNames = (error: unknown, prefix: string): boolean =>
-  error instanceof ZabError && error.code === 'NODE_EXISTS' && error.path?.startsWith(prefix) === true;
-
-/** Explains {@link isOutOfNames}, and returns any other error unchanged. */
-export function explained(error: unknown, prefix: string): unknown {
-  return isOutOfNames(error, prefix) ? outOfNames(split(prefix)[0], error) : error;
-}
-
+/** For a create that has failed because the parent's counter produced a name in use. */
 export function outOfNames(directory: string, cause?: unknown): ZabError {
   const what =
     `NODE_EXISTS ${directory}: its sequence counter is exhausted at 2147483647, so nothing was stored. ` +

@@ -1,11 +1,9 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
-import { retried } from '../runtime/retry.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
-import { type QueueContext, transactions } from './context.ts';
-import { createQueueParent } from './generation.ts';
-import { withLink } from './id-upkeep.ts';
-import { type CallerId, link, linkAt, ownLink } from './ids.ts';
-import { type ElementName, entryPrefix, explained, isMissing } from './layout.ts';
+import type { QueueContext } from './context.ts';
+import { writeElement } from './element-writes.ts';
+import { type CallerId, link, linkAt, ownLink, read } from './ids.ts';
+import { type ElementName, entryPrefix } from './layout.ts';
 import { numbered, reserveNumbers } from './numbers.ts';
 
 /** The operations that recreate the element at `from` with the next number after `prefix`, and move its id there. */
@@ -25,30 +23,21 @@ export async function arrival(
  * Moves the element at `from` to `entries`, after the others of its priority, in one transaction. Resolves to false if
  * it does not exist.
  */
-export async function enqueue(
+export function enqueue(
   context: QueueContext,
   from: string,
   { priority, attempts }: Pick<ElementName, 'priority' | 'attempts'>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { session, parents } = context;
-  const to = childPath(parents.entries, entryPrefix(priority, attempts));
-  for (;;) {
-    try {
-      const [{ data, stat }, found] = await Promise.all([
-        retried(session, signal, () => session.getData(from, { signal })),
-        linkAt(context, from, signal),
-      ]);
-      const { czxid } = stat;
-      await withLink(context, { path: from, czxid, link: ownLink(found, czxid) }, signal, async (id) => {
-        const operations = await arrival(context, { from, data, id }, to, signal);
-        await transactions(context).multi([{ type: 'delete', path: from }, ...operations], signal);
-      });
-      return true;
-    } catch (error) {
-      if (isMissing(error, from)) return false;
-      if (!isMissing(error)) throw explained(error, to);
-      await createQueueParent(context, parents.entries, signal);
-    }
-  }
+  const to = childPath(context.parents.entries, entryPrefix(priority, attempts));
+  const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
+    const [element, found] = await Promise.all([read(context, from, planning), linkAt(context, from, planning)]);
+    if (element === undefined) return [];
+    const id = ownLink(found, element.stat.czxid);
+    return [
+      { type: 'delete', path: from },
+      ...(await arrival(context, { from, data: element.data, id }, to, planning)),
+    ];
+  };
+  return writeElement(context, { key: from, plan }, signal);
 }

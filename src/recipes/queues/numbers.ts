@@ -1,8 +1,9 @@
 import type { MultiOperation } from '../../api/operations.ts';
+import { unlessMissing } from '../locks/contenders.ts';
 import { retried } from '../runtime/retry.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
-import { notDone } from './generation.ts';
+import { createQueueParent } from './generation.ts';
 import { outOfNames } from './layout.ts';
 
 /*
@@ -18,17 +19,22 @@ const CEILING = 2 ** 31 - 1;
  * of `directory`, and fails with BAD_VERSION unless that is `version`.
  */
 export async function reserveNumbers(
-  { session }: QueueContext,
+  context: QueueContext,
   directory: string,
   count: number,
   signal?: AbortSignal,
   version?: number,
 ): Promise<number> {
+  const { session } = context;
   const path = childPath(directory, 'reserved');
   const operations: MultiOperation[] = [];
   for (let i = 0; i < count; i++) operations.push({ type: 'create', path }, { type: 'delete', path });
   operations.push({ type: 'setData', path: directory, data: null, version });
-  const results = await retried(session, signal, () => session.multi(operations, { signal })).catch(notDone);
+  const results = await unlessMissing(retried(session, signal, () => session.multi(operations, { signal })));
+  if (results === undefined) {
+    await createQueueParent(context, directory, signal);
+    return reserveNumbers(context, directory, count, signal, version);
+  }
   const [{ stat }] = results.filter((result) => result.type === 'setData');
   // `cversion` counts creations and deletions, in 32 bits.
   const end = (stat.cversion + stat.numChildren) >>> 1;

@@ -17,11 +17,10 @@ import { mayHold } from '../runtime/lease.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { retried } from '../runtime/retry.ts';
 import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
-import { checkedWait, clockOf, type Wait, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
+import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 import { listenerErrorsOf, warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import { type Codec, checkedCodec, decoded, encoded, isMalformed, type SchemaCodec } from '../values/codecs.ts';
-import type { Batch } from './batches.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
 import type { QueueContext } from './context.ts';
@@ -40,7 +39,8 @@ import { type Failure, failure } from './failures.ts';
 import { inCallOrder } from './id-order.ts';
 import { namesOf } from './ids.ts';
 import { parentsOf, type QueueParents } from './layout.ts';
-import { Producer, type PutResult } from './producer.ts';
+import { submitPut } from './producer.ts';
+import type { Batch, PutResult, QueuePart } from './puts.ts';
 import { Rejections } from './rejections.ts';
 import { removeElement } from './removal.ts';
 import { QUEUE_PARTS } from './transacted.ts';
@@ -148,6 +148,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   readonly #clock: Clock;
   readonly #rejections: Rejections;
   readonly #consumer: Consumer;
+  readonly #part: QueuePart;
   #isChecked = false;
   /** The check in progress. Calls share it, so that they keep their order. */
   #checking: { readonly session: Session; readonly done: Promise<void> } | undefined;
@@ -180,7 +181,9 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     this.#clock = clock;
     this.#rejections = new Rejections({ source, path: this.#path, codec, clock, timeout });
     this.#consumer = new Consumer(label === undefined ? undefined : copyOfData(label), this.#rejections);
-    QUEUE_PARTS.set(this, {
+    this.#part = {
+      parents: this.#parents,
+      clock,
       source,
       path: this.#path,
       limit,
@@ -189,7 +192,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
         if (!this.#isChecked) await until(signal, this.#check(session));
         return { session, parents: this.#parents, clock };
       },
-    });
+    };
+    QUEUE_PARTS.set(this, this.#part);
   }
 
   /** Appends an element unless its id is in use, and resolves to whether it did. Waits while the queue is full. */
@@ -220,12 +224,13 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
    */
   async remove(id: string, options?: WriteOptions): Promise<boolean> {
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
-    return this.#work(
-      options,
-      (context, signal) =>
-        inCallOrder(context, { id, isRemoval: true }, signal, () => removeElement(context, id, signal)),
-      WRITE,
-    );
+    return inCallOrder(this.#part, { id, isRemoval: true }, (earlier) => {
+      const remove = async (context: QueueContext, signal: AbortSignal): Promise<boolean> => {
+        if (earlier !== undefined) await until(signal, earlier);
+        return removeElement(context, id, signal);
+      };
+      return this.#work(options, remove, WRITE);
+    });
   }
 
   /** Waits for an element, and takes it. */
@@ -243,8 +248,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   /** Takes an element if one is available. Otherwise resolves to undefined without waiting. */
   async tryTake(options?: WaitOptions): Promise<Delivery<T> | undefined> {
     const take = async (context: QueueContext, signal: AbortSignal): Promise<Delivery<T> | undefined> => {
-      for (;;) {
-        const claims = await this.#consumer.tryTake(context, 1, signal);
+      for (let syncs = true; ; syncs = false) {
+        const claims = await this.#consumer.tryTake(context, 1, signal, syncs);
         if (claims?.length === 0) return undefined;
         const [delivery] = claims === undefined ? [] : await this.#deliver(claims, signal);
         if (delivery !== undefined) return delivery;
@@ -371,24 +376,14 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     waits: boolean,
   ): Promise<PutResult> {
     const batch = this.#batchOf(elements, options);
-    const { id } = batch;
-    if (elements.length === 0) return 'stored';
-    const terms = { limit: this.#limit, waits };
-    let where: QueueContext | undefined;
-    const cause = (): unknown =>
-      where && Producer.isFull(where, terms) ? `the queue is full at its limit of ${this.#limit}` : undefined;
-    const put = (context: QueueContext, signal: AbortSignal, wait: Wait): Promise<PutResult> => {
-      const store = (): Promise<PutResult> => Producer.put((where = context), terms, batch, wait);
-      return id === undefined ? store() : inCallOrder(context, { id: id.id, isRemoval: false }, signal, store);
-    };
-    return this.#work(options, put, { ...WRITE, usage: USAGES.put, cause });
+    return elements.length === 0 ? 'stored' : submitPut(this.#part, batch, waits, options);
   }
 
   /** After `stop`, ending the deliveries waits only briefly. */
   #take(most: number, options: WaitOptions | undefined, stop?: AbortSignal): Promise<ElementDelivery<T>[]> {
     const take = async (context: QueueContext, signal: AbortSignal): Promise<ElementDelivery<T>[]> => {
       for (;;) {
-        const deliveries = await this.#deliver(await this.#consumer.take(context, most, signal), signal, stop);
+        const deliveries = await this.#deliver(await this.#consumer.take(context, most, signal, true), signal, stop);
         if (deliveries.length > 0) return deliveries;
       }
     };
@@ -469,26 +464,20 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   /** A take `isIdempotent`: its claims end with the session, and it moves a due element only if that is still there. */
   #work<R>(
     options: WriteOptions | undefined,
-    work: (context: QueueContext, signal: AbortSignal, wait: Wait) => Promise<R>,
+    work: (context: QueueContext, signal: AbortSignal) => Promise<R>,
     { isIdempotent, ...subject }: Partial<WaitSubject> & { readonly isIdempotent?: boolean } = {},
   ): Promise<R> {
-    const fence = subject.isWrite ? fenceOf(options?.fence, this.#path) : undefined;
-    return withWaitOptions(
-      { clock: this.#clock, source: this.#source, path: this.#path, usage: USAGES.wait, ...subject },
-      options,
-      (wait) =>
-        inSession(
-          this.#source,
-          wait.signal,
-          async (session) => {
-            const { signal } = wait;
-            if (!this.#isChecked) await until(signal, this.#check(session));
-            if (fence !== undefined) checkFence(fence, session);
-            return work({ session, parents: this.#parents, clock: this.#clock, fence }, signal, wait);
-          },
-          isIdempotent,
-        ),
-    );
+    const fence = subject.isWrite ? options?.fence : undefined;
+    const checked = fenceOf(fence, this.#path);
+    const whole = { clock: this.#clock, source: this.#source, path: this.#path, usage: USAGES.wait, ...subject };
+    return withWaitOptions(whole, options, ({ signal }) => {
+      const run = async (session: Session): Promise<R> => {
+        const context = await this.#part.contextIn(session, signal);
+        if (checked !== undefined) checkFence(checked, session);
+        return work({ ...context, fence }, signal);
+      };
+      return inSession(this.#source, signal, run, isIdempotent);
+    });
   }
 
   /** Rejects a path that another recipe or layout uses. */

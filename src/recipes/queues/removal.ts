@@ -1,38 +1,34 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { ZabError } from '../../base/model/errors.ts';
+import { hasCode } from '../runtime/retry.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
-import { type QueueContext, transactions } from './context.ts';
+import type { QueueContext } from './context.ts';
+import { writeElement } from './element-writes.ts';
 import { forgetFailure } from './failures.ts';
-import { createQueueParent } from './generation.ts';
-import { withLink } from './id-upkeep.ts';
-import { findId, isFree, unlink } from './ids.ts';
-import { isMissing } from './layout.ts';
+import { inspectId, unlink } from './ids.ts';
 
 /** Removes the element with a caller's id. Resolves to false if there is none, or if a consumer has claimed it. */
 export async function removeElement(context: QueueContext, id: string, signal: AbortSignal): Promise<boolean> {
   const { parents } = context;
-  for (;;) {
-    const link = await findId(context, id, signal);
-    if (link === 'kept' || isFree(link)) return false;
-    const path = link.element;
-    const [directory, name] = split(path);
+  let [directory, name] = ['', ''];
+  const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
+    const { link } = await inspectId(context, id, planning);
+    if (link?.element === undefined) return [];
+    [directory, name] = split(link.element);
     const claim = childPath(parents.taken, name);
     // A transaction cannot check that a znode is absent, except by creating it.
     const unclaimed: MultiOperation[] = [
       { type: 'create', path: claim },
       { type: 'delete', path: claim },
     ];
-    const own: MultiOperation[] = [{ type: 'delete', path }, ...(directory === parents.entries ? unclaimed : [])];
-    try {
-      await withLink(context, { path, czxid: link.index.mzxid, link }, signal, (current) =>
-        transactions(context).multi([...own, ...unlink(parents, current, path)], signal),
-      );
-      if (directory === parents.deadLetters) forgetFailure(context, name);
-      return true;
-    } catch (error) {
-      if (error instanceof ZabError && error.code === 'NODE_EXISTS' && error.path === claim) return false;
-      if (isMissing(error, claim)) await createQueueParent(context, parents.taken, signal);
-      else if (!isMissing(error, path)) throw error;
-    }
+    const removal: MultiOperation[] = [{ type: 'delete', path: link.element }, ...unlink(parents, link, link.element)];
+    return directory === parents.entries ? [...removal, ...unclaimed] : removal;
+  };
+  try {
+    const wasThere = await writeElement(context, { key: `id ${id}`, plan }, signal);
+    if (wasThere && directory === parents.deadLetters) forgetFailure(context, name);
+    return wasThere;
+  } catch (error) {
+    if (hasCode(error, 'NODE_EXISTS')) return false;
+    throw error;
   }
 }

@@ -1,61 +1,80 @@
 import type Long from 'long';
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { cleanUpInBackground } from '../runtime/cleanup.ts';
-import { hasCode } from '../runtime/retry.ts';
+import { hasCode, isRefusal } from '../runtime/retry.ts';
 import { isOver, sessionEndedError } from '../runtime/waits.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
-import { childPath, split } from '../runtime/znodes/own-znode.ts';
-import { Claim, deleteClaim } from './claim.ts';
-import { type QueueContext, transactions } from './context.ts';
+import type { Key } from '../runtime/writer/lane.ts';
+import type { Plan } from '../runtime/writer/plan.ts';
+import type { Round } from '../runtime/writer/round.ts';
+import type { CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
+import { Claim } from './claim.ts';
+import type { QueueContext } from './context.ts';
+import { submitInQueue } from './element-writes.ts';
 import { createQueueParent } from './generation.ts';
 import { linkAt, ownLink, statOf } from './ids.ts';
-import { type ElementName, isMissing, tagsOf } from './layout.ts';
+import { type ElementName, tagsOf } from './layout.ts';
+import { deleteClaim } from './releases.ts';
 
-/** Each element's claim. Undefined if it was not claimed, because another client has one of them or one is gone. */
-export type ClaimResults = PromiseSettledResult<Claim | undefined>[];
+/** A claim has lost a race if one element of its transaction was `taken` by another consumer, or was `gone`. */
+export type ClaimResult = Claim | 'taken' | 'gone';
 
-/** Claims elements for the session, in one transaction. Never rejects. */
-export async function claimElements(
+interface ClaimWrite extends CallTerms {
+  readonly name: string;
+  readonly label: DataInput;
+}
+
+/** The answer to a claim that was applied. */
+interface Won {
+  /** Among the claims of its transaction. */
+  readonly position: number;
+  readonly parents: () => Promise<Parents>;
+}
+
+/** Claims an element for the session. The claims with the same `key` share a transaction. */
+export async function claimElement(
   context: QueueContext,
-  entries: readonly ElementName[],
+  entry: ElementName,
   label: DataInput,
-): Promise<ClaimResults> {
+  key: Key,
+): Promise<ClaimResult> {
   const { session, parents } = context;
-  const operations = entries.flatMap(({ name }): MultiOperation[] => [
-    // An element that was completed in the meantime must not be claimed again.
-    { type: 'check', path: childPath(parents.entries, name) },
-    { type: 'create', path: childPath(parents.taken, name), data: label, mode: 'ephemeral' },
-  ]);
+  let won: Won | undefined;
   try {
-    while (!(await hasParent(context, transactions(context).multi(operations))))
-      await createQueueParent(context, parents.taken);
+    won = await submitInQueue<ClaimWrite, Won>(context, { name: 'claims', plan }, { key, name: entry.name, label });
+    return (await readClaim(context, entry, won.position, won.parents())) ?? 'gone';
   } catch (error) {
-    const isRefused = error instanceof ZabError && error.outcome === 'not-done' && !isOver(session);
-    // Only some of the elements might be at fault.
-    if (isRefused && entries.length > 1 && !isLostRace(error))
-      return (await Promise.all(entries.map((entry) => claimElements(context, [entry], label)))).flat();
-    return Promise.allSettled(entries.map(async (entry) => failed(context, entry, error, !isRefused)));
+    // Everything claimed in a session that has ended is back in the queue.
+    if (isOver(session)) throw sessionEndedError(session);
+    if (won !== undefined || !isRefusal(error))
+      cleanUpInBackground(session, deleteClaim(session, childPath(parents.taken, entry.name)));
+    if (!isLostRace(error)) throw error;
+    return hasCode(error, 'NODE_EXISTS') ? 'taken' : 'gone';
   }
-  const parentStats = readParents(context);
-  return Promise.allSettled(
-    entries.map((entry, position) =>
-      readClaim(context, entry, position, parentStats).catch((error: unknown) => failed(context, entry, error, true)),
-    ),
-  );
 }
 
 const isLostRace = (error: unknown): boolean => hasCode(error, 'NO_NODE', 'NODE_EXISTS');
 
-/** Resolves to false if the claims have failed because `taken` is missing. */
-async function hasParent({ parents }: QueueContext, claiming: Promise<unknown>): Promise<boolean> {
-  try {
-    await claiming;
-    return true;
-  } catch (error) {
-    if (isMissing(error) && split((error as ZabError).path ?? '')[0] === parents.taken) return false;
-    throw error;
-  }
+function plan(context: QueueContext, { calls, signal }: Round<WriteCall<ClaimWrite>>): Plan<WriteCall<ClaimWrite>> {
+  const { entries, taken } = context.parents;
+  let read: Promise<Parents> | undefined;
+  const parents = (): Promise<Parents> => (read ??= readParents(context));
+  for (const [position, call] of calls.entries()) call.answer = { value: { position, parents } satisfies Won };
+  return {
+    calls,
+    operations: calls.flatMap(({ write: { name, label } }): MultiOperation[] => [
+      // An element that was completed in the meantime must not be claimed again.
+      { type: 'check', path: childPath(entries, name) },
+      { type: 'create', path: childPath(taken, name), data: label, mode: 'ephemeral' },
+    ]),
+    refused: async (error, failed) => {
+      if (!isLostRace(error)) throw error;
+      if (error.code === 'NO_NODE' && failed?.type === 'create') await createQueueParent(context, taken, signal);
+      else for (const call of calls) call.fail(error);
+      return undefined;
+    },
+  };
 }
 
 interface Parents {
@@ -92,12 +111,4 @@ async function readClaim(
   }
   await deleteClaim(session, claimPath);
   return undefined;
-}
-
-/** Throws unless the claim has only lost a race. */
-function failed({ session, parents }: QueueContext, entry: ElementName, error: unknown, mayExist: boolean): undefined {
-  // Everything claimed in a session that has ended is back in the queue.
-  if (isOver(session)) throw sessionEndedError(session);
-  if (mayExist) cleanUpInBackground(session, deleteClaim(session, childPath(parents.taken, entry.name)));
-  if (!isLostRace(error)) throw error;
 }

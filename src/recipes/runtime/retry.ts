@@ -19,6 +19,10 @@ export const isTransient = (error: unknown): boolean => hasCode(error, 'CONNECTI
 /** Whether a failed request might have been applied. */
 export const isUnknown = (error: unknown): boolean => error instanceof ZabError && error.outcome === 'unknown';
 
+/** Whether a failed request was certainly not applied. */
+export const isRefusal = (error: unknown): error is ZabError & { readonly outcome: 'not-done' } =>
+  error instanceof ZabError && error.outcome === 'not-done';
+
 /** Whether a request has failed because its session is ending or has ended, or because the node has stopped. */
 export const isEnding = (session: Session, error: unknown): boolean =>
   error instanceof ZabError &&
@@ -27,6 +31,10 @@ export const isEnding = (session: Session, error: unknown): boolean =>
 /** Repeats a read or an idempotent write until it gets a reply. */
 export const retried = <T>(session: Session, signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> =>
   repeat(session, signal, call, true);
+
+/** Resolves when the session's server has every write that was complete before the call. */
+export const synced = (session: Session, path: string, signal?: AbortSignal): Promise<void> =>
+  retried(session, signal, () => session.sync(path, { signal }));
 
 /** {@link retried} for a read that depends only on writes that its caller has awaited, and so need not wait for others. */
 export const readNow = <T>(session: Session, signal: AbortSignal | undefined, read: () => Promise<T>): Promise<T> =>

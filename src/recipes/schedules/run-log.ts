@@ -4,7 +4,7 @@ import type { Clock } from '../../seams/clock.ts';
 import { unlessMissing } from '../locks/contenders.ts';
 import { Election } from '../locks/election.ts';
 import { retried } from '../runtime/retry.ts';
-import { ExactlyOnce } from '../runtime/writer/exactly-once.ts';
+import { exactlyOnce } from '../runtime/writer/exactly-once.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
 import { recordCodec } from '../values/records.ts';
@@ -83,7 +83,7 @@ export class RunLog {
     const session = this.#session;
     try {
       if (found.lastVersion < 0) await createParent(session, this.#lastPath, undefined, '0');
-      await ExactlyOnce.of(session, this.#historyPath, this.#clock).multi([
+      await exactlyOnce(session, { parent: this.#historyPath, data: '', clock: this.#clock }, [
         { type: 'setData', path: this.#lastPath, data: String(last), version: Math.max(found.lastVersion, 0) },
         { type: 'setData', path: this.#historyPath, data: JSON.stringify(history), version: found.historyVersion },
       ]);

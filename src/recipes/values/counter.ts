@@ -50,6 +50,6 @@ export class Counter {
   /** Adds `amount`, which can be negative, and resolves to the new value. */
   async add(amount = 1, options?: WriteOptions): Promise<number> {
     if (!Number.isFinite(amount)) throw badArgument(`the amount must be a number, not ${show(amount)}`);
-    return submitChange(this.#source, this.#znode, (value) => value + amount, options) as Promise<number>;
+    return submitChange(this.#source, this.#znode, (value) => value + amount, options);
   }
 }

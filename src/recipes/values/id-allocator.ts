@@ -7,11 +7,14 @@ import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { inSession } from '../runtime/in-session.ts';
 import { checkedOptions, checkSession } from '../runtime/options.ts';
 import { unlessUnknown } from '../runtime/retry.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
-import { CONFLICT, compareAndSet, queueUnder } from '../runtime/writer/compare-and-set.ts';
+import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
+import type { Plan } from '../runtime/writer/plan.ts';
+import type { Planner } from '../runtime/writer/round.ts';
+import { WriteCall } from '../runtime/writer/write-call.ts';
+import { Writer } from '../runtime/writer/writer.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
 
@@ -36,13 +39,13 @@ interface Block {
  * and prefetches the next block before the current one runs out.
  */
 export class IdAllocator {
-  readonly #source: Session | KeptSession;
+  readonly #writer: Writer<WriteCall>;
   readonly #znode: ValueZnode<number>;
   readonly #size: number;
   readonly #subject: WaitSubject;
   #block: Block = { next: 1, last: 0 };
   #spare: Block | undefined;
-  #reserving: Promise<void> | undefined;
+  #reserving: Promise<unknown> | undefined;
   /** The highest id known to be reserved, and the czxid of the znode that reported it. */
   #highest = Number.NEGATIVE_INFINITY;
   #czxid: Long | undefined;
@@ -55,10 +58,18 @@ export class IdAllocator {
     warnOfUnknown('IdAllocator', options, ['block', 'codec', 'clock']);
     if (!Number.isSafeInteger(block) || block < 1)
       throw badArgument(`option block must be a positive integer, not ${show(block)}`, path);
-    this.#source = source;
     this.#znode = new ValueZnode(path, codec, 0, clock);
     this.#size = block;
     this.#subject = { clock, source, path };
+    const planner: Planner<WriteCall, Reading<number>> = {
+      path: this.#znode.path,
+      markers: this.#znode.markers,
+      source: () => source,
+      turnsOf: () => [queueUnder(this.#znode.path)],
+      read: ({ session }) => this.#read(session),
+      plan: ({ calls }, found) => this.#plan(calls, found!),
+    };
+    this.#writer = new Writer<WriteCall>(() => planner);
   }
 
   /**
@@ -94,19 +105,15 @@ export class IdAllocator {
     return next;
   }
 
-  #reserve(): Promise<void> {
-    this.#reserving ??= inSession(this.#source, undefined, (session) => this.#add(session), true).finally(() => {
-      this.#reserving = undefined;
-    });
+  /** After a lost reply the block might be reserved, so the next reservation takes another. */
+  #reserve(): Promise<unknown> {
+    this.#reserving ??= this.#writer
+      .submit<Reading<number>>(new WriteCall({ isBackground: true }, this.#subject))
+      .then((found) => this.#reserved(found), unlessUnknown)
+      .finally(() => {
+        this.#reserving = undefined;
+      });
     return this.#reserving;
-  }
-
-  #add(session: Session): Promise<void> {
-    return compareAndSet(session, {
-      queue: queueUnder(this.#znode.path),
-      read: () => this.#read(session),
-      write: (found) => this.#write(session, found),
-    });
   }
 
   /** Creates the znode unless it was lost. */
@@ -118,20 +125,29 @@ export class IdAllocator {
     }
   }
 
-  async #write(session: Session, found: Reading<number>): Promise<undefined | typeof CONFLICT> {
-    const znode = this.#znode;
+  #plan(calls: readonly WriteCall[], found: Reading<number>): Plan<WriteCall> {
+    calls[0].answer = { value: found };
+    if (this.#lossIn(found) !== undefined) return { calls, operations: [] };
+    this.#czxid = found.czxid;
+    this.#highest = found.value;
+    const data = this.#znode.encode(found.value + this.#size);
+    return {
+      calls,
+      operations: [{ type: 'setData', path: this.#znode.path, data, version: found.version }],
+      incarnation: found,
+      refused: (error) => (error.code === 'BAD_VERSION' ? CONFLICT : Promise.reject(error)),
+    };
+  }
+
+  /** Takes the block that follows `found`, unless the znode was lost. */
+  #reserved(found: Reading<number>): void {
     this.#loss = this.#lossIn(found);
     if (this.#loss !== undefined) {
       this.#czxid = undefined;
       return;
     }
-    this.#czxid = found.czxid;
-    this.#highest = found.value;
-    const last = found.value + this.#size;
-    // After a lost reply the block might be reserved, so the next attempt takes another.
-    if (!(await znode.write(session, znode.encode(last), found).catch(unlessUnknown))) return CONFLICT;
-    this.#highest = last;
-    this.#spare = { next: found.value + 1, last };
+    this.#highest = found.value + this.#size;
+    this.#spare = { next: found.value + 1, last: this.#highest };
   }
 
   /** The allocator cannot repair the znode itself: other processes might have reserved ids that it has not seen. */

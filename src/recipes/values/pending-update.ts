@@ -1,8 +1,6 @@
 import type { Octets } from '../../base/util/bytes.ts';
-import type { WriteOptions } from '../runtime/fence.ts';
 import { repeatably } from '../runtime/repeatable.ts';
-import type { WaitSubject } from '../runtime/waits.ts';
-import { WriteCall } from '../runtime/writer/write-call.ts';
+import type { CallTerms } from '../runtime/writer/write-call.ts';
 import { isThenable, type Stored } from './codecs.ts';
 import { type Data, octetsOf, type ValueZnode } from './value-znode.ts';
 
@@ -12,54 +10,36 @@ export type Updater<T, Input> = (value: T) => Input | PromiseLike<Input>;
 /** What a call does to a value. With a `version`, the data is written only if the value still has that. */
 export type Change<T, Input> = Updater<T, Input> | { readonly data: Uint8Array | string; readonly version?: number };
 
-/** The new data and the result of the call; undefined if it has failed or was aborted. */
-export type UpdateResult = Stored<unknown> | undefined;
-
-/** The result, or the pending result of an async function. */
-export type UpdateOutcome = UpdateResult | { readonly later: Promise<UpdateResult> };
+/** The new data and the result of the call, or its error. */
+export type UpdateResult = Stored<unknown> | { readonly error: unknown };
 
 /** One write of a value. The calls in a batch can have different codecs, so only data passes between them. */
-export class PendingUpdate extends WriteCall {
-  readonly znode: ValueZnode<unknown>;
-  readonly change: Change<unknown, unknown>;
-  /** Whether the update's function has returned a promise that is pending. */
-  isPending = false;
+export class PendingUpdate implements CallTerms {
+  readonly isBlind: boolean = false;
+  readonly isAlone: boolean = false;
+  readonly bytes: number = 0;
+  readonly version: number | undefined;
   /** The longest time that its function was pending, in ms. */
   took = 0;
-  readonly #isBehindFunction: () => boolean;
-  /** The last result of an async function, and the data from which it was computed. */
-  #known: { readonly from: Octets | null; readonly result: Stored<unknown> } | undefined;
+  /** Why the call waits while its function is pending, for the error of a timeout. */
+  cause: string | undefined;
+  /** The last error or async result, and the data from which it was computed. The same data needs no further call. */
+  #known: { readonly from: Octets | null; readonly result: UpdateResult } | undefined;
 
   constructor(
-    znode: ValueZnode<unknown>,
-    change: Change<unknown, unknown>,
-    subject: WaitSubject,
-    options: WriteOptions | undefined,
-    isBehindFunction: () => boolean,
+    readonly znode: ValueZnode<unknown>,
+    readonly change: Change<unknown, unknown>,
   ) {
-    const isBlind = typeof change !== 'function';
-    super(subject, options, undefined, isBlind, isBlind ? change.data.length : 0);
-    this.znode = znode;
-    this.change = change;
-    this.isAlone = this.version !== undefined;
-    this.#isBehindFunction = isBehindFunction;
+    if (typeof change === 'function') return;
+    this.isBlind = true;
+    this.isAlone = change.version !== undefined;
+    this.bytes = change.data.length;
+    this.version = change.version;
   }
 
-  get version(): number | undefined {
-    return typeof this.change === 'function' ? undefined : this.change.version;
-  }
-
-  protected override cause(): string | undefined {
-    if (!this.isPending) return this.#isBehindFunction() ? 'waiting for the function of another update' : undefined;
-    return this.took > 0
-      ? 'the value kept changing before the update function returned'
-      : 'the update function has not returned';
-  }
-
-  /** Calls the function. An error rejects the update. */
-  apply(data: Data): UpdateOutcome {
+  /** Calls the function. An async one has its result `later`. */
+  apply(data: Data): UpdateResult | { readonly later: Promise<UpdateResult> } {
     const { change, znode } = this;
-    if (this.isOver) return undefined;
     if (typeof change !== 'function') return { data: change.data, value: true };
     if (this.#known !== undefined && this.#known.from === keyOf(data)) return this.#known.result;
     try {
@@ -67,20 +47,29 @@ export class PendingUpdate extends WriteCall {
       const next = repeatably(znode.path, () => change(seen));
       return isThenable(next) ? { later: this.#await(data, seen, next) } : znode.updated(data, seen, next);
     } catch (error) {
-      return void this.reject(error);
+      return this.#remember(data, { error });
     }
   }
 
   async #await(data: Data, seen: unknown, next: PromiseLike<unknown>): Promise<UpdateResult> {
-    this.isPending = true;
+    const begun = this.znode.clock.now();
+    this.cause =
+      this.took > 0
+        ? 'the value kept changing before the update function returned'
+        : 'the update function has not returned';
     try {
-      this.#known = { from: keyOf(data), result: this.znode.updated(data, seen, await next) };
-      return this.#known.result;
+      return this.#remember(data, this.znode.updated(data, seen, await next));
     } catch (error) {
-      return void this.reject(error);
+      return this.#remember(data, { error });
     } finally {
-      this.isPending = false;
+      this.cause = undefined;
+      this.took = Math.max(this.took, this.znode.clock.now() - begun);
     }
+  }
+
+  #remember(data: Data, result: UpdateResult): UpdateResult {
+    this.#known = { from: keyOf(data), result };
+    return result;
   }
 }
 

@@ -88,7 +88,7 @@ export class SharedValue<T, Input = T> {
    */
   async update(change: (value: T) => Input | PromiseLike<Input>, options?: WriteOptions): Promise<T> {
     if (typeof change !== 'function') throw badArgument(`the change must be a function, not ${show(change)}`);
-    return submitChange(this.#source, this.#znode, bound(change), options) as Promise<T>;
+    return submitChange(this.#source, this.#znode, bound(change), options);
   }
 
   /** Watches the value. Resolves after the first read; `options` apply only to that. */
@@ -97,11 +97,6 @@ export class SharedValue<T, Input = T> {
   }
 
   async #write(value: Input, version: number | undefined, options: WriteOptions | undefined): Promise<boolean> {
-    return submitChange(
-      this.#source,
-      this.#znode,
-      { data: this.#znode.encode(value), version },
-      options,
-    ) as Promise<boolean>;
+    return submitChange(this.#source, this.#znode, { data: this.#znode.encode(value), version }, options);
   }
 }

@@ -5,7 +5,7 @@ import { type Octets, octetsFromBytes, octetsFromText } from '../../base/util/by
 import type { Clock } from '../../seams/clock.ts';
 import { recipePath } from '../runtime/options.ts';
 import { hasCode, retried } from '../runtime/retry.ts';
-import { type Conditions, ExactlyOnce } from '../runtime/writer/exactly-once.ts';
+import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
 import {
   bytesOf,
@@ -79,6 +79,11 @@ export class ValueZnode<T, Input = T> {
     this.#initialData = encodedInitial(codec, initial, this.path);
   }
 
+  /** The markers are its children. Creating the first one also creates the znode. */
+  get markers(): MarkerLocation {
+    return { parent: this.path, data: this.#initialData, clock: this.clock };
+  }
+
   /** Throws BAD_ARGUMENTS for a value that cannot be stored, or that readers would reject. */
   encode(value: Input): Uint8Array | string {
     return encoded(this.#codec, value, this.path);
@@ -115,34 +120,6 @@ export class ValueZnode<T, Input = T> {
   async inspect(session: Session, signal?: AbortSignal): Promise<Reading<T>> {
     const found = await snapshotOf(session, this.path, signal);
     return { ...found, value: this.decode(found.data) };
-  }
-
-  /**
-   * Sets the data exactly once, provided that the znode has the version `basis` or is unchanged since that snapshot.
-   * Without `basis` the write is unconditional. Resolves to false on a conflict.
-   */
-  async write(
-    session: Session,
-    data: Uint8Array | string,
-    basis?: number | Snapshot,
-    signal?: AbortSignal,
-    conditions: Conditions = {},
-  ): Promise<boolean> {
-    const version = typeof basis === 'object' ? basis.version : basis;
-    const expected = version === MISSING ? 0 : version;
-    let snapshot = typeof basis === 'object' ? basis : undefined;
-    if (version === MISSING) {
-      snapshot = await this.create(session, signal);
-      if (snapshot === undefined) return false;
-    }
-    const once = ExactlyOnce.of(session, this.path, this.clock, this.#initialData).under(conditions);
-    try {
-      await once.multi([{ type: 'setData', path: this.path, data, version: expected }], signal, snapshot);
-      return true;
-    } catch (error) {
-      if (hasCode(error, 'BAD_VERSION')) return false;
-      throw error;
-    }
   }
 
   /**

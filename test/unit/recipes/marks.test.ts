@@ -3,7 +3,7 @@ import { type Clock, type MultiOperation, type Session, ZabError } from 'zab-ens
 import { Counter } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
 import { INTERNALS } from '../../../src/client/session/internals.ts';
-import { ExactlyOnce } from '../../../src/recipes/runtime/writer/exactly-once.ts';
+import { exactlyOnce } from '../../../src/recipes/runtime/writer/exactly-once.ts';
 import { replaced } from './old-server.ts';
 
 let sim: Simulation;
@@ -67,17 +67,14 @@ describe('marks', () => {
       operations[0].path.startsWith('/stuck') ? new Promise(() => {}) : session.multi(operations);
     const stalling = replaced(session, { multi });
     for (const path of ['/stuck', `/stuck${'x'.repeat(8000)}`])
-      times(1100, () => ExactlyOnce.of(stalling, path, clock).multi([]));
+      times(1100, () => exactlyOnce(stalling, { parent: path, data: '', clock }, []));
     expect(await sim.run(new Counter(stalling, '/beside', { clock }).add(1, { timeout: 1000 }))).toBe(1);
   });
 
   it('rotate among the paths when busy ones hold them all', async () => {
     const session = await sim.openSession(1);
     let done = 0;
-    const write = (path: string) =>
-      ExactlyOnce.of(session, path, clock)
-        .multi([])
-        .then(() => ++done);
+    const write = (path: string) => exactlyOnce(session, { parent: path, data: '', clock }, []).then(() => ++done);
     const busy = times(10, (n) => times(20, () => write(`/busy${'x'.repeat(8000)}${n}`))).flat();
     await sim.until(() => done > 20);
     expect(await sim.run(write('/late'))).toBeLessThan(100);
@@ -86,14 +83,14 @@ describe('marks', () => {
 
   it('keep the order of the calls', async () => {
     const session = await sim.openSession(1);
-    const create = () =>
-      ExactlyOnce.of(session, '/ordered', clock).multi([
-        { type: 'create', path: '/ordered/n', mode: 'persistentSequential' },
+    const create = (n: number) =>
+      exactlyOnce(session, { parent: '/ordered', data: '', clock }, [
+        { type: 'create', path: '/ordered/n', data: `${n}`, mode: 'persistentSequential' },
       ]);
-    const paths = (await sim.run(Promise.all(times(100, create)))).map(
-      (results) => (results![0] as { path: string }).path,
-    );
-    expect(paths).toEqual([...paths].sort());
+    await sim.run(Promise.all(times(100, create)));
+    const { tree } = sim.node(1);
+    const names = tree.getChildren('/ordered')!.filter((name) => name.startsWith('n'));
+    expect(names.sort().map((name) => tree.getData(`/ordered/${name}`)!.text())).toEqual(times(100, String));
   });
 
   it('leave the outcome unknown if they are deleted after a lost answer', async () => {

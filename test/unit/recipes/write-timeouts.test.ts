@@ -50,10 +50,10 @@ async function incrementAfterTimeout(open: Open, options?: WriteOptions): Promis
   sim.pause(leader, 1.2 * TIMEOUT);
   expect(await sim.run(lost)).toBe('unknown');
 
-  // The function runs just before its transaction is sent, so the second pause keeps that transaction in flight.
+  // The function sees the rival's value just before its transaction is sent, which the second pause keeps in flight.
   let runs = 0;
   const increment = (n = 0): number => {
-    if (++runs === 1) sim.pause(leader, 2 * TIMEOUT);
+    if (n === 0 && ++runs === 1) sim.pause(leader, 2 * TIMEOUT);
     return n + 1;
   };
   const [outcome] = await sim.run(Promise.all([outcomeOf(update(increment, options)), won]));

@@ -1,7 +1,8 @@
 import type { Session } from '../../../api/session.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { until } from '../../../io/async/waits.ts';
-import { retried } from '../retry.ts';
+import { synced } from '../retry.ts';
+import { runtimeOf } from '../runtime.ts';
 import { clockOf } from '../waits.ts';
 import { childPath } from '../znodes/own-znode.ts';
 import { LONGEST_TURN, WriteTurn } from './write-turn.ts';
@@ -22,15 +23,6 @@ export interface CompareAndSet<Found, Result> {
 /** The duration of a turn, in ms, apart from the time that the session's attempts were seen to need. */
 const SHORTEST_TURN = 500;
 
-/** A session's calls for one queue. */
-interface Calls {
-  readonly turn: WriteTurn;
-  /** Resolves when the last call has settled, and has passed the turn to the next call or ended it. */
-  tail?: Promise<void>;
-}
-
-const pending = new WeakMap<Session, Map<string, Calls>>();
-
 /** The queue for the writers of a znode that can have children. */
 export const queueUnder = (path: string): string => childPath(path, 'mark-turns');
 
@@ -43,9 +35,9 @@ export const queueUnder = (path: string): string => childPath(path, 'mark-turns'
  */
 export function compareAndSet<Found, Result>(session: Session, steps: CompareAndSet<Found, Result>): Promise<Result> {
   const { queue, signal } = steps;
-  const queues = getOrAdd(pending, session, () => new Map<string, Calls>());
-  const calls = getOrAdd(queues, queue, () => ({ turn: new WriteTurn(session, queue) }));
-  const { turn, tail: earlier } = calls;
+  const queues = runtimeOf(session).all(WriteTurn);
+  const turn = getOrAdd(queues, queue, () => new WriteTurn(session, queue));
+  const earlier = turn.tail;
   const run = (): Promise<Result> => repeat(session, steps, turn);
   const result = earlier === undefined ? run() : until(signal, earlier).then(run);
   // The caller does not wait for the ticket's deletion. The next call does, or it would queue behind that ticket.
@@ -53,12 +45,12 @@ export function compareAndSet<Found, Result>(session: Session, steps: CompareAnd
     if (status === 'fulfilled' && turn.extend()) {
       // Lets the caller make its next call.
       await new Promise<void>((resolve) => clockOf(session).defer(resolve));
-      if (calls.tail !== tail) return;
+      if (turn.tail !== tail) return;
     }
     await turn.leave();
-    if (calls.tail === tail) queues.delete(queue);
+    if (turn.tail === tail && !turn.isForbidden) queues.delete(queue);
   });
-  calls.tail = tail;
+  turn.tail = tail;
   return result;
 }
 
@@ -78,7 +70,7 @@ async function repeat<Found, Result>(
       // A slow link or update function needs a longer turn.
       duration = Math.min(SHORTEST_TURN + 2 * Math.round(clock.now() - begun), LONGEST_TURN);
       // This session's server might not have the winner's write yet.
-      await retried(session, signal, () => session.sync(queue, { signal }));
+      await synced(session, queue, signal);
     }
     if (!(await turn.isCurrent(signal))) await turn.take(duration, signal);
     begun = clock.now();

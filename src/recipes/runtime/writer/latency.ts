@@ -1,8 +1,4 @@
-/** The time limit of a call, by the monotonic clock. Without a timeout the deadline is Infinity. */
-export interface TimeLimit {
-  readonly startedAt: number;
-  readonly deadline: number;
-}
+import type { Wait } from '../waits.ts';
 
 /** How long a transaction takes, in ms. One slow one, as during an election, does not count. */
 export class Latency {
@@ -18,7 +14,7 @@ export class Latency {
    * Whether a call is better left to time out. Under overload the oldest calls would otherwise time out in flight, one
    * batch after the other, and none would succeed.
    */
-  isTooLate({ startedAt, deadline }: TimeLimit, now: number): boolean {
-    return deadline - now < Math.min(2 * this.#typical, 3 * (now - startedAt));
+  isTooLate(wait: Wait | undefined, now: number): boolean {
+    return wait !== undefined && wait.deadline - now < Math.min(2 * this.#typical, 3 * (now - wait.startedAt));
   }
 }

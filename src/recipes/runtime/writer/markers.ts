@@ -87,8 +87,6 @@ const IDLE = 4000;
 
 export const MARKER_PREFIX = 'mark-';
 
-const ofSessions = new WeakMap<Session, Markers>();
-
 /**
  * A bounded pool of a session's markers. When it is full, the parents are served round-robin. Calls for one parent are
  * served in order.
@@ -106,14 +104,10 @@ export class Markers {
   #leaving = 0;
   #timer: TimerHandle | null = null;
 
-  private constructor(session: Session) {
+  constructor(session: Session) {
     this.#session = session;
     this.#clock = clockOf(session);
     onState(session, () => this.#planSweep());
-  }
-
-  static of(session: Session): Markers {
-    return getOrAdd(ofSessions, session, () => new Markers(session));
   }
 
   /** Borrows an existing marker for one transaction. Return it with `giveBack` or `discard`. */

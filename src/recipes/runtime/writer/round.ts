@@ -1,160 +1,250 @@
+import type { KeptSession } from '../../../api/kept-session.ts';
 import type { Session } from '../../../api/session.ts';
-import { ZabError } from '../../../base/model/errors.ts';
+import { MultiError } from '../../../client/session/results.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
-import type { Clock, TimerHandle } from '../../../seams/clock.ts';
 import { checkFence } from '../fence.ts';
-import { isLive } from '../waits.ts';
-import type { Conditions } from './exactly-once.ts';
+import { inSession } from '../in-session.ts';
+import { isRefusal, synced } from '../retry.ts';
+import { CONFLICT, compareAndSet } from './compare-and-set.ts';
+import type { Lane } from './lane.ts';
 import type { Latency } from './latency.ts';
-import type { Key, WriteCall } from './write-call.ts';
+import type { MarkerLocation } from './markers.ts';
+import type { Next, Plan } from './plan.ts';
+import { Transaction } from './transaction.ts';
+import type { WriteCall } from './write-call.ts';
+import { occupiedQueues } from './write-turn.ts';
+
+/*
+ * A round applies the first calls of some lanes. Each *attempt* reads, lets the recipe plan, validates the plan and
+ * only then settles its calls. Two rules hold for every recipe, because only this file settles a plan:
+ *
+ * - No answer rests on an unvalidated read. Either the leader has accepted the plan's operations, or the plan has none
+ *   and was made after a sync that began later than all of its calls. A thrown error is an answer like any other.
+ * - A retry reads again. After a conflict the round syncs and asks for a new plan, and never resends the old one.
+ */
 
 /** The most calls in one transaction. Their functions run without yielding. */
 const MAX_CALLS = 4096;
 
-/** The pending calls of one key, in order. */
-export class Lane<Call extends WriteCall> {
-  readonly calls = new Set<Call>();
-  /** The round that currently has this lane, if any. */
-  round: Round<Call> | undefined;
-
-  constructor(readonly key: Key) {}
-
-  get first(): Call | undefined {
-    return this.calls.values().next().value;
-  }
+/** The part of a recipe that plans its writes. `State` is what it reads first. */
+export interface Planner<Call extends WriteCall, State = unknown> {
+  readonly path: string;
+  readonly markers: MarkerLocation;
+  /** Whether the calls of different keys can share a transaction. */
+  readonly mixesKeys?: boolean;
+  source(): Session | KeptSession;
+  /** The wait queues of the sessions that contend for what a call reads. */
+  turnsOf?(call: Call): readonly string[];
+  /** A blind round reads only after a sync. */
+  read?(round: Round<Call>): Promise<State> | undefined;
+  /**
+   * Plans the first of `round.calls` in each lane, or all. `beforeSync` is the plan without operations that had these
+   * calls, if the round has synced since.
+   */
+  plan(round: Round<Call>, state: State | undefined, beforeSync?: Plan<Call>): Next<Call> | Promise<Next<Call>>;
+  /** Replaces one call of `round.commit`, for calls that must wait until they can be planned. */
+  commit?(round: Round<Call>): Promise<unknown>;
+  /** The error of a round in the terms of one call. */
+  explain?(error: unknown, call: Call): unknown;
+  ended?(call: Call): void;
 }
 
-/** The attempts to apply the first calls of some lanes in one transaction. */
+/** What a round needs of its writer. */
+export interface RoundHost<Call extends WriteCall> {
+  readonly planner: Planner<Call>;
+  readonly latency: Latency;
+  withdraw(call: Call): void;
+  /** Takes a lane out of its round. */
+  release(lane: Lane<Call>): void;
+}
+
+type Retry = typeof CONFLICT | undefined;
+
 export class Round<Call extends WriteCall> {
   /** Whether the round takes only calls that depend on no read. */
   readonly isBlind: boolean;
-  /** The calls in the transaction of the current attempt. */
-  members: readonly Call[] = [];
-  /** Whether a member has timed out. */
-  wasTooSlow = false;
-  readonly #clock: Clock;
-  readonly #latency: Latency;
+  /** Whether the round makes one attempt, without waiting for a turn. */
+  readonly isOptimistic: boolean;
+  readonly lanes: Set<Lane<Call>>;
+  session!: Session;
+  /** The calls of the current attempt. Those of one lane are in order. */
+  calls: readonly Call[] = [];
+  attempt: Promise<Retry> | undefined;
+  readonly #host: RoundHost<Call>;
+  readonly #planner: Planner<Call>;
   readonly #abort = new LightSignal();
-  #sentAt: number | undefined;
-  #session: Session | undefined;
-  /** This timer aborts a transaction in flight whose members are all cancelled. It must not outlive that transaction. */
-  #grace: TimerHandle | undefined;
-  #liveMembers = 0;
-  #enlisted = new Set<Call>();
 
-  /** `isOptimistic` says that the round makes one attempt, without waiting for a turn. */
-  constructor(
-    public lanes: readonly Lane<Call>[],
-    readonly isOptimistic: boolean,
-    clock: Clock,
-    latency: Latency,
-  ) {
-    this.isBlind = lanes[0].first?.isBlind === true;
-    this.#clock = clock;
-    this.#latency = latency;
+  constructor(host: RoundHost<Call>, lanes: readonly Lane<Call>[], isOptimistic: boolean) {
+    this.isBlind = lanes[0].first?.write.isBlind === true;
+    this.isOptimistic = isOptimistic;
+    this.lanes = new Set(lanes);
+    this.#host = host;
+    this.#planner = host.planner;
   }
 
-  /** Aborted when no call is left that would need the round. */
+  /** Ends the round's reads and waits. It does not reach a transaction. */
   get signal(): AbortSignal {
     return this.#abort.signal;
   }
 
-  /** Begins an attempt, and returns the calls that it can take. Those of one key are in order. */
-  select(session: Session): Call[] {
-    this.retract();
-    this.#session = session;
-    const now = this.#clock.now();
+  /** The pending calls get a new round. */
+  abort(): void {
+    this.#abort.abort('the round has ended');
+  }
+
+  cancelled(): void {
+    for (const { calls } of this.lanes) if (calls.size > 0) return;
+    if (this.calls.every(({ isOver }) => isOver)) this.abort();
+  }
+
+  /** Never rejects. */
+  async run(): Promise<void> {
+    const commit = (session: Session): Promise<unknown> => {
+      this.session = session;
+      return this.#planner.commit?.(this) ?? this.commit();
+    };
+    try {
+      // The next session can continue, because `#send` settles every call that might have been applied.
+      await inSession(this.#planner.source(), this.signal, commit, true);
+    } catch (error) {
+      if (this.signal.aborted) return;
+      // The refusal of several calls is no fault of all, so each is then tried alone.
+      if (isRefusal(error) && this.calls.length > 1) for (const call of this.calls) call.isAlone = true;
+      else this.#fail(this.calls.length > 0 ? this.calls : [...this.lanes].flatMap(({ calls }) => [...calls]), error);
+    }
+  }
+
+  /** Makes attempts until one has no conflict. An optimistic round instead leaves each lane to a round of its own. */
+  async commit(): Promise<void> {
+    const { session, signal } = this;
+    const [lane] = this.lanes;
+    const read = async (): Promise<unknown> => this.#planner.read?.(this);
+    this.calls = [];
+    const queue = this.isBlind || this.isOptimistic ? undefined : (lane.turn ??= this.#turnsOf(lane.first)[0]);
+    if (queue !== undefined) {
+      const write = async (state: unknown): Promise<Retry> => {
+        const retry = await this.#try(state);
+        // If the conflict has shown another queue to be the right one, a new round takes its turn there.
+        lane.isContended = lane.turn !== queue;
+        return lane.isContended ? undefined : retry;
+      };
+      return compareAndSet(session, { queue, signal, read, write });
+    }
+    if (this.isOptimistic && !this.isBlind) await this.giveWay([...this.lanes].flatMap(({ first }) => first ?? []));
+    for (let state = this.isBlind ? undefined : await read(); (await this.#try(state)) === CONFLICT; ) {
+      state = await this.#syncAndRead();
+      if (!this.isOptimistic && (this.isBlind || lane.turn === undefined)) continue;
+      for (const each of this.lanes) each.isContended = true;
+      return;
+    }
+  }
+
+  /**
+   * Releases the lanes of those calls for whose reads other sessions are queueing, so that they queue too. Otherwise a
+   * session that always wins would starve the others. Resolves to whether there were any.
+   */
+  async giveWay(calls: readonly Call[]): Promise<boolean> {
+    const turns = calls.map((call) => this.#turnsOf(call));
+    const occupied = await occupiedQueues(this.session, turns.flat(), this.signal);
+    if (occupied.size === 0) return false;
+    const contended = new Map<unknown, string>();
+    for (const [i, { key }] of calls.entries())
+      for (const queue of turns[i]) if (occupied.has(queue)) contended.set(key, queue);
+    for (const lane of this.lanes) {
+      if (!contended.has(lane.key)) continue;
+      lane.turn = contended.get(lane.key);
+      lane.isContended = true;
+      this.release(lane);
+    }
+    return true;
+  }
+
+  /** Lets a lane go on without this round, which must not send any of its calls. */
+  release(lane: Lane<Call>): void {
+    if (this.lanes.delete(lane)) this.#host.release(lane);
+  }
+
+  #turnsOf(call: Call | undefined): readonly string[] {
+    return (call && this.#planner.turnsOf?.(call)) ?? [];
+  }
+
+  async #syncAndRead(): Promise<unknown> {
+    await synced(this.session, this.#planner.path, this.signal);
+    return this.#planner.read?.(this);
+  }
+
+  async #try(state: unknown): Promise<Retry> {
+    const predecessors = [...this.lanes].flatMap((lane) => lane.predecessors);
+    if (predecessors.length > 0) {
+      await Promise.allSettled(predecessors);
+      for (const lane of this.lanes) lane.predecessors = lane.predecessors.filter((one) => !predecessors.includes(one));
+      return this.#try(state);
+    }
+    this.calls = this.#select();
+    if (this.calls.length === 0) return undefined;
+    const retry = await (this.attempt = this.#attempt(state));
+    this.calls = [];
+    return retry;
+  }
+
+  async #attempt(state: unknown): Promise<Retry> {
+    let next = await this.#planner.plan(this, state);
+    let syncedAt: number | undefined;
+    if (typeof next === 'object' && next.operations.length === 0 && next.calls.length > 0) {
+      syncedAt = this.#planner.markers.clock.now();
+      const fresh = await this.#syncAndRead();
+      // A call that was made during the sync could miss a write that was complete before it.
+      this.calls = next.calls.filter(({ isOver }) => !isOver);
+      next = this.calls.length === 0 ? undefined : await this.#planner.plan(this, fresh, next);
+    }
+    while (typeof next === 'object') next = await this.#send(next, syncedAt);
+    return next;
+  }
+
+  /** The latency of a plan that needed a sync counts from `syncedAt`. */
+  async #send(plan: Plan<Call>, syncedAt: number | undefined): Promise<Next<Call>> {
+    const { calls, operations } = plan;
+    const { markers } = this.#planner;
+    this.calls = calls;
+    // The other answers can depend on a call that was cancelled during the planning.
+    if (calls.some(({ isOver }) => isOver)) return undefined;
+    if (operations.length > 0 || calls.some(({ fence }) => fence !== undefined)) {
+      const transaction = new Transaction(this.session, markers, plan);
+      try {
+        await transaction.outcome;
+        this.#host.latency.add(markers.clock.now() - (syncedAt ?? transaction.sentAt));
+        await plan.applied?.();
+      } catch (error) {
+        if (transaction.state !== 'refused') return void this.#fail(calls, error);
+        if (transaction.isAborted) return undefined;
+        if (!isRefusal(error) || plan.refused === undefined) throw error;
+        return plan.refused(
+          error,
+          error instanceof MultiError ? operations[error.results.findIndex(Boolean)] : undefined,
+        );
+      }
+    }
+    for (const call of calls) call.settle();
+    return undefined;
+  }
+
+  #select(): Call[] {
+    const now = this.#planner.markers.clock.now();
     const calls: Call[] = [];
     for (const lane of this.lanes) {
-      const limit = calls.length + MAX_CALLS / this.lanes.length;
+      const limit = calls.length + MAX_CALLS / this.lanes.size;
       for (const call of lane.calls) {
         if (calls[0]?.isAlone) return calls;
-        if (calls.length >= limit) break;
-        if ((this.isBlind && !call.isBlind) || (call.isAlone && calls.length > 0)) break;
-        if (this.#latency.isTooLate(call, now)) lane.calls.delete(call);
-        else if (mayWrite(call, session)) calls.push(call);
+        if (calls.length >= limit || (this.isBlind && !call.write.isBlind) || (call.isAlone && calls.length > 0)) break;
+        if (this.#host.latency.isTooLate(call.wait, now)) this.#host.withdraw(call);
+        else if (mayWrite(call, this.session)) calls.push(call);
       }
     }
     return calls;
   }
 
-  /** Makes `calls` the members, and returns what their transaction needs. */
-  enlist(calls: readonly Call[]): Conditions {
-    this.members = calls;
-    this.#enlisted = new Set(calls);
-    this.#liveMembers = calls.length;
-    return { fences: calls.flatMap(({ fence }) => fence ?? []), sending: this.sending };
-  }
-
-  readonly sending = (): void => {
-    this.#sentAt ??= this.#clock.now();
-    this.#advance('sent');
-  };
-
-  /** The transaction is applied. */
-  applied(): void {
-    this.#latency.add(this.#clock.now() - (this.#sentAt ?? this.#clock.now()));
-    this.#advance('applied');
-  }
-
-  /** The transaction is certainly not applied. */
-  unsent(): void {
-    this.#advance('waiting');
-    this.#sentAt = undefined;
-    if (this.#grace === undefined) return;
-    // The timer would abort the next attempt in flight, whose calls would then count as not sent.
-    this.#clock.clearTimer(this.#grace);
-    this.#grace = undefined;
-    if (!this.#hasCalls) this.#giveUp();
-  }
-
-  /** Like {@link unsent}, and also ends the attempt, so that the round has no members. */
-  retract(): void {
-    this.unsent();
-    this.enlist([]);
-  }
-
-  /**
-   * A transaction that has a cancelled call is not sent any more. One that is only slow gets as much time again, because
-   * aborting it loses its marker, whose replacement would make the next one slower still.
-   */
-  cancelled(call: Call): void {
-    const isMember = this.#enlisted.has(call);
-    const hasTimedOut = isMember && call.hasTimedOut;
-    this.wasTooSlow ||= hasTimedOut;
-    const isPointless = isMember && (--this.#liveMembers === 0 || this.#sentAt === undefined);
-    if (!isPointless && this.#hasCalls) return;
-    if (!hasTimedOut || this.#sentAt === undefined || !isLive(this.#session)) this.#giveUp();
-    else this.#grace ??= this.#clock.setTimer(call.deadline - call.startedAt, () => this.#giveUp());
-  }
-
-  end(): void {
-    if (this.#grace !== undefined) this.#clock.clearTimer(this.#grace);
-  }
-
-  /** Rejects the calls that an error concerns. A refusal of several is no fault of all, so each is then tried alone. */
-  fail(error: unknown, explain: (call: Call) => unknown): void {
-    const { members } = this;
-    const isRefusal =
-      error instanceof ZabError && error.outcome === 'not-done' && members.every(({ stage }) => stage !== 'applied');
-    if (isRefusal || this.signal.aborted) this.retract();
-    if (this.signal.aborted) return;
-    if (isRefusal && members.length > 1) for (const call of members) call.isAlone = true;
-    else
-      for (const call of members.length > 0 ? members : this.lanes.flatMap(({ calls }) => [...calls]))
-        call.reject(explain(call));
-  }
-
-  get #hasCalls(): boolean {
-    return this.lanes.some(({ calls }) => calls.size > 0);
-  }
-
-  #giveUp(): void {
-    this.#abort.abort('no call needs the transaction');
-  }
-
-  #advance(stage: Call['stage']): void {
-    for (const call of this.members) if (!call.isOver) call.stage = stage;
+  #fail(calls: readonly Call[], error: unknown): void {
+    for (const call of calls) call.fail(this.#planner.explain?.(error, call) ?? error);
   }
 }
 
@@ -164,7 +254,7 @@ function mayWrite(call: WriteCall, session: Session): boolean {
     if (call.fence !== undefined) checkFence(call.fence, session);
     return true;
   } catch (error) {
-    call.reject(error);
+    call.fail(error);
     return false;
   }
 }

@@ -1,124 +1,123 @@
 import { ZabError } from '../../../base/model/errors.ts';
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
-import type { TimerHandle } from '../../../seams/clock.ts';
 import { type Fence, fenceOf, type WriteOptions } from '../fence.ts';
-import { checkedWait, explainAbort, timeoutError, type WaitSubject } from '../waits.ts';
+import { checkedWait, explainAbort, Wait, type WaitSubject } from '../waits.ts';
+import type { Key } from './lane.ts';
 
-/** Calls with the same key are applied in order. */
-export type Key = string | number | undefined;
+/** What a call returns or throws. */
+export type Answer = { readonly value: unknown } | { readonly error: unknown };
 
-/** One call that writes, from its submission until it settles. */
-export class WriteCall<Result = unknown> implements Abortable {
-  readonly result: Promise<Result>;
-  readonly fence: Fence | undefined;
-  /** By the monotonic clock. Without a timeout `deadline` is Infinity, and `startedAt` is not set. */
-  deadline = Number.POSITIVE_INFINITY;
-  startedAt = 0;
-  /** `applied` is a write that its recipe does not show yet. */
-  stage: 'waiting' | 'sent' | 'applied' | 'over' = 'waiting';
-  hasTimedOut = false;
+/** The states of a transaction, which transaction.ts describes. */
+export type TransactionState = 'planned' | 'sent' | 'applied' | 'refused' | 'lost';
+
+/** What the writer needs to know to schedule a call. */
+export interface CallTerms {
+  readonly key?: Key;
+  /** Whether the call normally depends on no read. */
+  readonly isBlind?: boolean;
   /** Whether the call needs a transaction of its own. */
-  isAlone = false;
-  readonly #subject: WaitSubject;
-  readonly #signal: AbortSignal | undefined;
-  readonly #timeout: number;
-  #timer: TimerHandle | null = null;
-  #resolve!: (value: Result) => void;
-  #reject!: (error: unknown) => void;
-  #settled: (wasCancelled: boolean) => void = () => {};
+  readonly isAlone?: boolean;
+  /** The size of its data, if that is known. */
+  readonly bytes?: number;
+  /** Set if a shutdown need not wait for the call, or already waits for its caller. */
+  readonly isBackground?: boolean;
+}
 
-  /**
-   * `isBlind` says that the call depends on no read. `bytes` is the size of its value, if known. Throws BAD_ARGUMENTS.
-   */
+/** One call that writes, from its submission until it settles. `Write` is what its recipe needs to plan it. */
+export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable {
+  readonly result: Promise<unknown>;
+  readonly fence: Fence | undefined;
+  /** The key of its lane. */
+  key: Key;
+  isAlone: boolean;
+  isOver = false;
+  /** The answer in the current plan. The caller gets it only when that plan is validated. */
+  answer: Answer = { value: undefined };
+  /** The last transaction that included the call. Its state alone decides the outcome of the call's errors. */
+  transaction: { readonly state: TransactionState; cancelled(call: WriteCall): void } | undefined;
+  /** Undefined without a timeout. */
+  wait: Wait | undefined;
+  readonly #subject: WaitSubject;
+  readonly #timeout: number | undefined;
+  #signal: AbortSignal | undefined;
+  #resolve!: (value: unknown) => void;
+  #reject!: (error: unknown) => void;
+  #ended: ((wasCancelled: boolean) => void) | undefined;
+
+  /** Throws BAD_ARGUMENTS. */
   constructor(
+    readonly write: Write,
     subject: WaitSubject,
-    options: WriteOptions | undefined,
-    readonly key: Key,
-    readonly isBlind: boolean,
-    readonly bytes = 0,
+    options?: WriteOptions,
   ) {
-    const {
-      signal,
-      timeout = Number.POSITIVE_INFINITY,
-      fence,
-    } = options === undefined ? NO_OPTIONS : checkedWait(options, subject.path);
-    this.fence = fenceOf(fence, subject.path);
+    const checked = options === undefined ? undefined : checkedWait(options, subject.path, subject.usage);
+    this.fence = fenceOf(checked?.fence, subject.path);
+    this.key = write.key;
+    this.isAlone = write.isAlone === true;
     this.#subject = subject;
-    this.#signal = signal || undefined;
-    this.#timeout = timeout;
+    this.#signal = checked?.signal;
+    this.#timeout = checked?.timeout;
     this.result = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
   }
 
-  get isOver(): boolean {
-    return this.stage === 'over';
+  get bytes(): number {
+    return this.write.bytes ?? 0;
   }
 
-  /** What the call is waiting for, for the error of a timeout. */
-  protected cause(): unknown {
-    return undefined;
+  get mayBeApplied(): boolean {
+    const state = this.transaction?.state ?? 'planned';
+    return state !== 'planned' && state !== 'refused';
   }
 
   /** Starts to watch its signal and its timeout. */
-  start(settled: (wasCancelled: boolean) => void): void {
-    const { clock } = this.#subject;
-    this.#settled = settled;
-    if (this.#signal?.aborted) return this.aborted();
-    listenToAbort(this.#signal, this);
-    if (this.#timeout === Number.POSITIVE_INFINITY) return;
-    this.startedAt = clock.now();
-    this.deadline = this.startedAt + this.#timeout;
-    this.#timer = clock.setTimer(this.#timeout, () => {
-      this.#timer = null;
-      this.hasTimedOut = true;
-      this.cancel(timeoutError({ ...this.#subject, cause: () => this.cause() }, this.#timeout));
-    });
+  start(ended: (wasCancelled: boolean) => void): void {
+    this.#ended = ended;
+    if (this.#timeout !== undefined) {
+      this.wait = new Wait(this.#subject, { signal: this.#signal, timeout: this.#timeout });
+      this.#signal = this.wait.signal;
+    }
+    if (this.#signal?.aborted) this.aborted();
+    else listenToAbort(this.#signal, this);
   }
 
   aborted(): void {
     this.cancel(this.#signal?.reason);
   }
 
-  /** Rejects with the outcome that its stage implies. */
   cancel(reason: unknown): void {
-    const { path } = this.#subject;
-    const error = explainAbort(
-      abortError({ reason } as AbortSignal, path, this.stage === 'waiting' ? 'not-done' : 'unknown'),
-      reason,
-    );
-    this.reject(error, true);
+    if (this.isOver) return;
+    const error = abortError({ reason } as AbortSignal, this.#subject.path, this.mayBeApplied ? 'unknown' : 'not-done');
+    this.settle({ error: this.#withOutcome(explainAbort(error, reason)) }, true);
+    this.transaction?.cancelled(this);
   }
 
-  resolve(value: Result): void {
-    if (this.#end(false)) this.#resolve(value);
+  /** Rejects with the error of a request, which need not be the request that carried this call. */
+  fail(error: unknown): void {
+    this.settle({ error: this.#withOutcome(error) });
   }
 
-  reject(error: unknown, wasCancelled = false): void {
-    const isApplied = this.stage === 'applied' && error instanceof ZabError;
-    if (this.#end(wasCancelled)) this.#reject(isApplied ? notShownError(error, this.#subject.path) : error);
-  }
-
-  #end(wasCancelled: boolean): boolean {
-    if (this.isOver) return false;
-    this.stage = 'over';
+  settle(answer: Answer = this.answer, wasCancelled = false): void {
+    if (this.isOver) return;
+    this.isOver = true;
     unlistenToAbort(this.#signal, this);
-    if (this.#timer !== null) this.#subject.clock.clearTimer(this.#timer);
-    this.#settled(wasCancelled);
-    return true;
+    this.wait?.end();
+    this.#ended?.(wasCancelled);
+    if ('error' in answer) this.#reject(answer.error);
+    else this.#resolve(answer.value);
+  }
+
+  #withOutcome(cause: unknown): unknown {
+    if (!(cause instanceof ZabError)) return cause;
+    const { path } = this.#subject;
+    const restated = (what: string, outcome: ZabError['outcome']): ZabError =>
+      new ZabError(cause.code, `${cause.code} ${path}: ${what}`, outcome, path, { cause });
+    if (this.transaction?.state === 'applied')
+      return restated('the write was applied, but this map does not show it yet', 'unknown');
+    if (this.mayBeApplied || cause.outcome === 'not-done') return cause;
+    return restated('interrupted while the write was being prepared, so it was not applied', 'not-done');
   }
 }
-
-const NO_OPTIONS: WriteOptions = Object.freeze({});
-
-/** The error of a call that fails after its write was applied. The outcome `not-done` would invite a retry. */
-const notShownError = (cause: ZabError, path: string | undefined): ZabError =>
-  new ZabError(
-    cause.code,
-    `${cause.code} ${path}: the write was applied, but this map does not show it yet`,
-    'unknown',
-    path,
-    { cause },
-  );

@@ -1,8 +1,8 @@
 import type { MultiOperation } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
-import { getOrAdd } from '../../../base/util/get-or-add.ts';
-import { hasCode, retried } from '../retry.ts';
+import { internalsOf } from '../../../client/session/internals.ts';
+import { hasCode, readNow, retried } from '../retry.ts';
 import { clockOf, withWaitOptions } from '../waits.ts';
 import { whenDeleted } from '../watches/watched-state.ts';
 import { childPath, createOnce, remove, split, uniqueId } from '../znodes/own-znode.ts';
@@ -28,8 +28,19 @@ interface TurnTicket {
   readonly sequence: number;
 }
 
-/** The queues in which a session is not permitted to delete its tickets. Each further one would delay the others. */
-const forbidden = new WeakMap<Session, Set<string>>();
+/** Those of these queues in which a session waits or has its turn. */
+export async function occupiedQueues(
+  session: Session,
+  queues: readonly string[],
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const { hasZnode = () => true } = internalsOf(session);
+  const candidates = [...new Set(queues)].filter((queue) => hasZnode(queue));
+  const stats = await Promise.all(
+    candidates.map((queue) => readNow(session, signal, () => session.exists(queue, { signal })).catch(() => null)),
+  );
+  return new Set(candidates.filter((_, i) => stats[i]?.numChildren));
+}
 
 /** The tickets among the children of a queue, oldest first. Sequence numbers wrap at 2^31. */
 function ticketsOf(names: readonly string[]): TurnTicket[] {
@@ -42,6 +53,10 @@ function ticketsOf(names: readonly string[]): TurnTicket[] {
 
 /** One session's place in a queue. Failed requests are not reported: the caller's next one meets the same cause. */
 export class WriteTurn {
+  /** Resolves when the session's last call has settled, and has passed the turn to the next call or ended it. */
+  tail: Promise<void> | undefined;
+  /** Whether the session is not permitted to delete its tickets. Each further one would delay the others. */
+  isForbidden = false;
   readonly #session: Session;
   readonly #queue: string;
   /** Whether the container existed when it was last read. */
@@ -81,16 +96,28 @@ export class WriteTurn {
   /** Moves to the end of the queue and waits for a turn of `duration` ms. */
   async take(duration: number, signal?: AbortSignal): Promise<void> {
     if (this.#ticket !== undefined) void this.leave();
-    if (forbidden.get(this.#session)?.has(this.#queue)) return;
+    if (this.isForbidden) return;
     try {
       this.#ticket = await this.#enqueue(duration, signal);
-      await this.#reachFront(split(this.#ticket)[1], signal);
+      const [, own] = split(this.#ticket);
+      await this.#reachFront((tickets) => tickets.findIndex(({ name }) => name === own), signal);
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
     }
     this.#begunAt = clockOf(this.#session).now();
     this.#duration = duration;
     this.#calls = 0;
+  }
+
+  /** Waits for the sessions that are in the queue now. It takes no ticket, so nobody waits for it in return. */
+  async letPass(signal: AbortSignal): Promise<void> {
+    let ahead: Set<string> | undefined;
+    const placeIn = (tickets: readonly TurnTicket[]): number => {
+      ahead ??= new Set(tickets.map(({ name }) => name));
+      return tickets.filter(({ name }) => ahead!.has(name)).length;
+    };
+    if (internalsOf(this.#session).hasZnode?.(this.#queue) !== false)
+      await this.#reachFront(placeIn, signal).catch(() => {});
   }
 
   /** Counts a completed call, and returns whether the session may make another one in this turn. */
@@ -107,7 +134,7 @@ export class WriteTurn {
       await remove(this.#session, ticket);
       this.#removeContainer().catch(() => {});
     } catch (error) {
-      if (hasCode(error, 'NO_AUTH')) getOrAdd(forbidden, this.#session, () => new Set<string>()).add(this.#queue);
+      this.isForbidden = hasCode(error, 'NO_AUTH');
     }
   }
 
@@ -134,13 +161,13 @@ export class WriteTurn {
     }
   }
 
-  /** Also resolves when the ticket has been deleted. */
-  async #reachFront(own: string, signal?: AbortSignal): Promise<void> {
+  /** `placeIn` counts the tickets ahead. Also resolves when the session's own ticket has been deleted. */
+  async #reachFront(placeIn: (tickets: readonly TurnTicket[]) => number, signal?: AbortSignal): Promise<void> {
     const clock = clockOf(this.#session);
     for (let front: string | undefined, deadline = 0; ; ) {
       const { children } = await this.#send(signal, () => this.#session.getChildren(this.#queue, { signal }));
       const tickets = ticketsOf(children);
-      const place = tickets.findIndex(({ name }) => name === own);
+      const place = placeIn(tickets);
       if (place <= 0) return;
       if (tickets[0].name !== front) {
         front = tickets[0].name;

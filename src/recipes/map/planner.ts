@@ -1,0 +1,246 @@
+import type { KeptSession } from '../../api/kept-session.ts';
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import type { ZabError } from '../../base/model/errors.ts';
+import type { Clock } from '../../seams/clock.ts';
+import { unlessMissing } from '../locks/contenders.ts';
+import { planSteps } from '../queues/transacted.ts';
+import { hasCode, retried, synced } from '../runtime/retry.ts';
+import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
+import type { Incarnation } from '../runtime/writer/exactly-once.ts';
+import type { Key, Lane } from '../runtime/writer/lane.ts';
+import type { MarkerLocation } from '../runtime/writer/markers.ts';
+import { type Next, type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
+import type { Planner, Round } from '../runtime/writer/round.ts';
+import type { CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
+import { WriteTurn } from '../runtime/writer/write-turn.ts';
+import type { Writer } from '../runtime/writer/writer.ts';
+import { createParent } from '../runtime/znodes/parents.ts';
+import { Attempt } from './attempt.ts';
+import type { MapParts } from './draft.ts';
+import { explained } from './errors.ts';
+import { Footprint } from './footprint.ts';
+
+/*
+ * Plans the writes of a map. Each call's function runs on the local copy of the map. A *draft* for each map involved
+ * records the reads and writes, and yields the changes together with checks that fail if a read was outdated. The calls
+ * settle once the local copies show the transaction, so a caller reads its own write.
+ *
+ * The keys of a `transaction` are unknown until its function has run. So it starts in the lane without a key, the
+ * *intake*, and its first run moves it behind the pending transactions that write what it uses, or else to a lane of
+ * its own. Related transactions thus share a round without conflicts, and unrelated ones do not wait for each other.
+ *
+ * After a conflict a lane takes turns for the key at fault. That cannot protect one that keeps losing at different keys,
+ * so it then queues for the whole map, and other transactions let it pass. Release 0.5.0 uses only that queue.
+ */
+
+/** After this many conflicts, one at yet another key makes a transaction queue for the whole map. */
+const MAX_CONFLICTS = 2;
+
+/** One call that changes a map. A transaction has no key. */
+export interface MapWrite<Result = unknown> extends CallTerms {
+  readonly body: (attempt: Attempt) => Result;
+  /** What the first run of a transaction has used. */
+  footprint?: Footprint;
+  conflicts?: number;
+  /** Set once the call has failed to delete the expired entries that it reads. */
+  sparesExpired?: boolean;
+}
+
+export type MapCall = WriteCall<MapWrite>;
+
+/** The calls of an attempt, and the operations on its maps. */
+interface Prepared {
+  readonly attempt: Attempt;
+  readonly calls: readonly MapCall[];
+  readonly operations: readonly MultiOperation[];
+  readonly incarnation: Incarnation | undefined;
+}
+
+interface MapPlan extends Plan<MapCall> {
+  readonly prepared: Prepared;
+}
+
+export class MapPlanner implements Planner<MapCall, void> {
+  readonly mixesKeys = true;
+  readonly path: string;
+  readonly markers: MarkerLocation;
+  readonly source: () => Session | KeptSession;
+  readonly #writer: Writer<MapCall>;
+  readonly #parts: MapParts<unknown, never>;
+  /** By path: the last pending transaction that writes the znode. */
+  readonly #lastWriters = new Map<string, MapCall>();
+
+  constructor(writer: Writer<MapCall>, parts: MapParts<unknown, never>, clock: Clock) {
+    this.path = parts.layout.path;
+    this.markers = { parent: parts.layout.internal, data: '', clock };
+    this.source = parts.source;
+    this.#writer = writer;
+    this.#parts = parts;
+  }
+
+  turnsOf({ write: { key, footprint } }: MapCall): string[] {
+    return key === undefined ? (footprint?.turns ?? []) : [this.#parts.layout.queueOf(String(key))];
+  }
+
+  async read({ session, signal, lanes, isOptimistic }: Round<MapCall>): Promise<void> {
+    const whole = this.#parts.layout.queueOf();
+    const givesWay = ({ first, turn }: Lane<MapCall>): boolean =>
+      first?.write.key === undefined && (isOptimistic || turn !== whole);
+    if ([...lanes].some(givesWay)) await new WriteTurn(session, whole).letPass(signal);
+    await this.#parts.catchUp(session, signal);
+  }
+
+  async plan(round: Round<MapCall>, _state: unknown, beforeSync?: MapPlan): Promise<Next<MapCall>> {
+    if (beforeSync !== undefined) return this.#planAfterSync(round, beforeSync.prepared);
+    const intake = this.#writer.lanes.get(undefined);
+    const prepared = this.#prepare(round);
+    if (intake?.round === round) {
+      round.release(intake);
+      if (await round.giveWay(prepared.calls.filter(({ write }) => write.key === undefined))) return undefined;
+    }
+    return this.#planOf(round, prepared, false);
+  }
+
+  explain(error: unknown, { write: { key } }: MapCall): unknown {
+    return explained(error, this.#parts.layout, typeof key === 'string' ? key : undefined);
+  }
+
+  ended(call: MapCall): void {
+    for (const path of call.write.footprint?.written ?? [])
+      if (this.#lastWriters.get(path) === call) this.#lastWriters.delete(path);
+  }
+
+  /** The functions run again only if the sync has changed what they read. */
+  async #planAfterSync(round: Round<MapCall>, before: Prepared): Promise<Next<MapCall>> {
+    const { drafts } = before.attempt;
+    await this.#catchUp(round, before.attempt);
+    if (before.calls.length === round.calls.length && [...drafts.values()].every(({ isValid }) => isValid))
+      return this.#planOf(round, before, true);
+    const prepared = this.#prepare(round);
+    const [first = this.#parts, second] = prepared.attempt.drafts.keys();
+    // The copies of several maps need not be at the same zxid, and only those that were read before have caught up.
+    const isSnapshot = second === undefined && (first === this.#parts || drafts.has(first));
+    return prepared.operations.length > 0 || isSnapshot
+      ? this.#planOf(round, prepared, true)
+      : this.#conflict(prepared.calls);
+  }
+
+  /** Runs the functions without yielding. */
+  #prepare(round: Round<MapCall>): Prepared {
+    const attempt = new Attempt(round.session);
+    const included = new Set<MapCall>();
+    /** The lanes whose next call must wait for the next transaction. */
+    const stalled = new Set<Key>();
+    for (const call of round.calls) {
+      if (attempt.bytes > 2 * SHARED_BYTES) break;
+      if (call.isOver || stalled.has(call.key)) continue;
+      const footprint = call.key === undefined ? new Footprint() : undefined;
+      const hasFenceEnded = call.fence !== undefined && attempt.steps.some((step) => step === call.fence);
+      call.answer = attempt.run(call.write.body, footprint);
+      const isNext = !call.isOver && (footprint === undefined || this.#assignLane(round, call, footprint, included));
+      if (isNext && !hasFenceEnded && !attempt.isPremature) included.add(call);
+      else {
+        attempt.discardCall();
+        stalled.add(call.key);
+      }
+    }
+    const calls = (round.calls = [...included]);
+    const finished = [...attempt.drafts.values()].map((draft) => draft.finish(calls[0]?.write.sparesExpired));
+    const hasChanges = attempt.steps.length > 0 || finished.some(({ changes }) => changes.length > 0);
+    const operations = hasChanges ? finished.flatMap(({ checks, changes }) => [...checks, ...changes]) : [];
+    return { attempt, calls, operations, incarnation: attempt.drafts.get(this.#parts)?.incarnation };
+  }
+
+  /** Moves a transaction out of the intake. Returns whether all that it now follows are `included` in this attempt. */
+  #assignLane(round: Round<MapCall>, call: MapCall, footprint: Footprint, included: ReadonlySet<MapCall>): boolean {
+    const related = new Set<Lane<MapCall>>();
+    for (const path of footprint.used.keys()) {
+      const earlier = this.#lastWriters.get(path);
+      const lane = earlier && this.#writer.lanes.get(earlier.key);
+      if (lane !== undefined) related.add(lane);
+    }
+    const isNext = [...related].every(({ last }) => included.has(last!));
+    for (const path of footprint.written) this.#lastWriters.set(path, call);
+    call.write.footprint = footprint;
+    this.#writer.join(round, call, [...related]);
+    return isNext;
+  }
+
+  /** Adds the operations on queues. */
+  async #planOf(round: Round<MapCall>, prepared: Prepared, isSynced: boolean): Promise<MapPlan | typeof CONFLICT> {
+    const { session, signal } = round;
+    const { attempt, calls, operations, incarnation } = prepared;
+    const queues = attempt.steps.length === 0 ? undefined : await planSteps(attempt.steps, session, signal);
+    if (queues === CONFLICT) return this.#conflict(calls);
+    if (queues?.full !== undefined && isSynced) throw queues.full;
+    if (queues?.full !== undefined) return { prepared, calls, operations: [] };
+    // Create the `.map` znode of each other map that lacks one. This map gets its own with its marker.
+    for (const { layout, contents } of attempt.drafts.keys())
+      if (operations.length > 0 && contents.incarnation === undefined && layout !== this.#parts.layout)
+        await createParent(session, layout.internal, signal);
+    return {
+      prepared,
+      calls,
+      incarnation,
+      operations: queues === undefined ? operations : [...operations, ...queues.operations],
+      fences: queues?.fences,
+      sent: queues?.sent,
+      applied: () => this.#catchUp(round, attempt),
+      refused: async (error, failed) => {
+        if (failed === undefined || !queues?.operations.includes(failed))
+          return this.#refused(round, prepared, error, failed);
+        // A queue that was missing is no conflict. Functions that ran again could name another one each time.
+        const isOutdated = (await queues.repair(error, failed)) === CONFLICT;
+        return isOutdated ? this.#conflict(calls, error.path) : this.#planOf(round, prepared, true);
+      },
+    };
+  }
+
+  /** Chooses where the transactions that have read the znode at `path` take their turns. */
+  #conflict(calls: readonly MapCall[], path = ''): typeof CONFLICT {
+    const { layout } = this.#parts;
+    for (const { write } of calls) write.conflicts = (write.conflicts ?? 0) + 1;
+    for (const lane of new Set(
+      calls.flatMap(({ key, write }) => (write.footprint && this.#writer.lanes.get(key)) ?? []),
+    )) {
+      const turn = [...lane.calls].map(({ write }) => write.footprint?.used.get(path)).find(Boolean);
+      const isStarving = (lane.first?.write.conflicts ?? 0) > MAX_CONFLICTS && turn !== lane.turn;
+      lane.turn = isStarving ? layout.queueOf() : (turn ?? lane.turn);
+    }
+    return CONFLICT;
+  }
+
+  async #refused(
+    round: Round<MapCall>,
+    { attempt, calls }: Prepared,
+    error: ZabError,
+    failed: MultiOperation | undefined,
+  ): Promise<Next<MapCall>> {
+    const { session, signal } = round;
+    const drafts = [...attempt.drafts.values()];
+    // An expired entry that cannot be deleted must not fail the calls that only read it.
+    if (
+      hasCode(error, 'NO_AUTH', 'NOT_EMPTY') &&
+      calls.length === 1 &&
+      drafts.some(({ deletesExpired }) => deletesExpired)
+    ) {
+      calls[0].isAlone = calls[0].write.sparesExpired = true;
+      return undefined;
+    }
+    if (error.code !== 'BAD_VERSION' && !(failed !== undefined && hasCode(error, 'NO_NODE', 'NODE_EXISTS')))
+      throw error;
+    // The map omits a znode that the session may not read, so that conflict would recur forever.
+    if (error.code === 'NODE_EXISTS')
+      await unlessMissing(retried(session, signal, () => session.getData(error.path!, { signal })));
+    // The round brings only this map up to date.
+    if (drafts.some(({ parts }) => parts !== this.#parts))
+      await synced(session, this.path, signal).then(() => this.#catchUp(round, attempt));
+    return this.#conflict(calls, error.path);
+  }
+
+  async #catchUp({ session, signal }: Round<MapCall>, { drafts }: Attempt): Promise<void> {
+    await this.#parts.catchUp(session, signal);
+    for (const parts of drafts.keys()) if (parts !== this.#parts) await parts.catchUp(session, signal);
+  }
+}

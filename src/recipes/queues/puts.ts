@@ -1,0 +1,167 @@
+import type { KeptSession } from '../../api/kept-session.ts';
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import type { Clock } from '../../seams/clock.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
+import { timeOf } from '../runtime/time.ts';
+import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
+import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
+import type { QueueContext } from './context.ts';
+import { learnTime } from './delays.ts';
+import { createQueueParent } from './generation.ts';
+import { sweepIdsIfDue } from './id-upkeep.ts';
+import { type CallerId, inspectId, link } from './ids.ts';
+import { delayedPrefix, entryPrefix, type QueueParents } from './layout.ts';
+import { numbered, reserveNumbers } from './numbers.ts';
+
+/* Turns puts into operations, for `Queue.put` and for `tx.put`. */
+
+/** What a put needs of its queue. */
+export interface QueuePart {
+  readonly source: Session | KeptSession;
+  readonly path: string;
+  readonly parents: QueueParents;
+  readonly clock: Clock;
+  readonly limit: number;
+  /** Validates and encodes a put. Throws BAD_ARGUMENTS. */
+  batchOf(element: unknown, options: object | undefined): Batch;
+  /** Rejects if another recipe uses the path. */
+  contextIn(session: Session, signal: AbortSignal): Promise<QueueContext>;
+}
+
+/** The elements of one call. */
+export interface Batch {
+  readonly elements: readonly (Uint8Array | string)[];
+  readonly priority: number;
+  /** In ms; 0 for elements that are available immediately. */
+  readonly delay: number;
+  /** The id of its only element. */
+  readonly id?: CallerId;
+  /** The paths of the elements that the same transaction completes first. They leave their ids and their room. */
+  readonly completed?: readonly string[];
+}
+
+/** `ignored`: the id is in use. `repeated`: an earlier put of the same plan has it. `full`: the elements do not fit. */
+export type PutResult = 'stored' | 'ignored' | 'repeated' | 'full';
+
+export interface PlannedPut {
+  readonly batch: Batch;
+  readonly result: PutResult;
+  /** They store the elements. Those of an ignored put fail unless its id is still in use. */
+  operations: readonly MultiOperation[];
+}
+
+export interface PlannedPuts {
+  readonly puts: readonly PlannedPut[];
+  /** Fails if another producer has used the capacity. */
+  readonly guard: readonly MultiOperation[];
+}
+
+/** The queue's free capacity at a version of `entries`. An unbounded queue has no version. */
+export interface Capacity {
+  readonly free: number;
+  readonly version?: number;
+}
+
+export const UNBOUNDED: Capacity = { free: Number.POSITIVE_INFINITY };
+
+/** The most bytes that one code unit of an id takes in a path or in JSON. */
+const ID_UNIT_BYTES = 6;
+
+/** The estimated size of a batch in a transaction. */
+export function bytesOf({ entries }: QueueParents, { elements, id }: Batch): number {
+  const overhead = OPERATION_BYTES + entries.length;
+  const ofLink = id === undefined ? 0 : 4 * overhead + 3 * ID_UNIT_BYTES * id.id.length;
+  return elements.reduce((sum, { length }) => sum + length + overhead, ofLink);
+}
+
+export async function capacityOf(context: QueueContext, limit: number, signal: AbortSignal): Promise<Capacity> {
+  const { session, parents } = context;
+  if (limit === Number.POSITIVE_INFINITY) return UNBOUNDED;
+  for (;;) {
+    // An element that moves between the two parents meanwhile is counted twice, or changes the version.
+    const [before, later, now] = await retried(session, signal, () =>
+      Promise.all([parents.entries, parents.delayed, parents.entries].map((path) => session.exists(path, { signal }))),
+    );
+    const length = (later?.numChildren ?? 0) + (now?.numChildren ?? 0);
+    if (before !== null) return { free: Math.max(0, limit - length), version: before.version };
+    await createQueueParent(context, parents.entries, signal);
+  }
+}
+
+/** Decides what becomes of each batch, in order. */
+export async function planPuts(
+  context: QueueContext,
+  batches: readonly Batch[],
+  capacity: Capacity,
+  signal: AbortSignal,
+): Promise<PlannedPuts | typeof CONFLICT> {
+  const hasIds = batches.some(({ id }) => id !== undefined);
+  if (hasIds) await sweepIdsIfDue(context, signal);
+  const states = hasIds
+    ? await Promise.all(batches.map(({ id, completed }) => id && inspectId(context, id.id, signal, { completed })))
+    : [];
+  const storedIds = new Set<string>();
+  let count = 0;
+  let usesCapacity = false;
+  const puts = batches.map((batch, i): PlannedPut => {
+    const { id, elements, completed = [] } = batch;
+    const { isFree = true, operations = [] } = states[i] ?? {};
+    if (id !== undefined && storedIds.has(id.id)) return { batch, result: 'repeated', operations: [] };
+    if (!isFree) return { batch, result: 'ignored', operations };
+    count += elements.length;
+    if (count > capacity.free + completed.length) return { batch, result: 'full', operations: [] };
+    usesCapacity ||= count > completed.length;
+    if (id !== undefined) storedIds.add(id.id);
+    return { batch, result: 'stored', operations };
+  });
+  try {
+    const stored = puts.filter(({ result }) => result === 'stored');
+    const version = await addCreates(context, stored, usesCapacity ? capacity.version : undefined, signal);
+    // Each producer with a limit increments the version.
+    const guard: MultiOperation = { type: 'setData', path: context.parents.entries, data: null, version };
+    return { puts, guard: version === undefined ? [] : [guard] };
+  } catch (error) {
+    if (hasCode(error, 'BAD_VERSION')) return CONFLICT;
+    throw error;
+  }
+}
+
+/**
+ * Adds the operations that store each batch. If any element has an id, this reserves the numbers of all, so that they
+ * keep their order. Resolves to what the `version` of `entries` is afterwards.
+ */
+async function addCreates(
+  context: QueueContext,
+  puts: readonly PlannedPut[],
+  version: number | undefined,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const { entries, delayed } = context.parents;
+  const isNumbered = puts.some(({ batch }) => batch.id !== undefined);
+  let versionAfter = version;
+  for (const directory of [delayed, entries]) {
+    const own = puts.filter(({ batch }) => directory === (batch.delay === 0 ? entries : delayed));
+    const count = own.reduce((sum, { batch }) => sum + batch.elements.length, 0);
+    if (count === 0) continue;
+    if (directory === delayed) await learnTime(context, signal);
+    const expected = directory === entries ? version : undefined;
+    let next = isNumbered ? await reserveNumbers(context, directory, count, signal, expected) : 0;
+    if (isNumbered && expected !== undefined) versionAfter = (expected + 1) | 0;
+    for (const put of own) {
+      const { elements, priority, delay, id } = put.batch;
+      const name = delay === 0 ? entryPrefix(priority) : delayedPrefix(timeOf(context).bound('most'), delay, priority);
+      const path = childPath(directory, name);
+      const creates = elements.map(
+        (data): MultiOperation =>
+          isNumbered
+            ? { type: 'create', path: numbered(path, next++), data }
+            : { type: 'create', path, data, mode: 'persistentSequential' },
+      );
+      put.operations =
+        id === undefined ? creates : [...creates, ...put.operations, ...link(context.parents, id, creates[0].path)];
+    }
+  }
+  return versionAfter;
+}

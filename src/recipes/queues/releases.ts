@@ -1,0 +1,40 @@
+import type Long from 'long';
+import type { Session } from '../../api/session.ts';
+import { retried, sentOnce } from '../runtime/retry.ts';
+import { runtimeOf } from '../runtime/runtime.ts';
+import { isOver } from '../runtime/waits.ts';
+import { split } from '../runtime/znodes/own-znode.ts';
+import type { QueueContext } from './context.ts';
+import { isMissing } from './layout.ts';
+
+/** A session's deletions of claims that are in progress, with the parent of each. */
+class Releases {
+  readonly pending = new Map<Promise<void>, string>();
+}
+
+/** Resolves when the claims that the session is releasing now are gone. */
+export function releasesIn({ session, parents }: QueueContext): Promise<unknown> {
+  const all = [...runtimeOf(session).one(Releases).pending];
+  return Promise.allSettled(all.flatMap(([deletion, parent]) => (parent === parents.taken ? deletion : [])));
+}
+
+/**
+ * Deletes a znode in `taken` if it belongs to the session and, given `token`, has that czxid. Another session can reuse
+ * the name as soon as it is gone, so each attempt checks first.
+ */
+export async function deleteClaim(session: Session, path: string, token?: Long): Promise<void> {
+  const { pending } = runtimeOf(session).one(Releases);
+  const deletion = retried(session, undefined, async () => {
+    const [, stat] = await Promise.all([session.sync(path), session.exists(path)]);
+    if (stat?.ephemeralOwner.equals(session.id) && stat.czxid.equals(token ?? stat.czxid))
+      await sentOnce(session, undefined, () => session.delete(path));
+  });
+  pending.set(deletion, split(path)[0]);
+  try {
+    await deletion;
+  } catch (error) {
+    if (!isMissing(error) && !isOver(session)) throw error;
+  } finally {
+    pending.delete(deletion);
+  }
+}

@@ -1,0 +1,35 @@
+import type { MultiOperation } from '../../../api/operations.ts';
+import type { ZabError } from '../../../base/model/errors.ts';
+import type { CONFLICT } from './compare-and-set.ts';
+import type { Conditions, Incarnation } from './exactly-once.ts';
+import type { WriteCall } from './write-call.ts';
+
+/**
+ * What a recipe has made of some calls: an `answer` in each, and the operations of one transaction. The operations must
+ * fail if a read behind any answer is outdated. A plan without operations is validated by a sync instead.
+ */
+export interface Plan<Call extends WriteCall> extends Pick<Conditions, 'fences' | 'verify'> {
+  readonly calls: readonly Call[];
+  readonly operations: readonly MultiOperation[];
+  readonly incarnation?: Incarnation;
+  /** Called when the transaction is first sent. `outcome` resolves when it is applied. */
+  sent?(outcome: Promise<unknown>): void;
+  /** The calls settle after this, which is for a recipe that shows its own writes. */
+  applied?(): Promise<void>;
+  /**
+   * The transaction was certainly not applied. `failed` is the operation that the leader refused, if it is one of
+   * these. Throws if the error is that of a call.
+   */
+  refused?(error: ZabError, failed: MultiOperation | undefined): Next<Call> | Promise<Next<Call>>;
+}
+
+/**
+ * What a round does next. It sends a plan. After CONFLICT it syncs, reads again and asks for a new plan. With undefined
+ * it ends, and the pending calls get a new round.
+ */
+export type Next<Call extends WriteCall> = Plan<Call> | typeof CONFLICT | undefined;
+
+/** Calls share a transaction up to about this many bytes. */
+export const SHARED_BYTES = 64 * 1024;
+/** The estimated size of an operation, apart from its path and its data. */
+export const OPERATION_BYTES = 100;
