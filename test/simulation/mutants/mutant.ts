@@ -23,9 +23,9 @@ export interface Mutant {
 }
 
 /**
- * A fault in a recipe, found by one of its own rules. `Rules` are the names of the functions in
+ * A fault in a recipe, found by the plan `recipes` or by one of its own rules. `Rules` are the names of the functions in
  * test/unit/recipes/rules/ROOM.ts, for a list in test/simulation/mutants/recipes/ROOM.ts.
  */
 export interface RecipeMutant<Rules extends string> extends Mutant {
-  readonly rule: Rules;
+  readonly rule?: Rules;
 }

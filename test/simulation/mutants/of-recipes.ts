@@ -8,7 +8,7 @@ export const recipeMutants: readonly Mutant[] = (
   await Promise.all(
     readdirSync(folder).map(async (file) => {
       const { mutants }: { mutants: readonly RecipeMutant<string>[] } = await import(new URL(file, folder).href);
-      return mutants.map((mutant) => ({ ...mutant, rule: `${file.replace('.ts', '')}/${mutant.rule}` }));
+      return mutants.map((mutant) => ({ ...mutant, rule: mutant.rule && `${file.replace('.ts', '')}/${mutant.rule}` }));
     }),
   )
 ).flat();

@@ -20,10 +20,8 @@ interface Element {
 export interface HistoryRules {
   readonly path: string;
   readonly limit: number;
-  /**
-   * How many elements a consumer may skip. @default any number, because consumers contend for them
-   */
-  readonly mostSkipped?: number;
+  /** Whether the queue has a single consumer, which must skip no element. */
+  readonly isOrdered?: boolean;
   /** The znode that is made together with the removal of an element. */
   readonly effectOf: (value: string) => string;
   /** Who may delete elements without their effects. */
@@ -113,8 +111,13 @@ export class QueueHistory {
     const count = [...this.#elements.values()].filter(({ folder }) => folder !== 'set-aside').length;
     if (count > limit) this.#fail(`Limit: there are ${count} elements instead of ${limit}`);
     const taken = new Set(tree.getChildren(`${path}/taken`) ?? []);
-    for (const element of this.#elements.values())
-      this.#consumed(element, element.folder === 'entries' && taken.has(element.name), lastZxid);
+    const claimed: Element[] = [];
+    for (const element of this.#elements.values()) {
+      const isTaken = element.folder === 'entries' && taken.has(element.name);
+      if (isTaken && element.free !== null) claimed.push(element);
+      element.free = isTaken ? null : (element.free ?? lastZxid);
+    }
+    if (this.#rules.isOrdered) for (const element of claimed) this.#checkOrder(element);
   }
 
   #added(element: Element): void {
@@ -132,15 +135,11 @@ export class QueueHistory {
       this.#fail(`Effect: ${value} is gone without its effect`);
   }
 
-  #consumed(element: Element, isTaken: boolean, zxid: Zxid): void {
-    const wasFree = element.free !== null;
-    element.free = isTaken ? null : (element.free ?? zxid);
-    if (!isTaken || !wasFree) return;
-    const { mostSkipped = Number.POSITIVE_INFINITY } = this.#rules;
+  #checkOrder(element: Element): void {
     const mustGoFirst = ({ folder, name, free }: Element): boolean =>
       folder === 'entries' && name < element.name && free !== null && this.#wasSeen(free, element.put);
     const before = [...this.#elements.values()].filter(mustGoFirst).map(({ name }) => name);
-    if (before.length > mostSkipped) this.#fail(`Order: ${element.name} is taken before ${before}`);
+    if (before.length > 0) this.#fail(`Order: ${element.name} is taken before ${before}`);
   }
 
   /**

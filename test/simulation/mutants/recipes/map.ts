@@ -32,7 +32,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
     name: 'map: a sweep deletes a key that has been renewed',
     why: 'the key was due when the sweep began',
-    rule: 'map',
+    plan: 'recipes',
     file: 'src/recipes/map/sweeper.ts',
     find: 'if (!isDue(parts.contents.expiries.get(key), now) || draft.isWritten(key)) continue;',
     replace: 'if (!parts.contents.expiries.has(key)) continue;',

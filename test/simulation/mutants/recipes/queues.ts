@@ -53,7 +53,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
     name: 'queue: priorities are ignored',
     why: 'an element of a lower number goes first',
-    rule: 'order',
+    plan: 'recipes',
     file: 'src/recipes/queues/layout.ts',
     find: 'a.priority - b.priority || ',
     replace: '',

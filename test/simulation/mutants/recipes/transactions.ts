@@ -42,7 +42,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
     name: 'transaction: a shared one whose reply was lost counts as a conflict',
     why: 'its calls are applied twice',
-    rule: 'together',
+    plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
     find: "if (ofMark.code === 'BAD_VERSION' && isLost) return null;",
     replace: "if (ofMark.code === 'BAD_VERSION' && isLost) throw ofMark;",

@@ -5,7 +5,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
     name: 'exactly once: a mark may have any version',
     why: 'a transaction whose answer was lost is carried out twice',
-    rule: 'counter',
+    plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
     find: 'data: null, version: mark.version }',
     replace: 'data: null }',
@@ -14,7 +14,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
     name: 'exactly once: a lost answer stands for done',
     why: 'an addition that the leader never got is acknowledged',
-    rule: 'counter',
+    plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
     find: 'if (isTransient(error)) continue;',
     replace: 'if (isTransient(error)) return null;',
@@ -23,7 +23,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
     name: 'value: updates ignore the version',
     why: 'the change of another client since the read is lost',
-    rule: 'counter',
+    plan: 'recipes',
     file: 'src/recipes/values/updates.ts',
     find: 'first.version ?? found, round.signal',
     replace: 'first.version, round.signal',

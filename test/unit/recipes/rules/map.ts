@@ -10,24 +10,16 @@ type Tree = ReturnType<Simulation['treeOf']>;
 interface Value {
   readonly id: string;
   readonly amount: number;
-  readonly ttl?: number;
 }
 
 const ROOT = '/map';
 /** Transfers keep their sum at 0. An account without a balance is deleted. */
 const ACCOUNTS = ['a', 'b', 'c'];
-const LEASE = 'lease';
 
 const textOf = (entries: Iterable<readonly [string, Value]>): string =>
   Array.from(entries, ([key, { id }]) => `${key}=${id}`)
     .sort()
     .join(' ');
-
-/** A map hides an expired key before it is deleted. The rule `together` checks when it does. */
-function shownBy(map: SharedMap<Value>): (state: string) => boolean {
-  const shown = textOf(map);
-  return (state) => shown === state || shown === state.replace(/ ?lease=\S+/, '').trim();
-}
 
 /** The states that the entries have had, according to the committed history. */
 class History {
@@ -37,17 +29,15 @@ class History {
   readonly #versions = new Map<string, string>();
   readonly #broken: string[] = [];
   #zxid: Session['id'] | undefined;
-  /** `latest` is the highest time of any leader since the write. */
-  #lease: { readonly id: string; readonly deadline: number; latest: number } | undefined;
 
   constructor(sim: Simulation) {
     sim.addProbe({
-      applied: (_server, txn, tree) => this.#look(tree, txn.header.time),
+      applied: (_server, _txn, tree) => this.#look(tree),
       shown: (_server, tree) => this.#look(tree),
     });
   }
 
-  #look(tree: Tree, time = Number.POSITIVE_INFINITY): void {
+  #look(tree: Tree): void {
     if (this.#zxid !== undefined && compareZxid(tree.lastZxid, this.#zxid) <= 0) return;
     this.#zxid = tree.lastZxid;
     const entries = new Map<string, Value>();
@@ -59,14 +49,6 @@ class History {
       if ((this.#versions.get(value.id) ?? version) !== version) this.#broken.push(`ExactlyOnce: ${value.id}`);
       this.#versions.set(value.id, version);
       if (!this.#firstWith.has(value.id)) this.#firstWith.set(value.id, this.#states.length);
-      if (key === LEASE && value.id !== this.#lease?.id)
-        this.#lease = { id: value.id, deadline: znode.stat.mtime + value.ttl!, latest: 0 };
-    }
-    const lease = this.#lease;
-    if (lease !== undefined) lease.latest = Math.max(lease.latest, time);
-    if (lease !== undefined && !entries.has(LEASE)) {
-      if (lease.latest < lease.deadline) this.#broken.push(`NeverEarly: deleted at ${time}, due at ${lease.deadline}`);
-      this.#lease = undefined;
     }
     if (ACCOUNTS.reduce((sum, key) => sum + (entries.get(key)?.amount ?? 0), 0) !== 0)
       this.#broken.push(`Serializable: ${JSON.stringify([...entries])}`);
@@ -79,12 +61,12 @@ class History {
 
   /** The index of the state that `map` shows, which must not be before the index `from` or the write `id`. */
   indexOf(map: SharedMap<Value>, from: number, id?: string): number {
-    const isShown = shownBy(map);
+    const shown = textOf(map);
     const first = Math.max(from, this.#firstWith.get(id ?? '') ?? 0);
-    const index = this.#states.findIndex((state, i) => i >= first && isShown(state));
+    const index = this.#states.indexOf(shown, first);
     if (index >= 0) return index;
-    const rule = !this.#states.some(isShown) ? 'TrueState' : id ? 'ReadYourWrites' : 'NeverBack';
-    throw new Error(`${rule}: the map shows ${textOf(map)}`);
+    const rule = !this.#states.includes(shown) ? 'TrueState' : id ? 'ReadYourWrites' : 'NeverBack';
+    throw new Error(`${rule}: the map shows ${shown}`);
   }
 
   has(id: string): boolean {
@@ -96,10 +78,6 @@ class History {
 function write(map: SharedMap<Value>, id: string, { chance }: Client): Promise<unknown> {
   const options = { timeout: chance.chance(0.1) ? chance.between(1, 20) : undefined };
   const kind = chance.between(0, 9);
-  if (kind === 0) {
-    const ttl = chance.between(1, 300);
-    return map.set(LEASE, { id, amount: 0, ttl }, { ...options, ttl });
-  }
   if (kind <= 3) return map.set(`own-${chance.between(0, 3)}`, { id, amount: 0 }, options);
   const from = chance.pick(ACCOUNTS);
   const to = chance.pick(ACCOUNTS.filter((key) => key !== from));
@@ -132,8 +110,6 @@ async function use(map: SharedMap<Value>, history: History, client: Client, next
   map.on('listenerError', (error) => void broken.push(error));
   map.on('change', ({ key, value, previous }) => {
     index = history.indexOf(map, index);
-    // It can have expired before the map was opened.
-    if (key === LEASE && !replayed.has(key) && previous !== undefined) replayed.set(key, previous);
     if (replayed.get(key) !== previous) throw new Error(`CompleteEvents: ${key} was ${replayed.get(key)?.id}`);
     if (value === undefined) replayed.delete(key);
     else replayed.set(key, value);
@@ -152,7 +128,7 @@ async function use(map: SharedMap<Value>, history: History, client: Client, next
       if (error.code === 'NODE_STOPPED') return;
     }
     if (broken.length > 0) throw broken[0];
-    if (!shownBy(map)(textOf(replayed)))
+    if (textOf(map) !== textOf(replayed))
       throw new Error(`CompleteEvents: they add up to ${textOf(replayed)}, not ${textOf(map)}`);
     history.check();
     await client.sleep(client.chance.between(1, 80));
@@ -181,7 +157,7 @@ const withOptions =
 
 /**
  * A map shows only states that were committed, in order, and its events add up to them. Writes are serializable,
- * applied once and visible when they resolve, and no key expires early.
+ * applied once and visible when they resolve.
  */
 export const map: Rule = withOptions({});
 export const mapWithThreads: Rule = withOptions({ simulation: { threadLatency: [0.01, 5] } });

@@ -58,19 +58,19 @@ interface Terms {
    * @default all
    */
   readonly isConsumer?: (label: string) => boolean;
-  readonly mostSkipped?: number;
+  readonly isOrdered?: boolean;
   readonly limit?: number;
   readonly isOperated?: boolean;
   readonly isPadded?: boolean;
 }
 
 const contestFor =
-  ({ isConsumer = () => true, mostSkipped, limit = Number.POSITIVE_INFINITY, isOperated, isPadded }: Terms): Rule =>
+  ({ isConsumer = () => true, isOrdered, limit = Number.POSITIVE_INFINITY, isOperated, isPadded }: Terms): Rule =>
   (options) =>
     contest((sim, _eventually, operate) => {
       const operator = isOperated ? operate([PATH], { pause: [50, 600] }) : undefined;
       const signals = new ClearSignals(sim);
-      const history = new QueueHistory(sim, { path: PATH, limit, mostSkipped, effectOf, operator });
+      const history = new QueueHistory(sim, { path: PATH, limit, isOrdered, effectOf, operator });
       let count = 0;
       return async (client) => {
         const { source, clock, sleep, chance, label, turn } = client;
@@ -139,13 +139,10 @@ export const lostAnswers: Rule = (options) =>
     ...options,
   });
 
-/** A consumer that is alone takes them in order. It takes up to three at once, in any order. */
-export const order: Rule = contestFor({ isConsumer: (label) => label === 'first', mostSkipped: 2, limit: LIMIT });
-
-/** The same with directories that are so long that the consumer follows them by events. */
+/** A single consumer takes elements in order, also from directories that are so long that it follows them by events. */
 export const watchedOrder: Rule = contestFor({
   isConsumer: (label) => label === 'first',
-  mostSkipped: 2,
+  isOrdered: true,
   isPadded: true,
 });
 
@@ -398,56 +395,45 @@ const IDS = ['a', 'a/b', '', '..', '\u0000', '\ud800', '%0;'];
  * The queue never has two elements with one id, whichever state they are in. A put is ignored only if an element had
  * its id during the call, and `remove` removes only what no consumer holds. Every reply is true.
  */
-const withIds =
-  (limit: number): Rule =>
-  (options) =>
-    contest((sim) => {
-      const history = new IdHistory(sim, PATH, limit);
-      let count = 0;
-      return async ({ source, clock, sleep, chance, label, turn }) => {
-        const queue = new Queue(source, PATH, { codec: text, clock, label, limit });
-        const produce = async (): Promise<void> => {
-          const id = chance.pick(IDS);
-          const value = JSON.stringify([id, count++]);
-          const delay = chance.chance(0.3) ? chance.between(1, 300) : 0;
-          const timeout = chance.chance(0.1) ? chance.between(1, 50) : 2000;
-          await history.put(value, () => queue.put(value, { id, delay, priority: chance.pick([50, 100]), timeout }));
-        };
-        const remove = async (): Promise<void> => {
-          const id = chance.pick(IDS);
-          await history.remove(id, () => queue.remove(id));
-        };
-        const revive = async (): Promise<void> => {
-          for await (const { id, value, callerId } of queue.deadLetters()) {
-            // The letter can be gone before its id is read.
-            if (callerId !== undefined) history.delivered(value!, callerId);
-            await queue.retry(id);
-          }
-        };
-        const consume = async (): Promise<void> => {
-          await using delivery = await queue.take();
-          if (!delivery.lost.aborted) history.delivered(delivery.value, delivery.callerId);
-          await sleep(chance.between(0, 100));
-          const end = chance.pick(['done', 'done', 'done', 'delay', 'release', 'setAside']);
-          if (end === 'done') await delivery.done([{ type: 'create', path: history.effectOf(delivery.value) }]);
-          else if (end === 'setAside') await delivery.setAside();
-          else await delivery.release({ delay: end === 'delay' ? chance.between(1, 300) : 0 });
-          turn();
-        };
-        const now = (step: () => Promise<void>, most: number): Promise<never> =>
-          repeat(step, () => sleep(chance.between(0, most)));
-        const settled = (): Promise<void> => consume().catch(expectedOfActivity);
-        await Promise.all([
-          now(produce, 600),
-          now(produce, 600),
-          now(remove, 900),
-          now(revive, 2000),
-          now(settled, 100),
-        ]);
+export const ids: Rule = (options) =>
+  contest((sim) => {
+    // In every other run the queue is often full.
+    const limit = sim.seed % 2 === 0 ? 3 : Number.POSITIVE_INFINITY;
+    const history = new IdHistory(sim, PATH, limit);
+    let count = 0;
+    return async ({ source, clock, sleep, chance, label, turn }) => {
+      const queue = new Queue(source, PATH, { codec: text, clock, label, limit });
+      const produce = async (): Promise<void> => {
+        const id = chance.pick(IDS);
+        const value = JSON.stringify([id, count++]);
+        const delay = chance.chance(0.3) ? chance.between(1, 300) : 0;
+        const timeout = chance.chance(0.1) ? chance.between(1, 50) : 2000;
+        await history.put(value, () => queue.put(value, { id, delay, priority: chance.pick([50, 100]), timeout }));
       };
-    }, options);
-
-export const ids: Rule = withIds(Number.POSITIVE_INFINITY);
-
-/** The same in a queue that is often full. */
-export const idsWithLimit: Rule = withIds(3);
+      const remove = async (): Promise<void> => {
+        const id = chance.pick(IDS);
+        await history.remove(id, () => queue.remove(id));
+      };
+      const revive = async (): Promise<void> => {
+        for await (const { id, value, callerId } of queue.deadLetters()) {
+          // The letter can be gone before its id is read.
+          if (callerId !== undefined) history.delivered(value!, callerId);
+          await queue.retry(id);
+        }
+      };
+      const consume = async (): Promise<void> => {
+        await using delivery = await queue.take();
+        if (!delivery.lost.aborted) history.delivered(delivery.value, delivery.callerId);
+        await sleep(chance.between(0, 100));
+        const end = chance.pick(['done', 'done', 'done', 'delay', 'release', 'setAside']);
+        if (end === 'done') await delivery.done([{ type: 'create', path: history.effectOf(delivery.value) }]);
+        else if (end === 'setAside') await delivery.setAside();
+        else await delivery.release({ delay: end === 'delay' ? chance.between(1, 300) : 0 });
+        turn();
+      };
+      const now = (step: () => Promise<void>, most: number): Promise<never> =>
+        repeat(step, () => sleep(chance.between(0, most)));
+      const settled = (): Promise<void> => consume().catch(expectedOfActivity);
+      await Promise.all([now(produce, 600), now(produce, 600), now(remove, 900), now(revive, 2000), now(settled, 100)]);
+    };
+  }, options);

@@ -119,26 +119,9 @@ async function expire(client: Client, sim: Simulation, broken: string[]): Promis
   }
 }
 
-/** Each of the concurrent updates of a client's own keys counts once, in call order. */
-async function count(client: Client, owner: string, broken: string[]): Promise<never> {
-  const map = await open(client, client.source, '/counts', { codec: decimal });
-  const counts = ['a', 'b'].map((name) => ({ key: `${owner}${name}`, least: 0, most: 0 }));
-  return repeat(client, async () => {
-    const called = Array.from({ length: 6 }, () => client.chance.pick(counts));
-    const results = await Promise.allSettled(called.map(({ key }) => map.update(key, (n = 0) => n + 1)));
-    for (const [i, result] of results.entries()) {
-      const count = called[i];
-      if (result.status === 'fulfilled' || result.reason.outcome === 'unknown') count.most++;
-      if (result.status === 'rejected') expected(result.reason);
-      else if (result.value > count.least && result.value <= count.most) count.least = result.value;
-      else broken.push(`OncePerCall: ${result.value} after ${count.least}, with ${count.most} calls`);
-    }
-  });
-}
-
 /**
  * Stock plus orders is constant, and each order has exactly one job. No fenced write follows the end of its hold. Keys
- * are hidden on time, and a shared transaction is applied once.
+ * are hidden on time. Unlike in test/simulation/serial, processes die, sessions expire and reads do not sync.
  */
 export const together: Rule = (options) =>
   contest(
@@ -159,12 +142,7 @@ export const together: Rule = (options) =>
       });
       return async (client) => {
         const nextId = (): string => `${++ids}`;
-        await Promise.all([
-          trade(client, nextId),
-          overwrite(client),
-          expire(client, sim, broken),
-          count(client, nextId(), broken),
-        ]);
+        await Promise.all([trade(client, nextId), overwrite(client), expire(client, sim, broken)]);
       };
     },
     { faults: { kinds: KINDS.filter((kind) => kind !== 'clockJump'), clients: 2, longest: 2500 }, ...options },

@@ -73,11 +73,8 @@ const adding =
 
 /**
  * Each addition counts once: in the number there are all that were acknowledged, and at most those with an unknown
- * outcome besides.
+ * outcome besides. One of the clients deletes all marks, again and again.
  */
-export const counter: Rule = (options) => contest((sim) => adding(new Tallies(sim, '/counter')), options);
-
-/** The same while marks are deleted: one of the clients deletes them all, again and again. */
 export const counterWithoutMarks: Rule = (options) =>
   contest((sim) => {
     const add = adding(new Tallies(sim, '/counter'));
@@ -138,9 +135,9 @@ export const asyncUpdates: Rule = (options) =>
     };
   }, options);
 
-/** The same while each client in turn gets no answers until its session has expired. */
+/** Each addition counts once while each client in turn gets no answers until its session has expired. */
 export const expiredCounter: Rule = (options) =>
-  counter({
+  contest((sim) => adding(new Tallies(sim, '/counter')), {
     duration: 16_000,
     faults: [-1, -2].map((client, i) => ({
       at: 1000 + 7000 * i,
