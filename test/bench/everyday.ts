@@ -82,6 +82,22 @@ export const everyday: Row = {
       removeDirectory(root);
     }
   },
+  turns: async function* ({ folder, quick }) {
+    const time = quick ? QUICK : FULL;
+    const root = temporaryDirectory('everyday', { parent: folder });
+    const sides: Side[] = [];
+    try {
+      await startFleet(sides, 'fleet', root, false);
+      for (const kind of KINDS) {
+        await measure(sides[0], { ...kind, seconds: time.warmUp });
+        for (let turn = 0; turn < time.turns; turn++)
+          yield* resultsOf(kind, new Map([[sides[0], [await measure(sides[0], { ...kind, seconds: time.turn })]]]));
+      }
+    } finally {
+      await Promise.all(sides.flatMap(({ applications }) => applications.map((application) => application.kill())));
+      removeDirectory(root);
+    }
+  },
 };
 
 const threeApplications = (name: string): Application[] =>
