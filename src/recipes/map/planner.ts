@@ -35,7 +35,7 @@ import { Footprint } from './footprint.ts';
  */
 
 /** After this many conflicts, one at yet another key makes a transaction queue for the whole map. */
-const MAX_CONFLICTS = 2;
+const MAX_CONFLICTS = 5;
 
 /** One call that changes a map. A transaction has no key. */
 export interface MapWrite<Result = unknown> extends CallTerms {

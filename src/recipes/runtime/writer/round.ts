@@ -131,6 +131,7 @@ export class Round<Call extends WriteCall> {
       return compareAndSet(session, { queue, signal, read, write });
     }
     if (this.isOptimistic && !this.isBlind) await this.giveWay([...this.lanes].flatMap(({ first }) => first ?? []));
+    if (this.lanes.size === 0) return;
     for (let state = this.isBlind ? undefined : await read(); (await this.#try(state)) === CONFLICT; ) {
       state = await this.#syncAndRead();
       if (!this.isOptimistic && (this.isBlind || lane.turn === undefined)) continue;
