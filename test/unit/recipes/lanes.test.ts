@@ -1,0 +1,92 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { int, Queue, SharedMap, SharedValue, text } from 'zab-ensemble/recipes';
+import { createSimulation, type Simulation } from 'zab-ensemble/testing';
+import { replaced } from './old-server.ts';
+import { countCalls, numbered } from './queue-bed.ts';
+
+/* Which calls of a writer share a transaction, which wait for each other, and how many can be pending. */
+
+let sim: Simulation;
+beforeEach(async () => {
+  sim = createSimulation({ seed: 1, maxEvents: 1e7 });
+  await sim.start();
+});
+afterEach(() => sim.close());
+
+const open = (source) => sim.run(SharedMap.open(source, '/map', { codec: int }));
+const add = (map: SharedMap<number>, ...keys: string[]) =>
+  map.transaction((tx) => keys.map((key) => [tx.set(key, (tx.get(key) ?? 0) + 1), tx.get(key)][1]));
+
+describe('the transactions of a map', () => {
+  it('wait for an earlier one only if it writes what they use', async () => {
+    const session = await sim.openSession(1);
+    let resume!: () => void;
+    const resumed = new Promise<void>((resolve) => (resume = resolve));
+    const multi = async (operations) => {
+      if (operations.some(({ path }) => path === '/map/slow')) await resumed;
+      return session.multi(operations);
+    };
+    const map = await open(replaced(session, { multi }));
+    const first = add(map, 'slow');
+    await sim.advance(50);
+    const related = add(map, 'slow');
+    expect(await sim.run(add(map, 'other'))).toEqual([1]);
+    resume();
+    expect(await sim.run(Promise.all([first, related]))).toEqual([[1], [2]]);
+  });
+
+  it('that overlap commit in call order', async () => {
+    const map = await open(sim.node(1));
+    const counts = new Map<string, number>();
+    const [calls, expected] = [[], []];
+    for (let i = 0; i < 300; i++) {
+      const keys = [0, 1].map(() => `${sim.chance.between(0, 30)}`);
+      expected.push(keys.map((key) => counts.set(key, (counts.get(key) ?? 0) + 1).get(key)));
+      calls.push(add(map, ...keys));
+      if (i % 3 === 0) await sim.advance(1);
+    }
+    expect(await sim.run(Promise.all(calls))).toEqual(expected);
+  });
+
+  it('complete their deliveries together', async () => {
+    const session = await sim.openSession(1);
+    const [map, queue] = [await open(session), new Queue(session, '/queue', { codec: text })];
+    await sim.run(queue.putAll(numbered(51)).then(() => queue.run(() => map.set('1', 0))));
+    const jobs = await sim.run(queue.takeAll(50));
+    const multis = countCalls(session, 'multi');
+    await sim.run(Promise.all(jobs.map((job) => map.transaction((tx) => [tx.set(job.value, 1), tx.done(job)]))));
+    expect([multis(), map.size, (await sim.run(queue.counts())).entries]).toEqual([1, 50, 0]);
+  });
+
+  it('do not starve one of another instance that uses all their keys', async () => {
+    const busy = await open(sim.node(sim.leader!));
+    const wide = await open(sim.node(sim.servers.find((id) => id !== sim.leader)!));
+    let isDone = false;
+    const repeat = async (key: string): Promise<boolean> => {
+      for (let i = 0; i < 200 && !isDone; i++) await add(busy, key);
+      return isDone;
+    };
+    const loops = Promise.all(numbered(5).map(repeat));
+    await sim.advance(50);
+    await sim.run(add(wide, ...numbered(5)));
+    isDone = true;
+    expect(await sim.run(loops)).not.toContain(false);
+  });
+});
+
+const VALUE = 'x'.repeat(2 ** 20 - 4096);
+
+it.each(
+  Object.entries({
+    queue: (session) => (options) => new Queue(session, '/queue', { codec: text }).put(VALUE, options),
+    value: (session) => (options) =>
+      new SharedValue(session, '/value', { codec: text, initial: '' }).set(VALUE, options),
+  }),
+)('the pending writes of a %s are bounded across its objects', async (_name, writerOf) => {
+  const [write, stop] = [writerOf(await sim.openSession(1)), new AbortController()];
+  const calls = numbered(520).map(() =>
+    write({ signal: stop.signal }).catch(({ code, outcome }) => `${code} ${outcome}`),
+  );
+  stop.abort();
+  expect([...new Set(await sim.run(Promise.all(calls)))]).toEqual(['ABORTED not-done', 'OVERLOADED not-done']);
+});
