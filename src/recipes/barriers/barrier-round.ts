@@ -6,7 +6,6 @@ import type { Stat } from '../../base/model/records.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { until } from '../../io/async/waits.ts';
-import { namesIn, unlessMissing } from '../locks/contenders.ts';
 import { Listing } from '../locks/listing.ts';
 import { hasCode, isTransient, retried, sentOnce } from '../runtime/retry.ts';
 import { DeletedError } from '../runtime/watches/presence.ts';
@@ -14,6 +13,7 @@ import { watchStat, whenDeleted } from '../runtime/watches/watched-state.ts';
 import { childStats, isEphemeral } from '../runtime/znodes/child-stats.ts';
 import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../runtime/znodes/own-znode.ts';
 import { inContainers } from '../runtime/znodes/parents.ts';
+import { namesIn, statAt, unlessMissing } from '../runtime/znodes/reads.ts';
 
 /** The znode that opens the barrier. */
 const READY = 'ready';
@@ -82,7 +82,8 @@ export class BarrierRound {
       this.waitingFor = `waiting for ${size} members`;
       if (members.length >= size) isOpen = await this.#open(members, parent.version, stat !== null, signal);
       // A round might have started between the two reads above, with its `ready` already deleted.
-      else if (await this.#hasVersion(parent.version, signal)) isOpen = await changed();
+      else if ((await statAt(this.#session, this.#parent, signal))?.version === parent.version)
+        isOpen = await changed();
     }
   }
 
@@ -131,12 +132,6 @@ export class BarrierRound {
     if (foreign !== undefined)
       throw badArgument(`this path is used by another recipe: it contains ${foreign.name}`, this.#parent);
     return { names: membersAmong(found.children), parent: found.stat };
-  }
-
-  async #hasVersion(version: number, signal: AbortSignal): Promise<boolean> {
-    return (
-      (await retried(this.#session, signal, () => this.#session.exists(this.#parent, { signal })))?.version === version
-    );
   }
 
   #stats(names: readonly string[], signal: AbortSignal): ReturnType<typeof childStats<{ readonly name: string }>> {
@@ -205,12 +200,8 @@ export class BarrierRound {
   /** Deletes the last member's znode together with `ready`. */
   async #close(path: string): Promise<void> {
     const operations = [path, this.#ready].map((one): MultiOperation => ({ type: 'delete', path: one }));
-    try {
-      await retried(this.#session, undefined, () => this.#session.multi(operations));
-    } catch (error) {
-      if (!hasCode(error, 'NO_NODE')) throw error;
-      // One of them is gone, or both were deleted and the reply was lost.
-      await remove(this.#session, path);
-    }
+    const results = await unlessMissing(retried(this.#session, undefined, () => this.#session.multi(operations)));
+    // One of them is gone, or both were deleted and the reply was lost.
+    if (results === undefined) await remove(this.#session, path);
   }
 }

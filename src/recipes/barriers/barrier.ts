@@ -3,14 +3,14 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
-import { unlessMissing } from '../locks/contenders.ts';
 import { fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
-import { hasCode, retried } from '../runtime/retry.ts';
+import { ignoring, retried, synced } from '../runtime/retry.ts';
 import { checkedWait } from '../runtime/waits.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import { withParent } from '../runtime/znodes/parents.ts';
+import { unlessMissing } from '../runtime/znodes/reads.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
 /** Options of {@link Barrier.set}. */
@@ -41,21 +41,14 @@ export class Barrier {
   async set(options: SetBarrierOptions = {}): Promise<void> {
     const mode = checkedWait(options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
     const fence = fenceOf(options.fence, this.#path);
-    return this.#calls.write(
-      options,
-      async (session, signal) => {
-        try {
-          const create = (): Promise<void> =>
-            fencedMulti(session, fence, [{ type: 'create', path: this.#path, mode }], signal);
-          if (fence === undefined)
-            await retried(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
-          else await withParent(session, split(this.#path)[0], () => retried(session, signal, create), signal);
-        } catch (error) {
-          if (!hasCode(error, 'NODE_EXISTS')) throw error;
-        }
-      },
-      'ephemeral',
-    );
+    const set = async (session: Session, signal: AbortSignal): Promise<void> => {
+      const create = (): Promise<void> =>
+        fencedMulti(session, fence, [{ type: 'create', path: this.#path, mode }], signal);
+      if (fence === undefined)
+        await retried(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
+      else await withParent(session, split(this.#path)[0], () => retried(session, signal, create), signal);
+    };
+    return this.#calls.write(options, (...args) => set(...args).catch(ignoring('NODE_EXISTS')), 'ephemeral');
   }
 
   /** Releases all waiting clients. Has no effect if the barrier is not set. */
@@ -72,7 +65,7 @@ export class Barrier {
     let first: Long | undefined;
     const pass = async (session: Session, signal: AbortSignal): Promise<void> => {
       // A lagging server might not have the barrier yet.
-      await retried(session, signal, () => session.sync(this.#path, { signal }));
+      await synced(session, this.#path, signal);
       const wasRemoved = (czxid: Long): boolean => compareZxid(czxid, (first ??= czxid)) > 0;
       // A newer znode at the path is a different barrier.
       await znodeWhen(session, this.#path, (znode) => znode === null || wasRemoved(znode.stat.czxid), signal);

@@ -4,15 +4,15 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
-import { unlessMissing } from '../locks/contenders.ts';
 import { type Fence, fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
-import { hasCode, isTransient, retried, sentOnce } from '../runtime/retry.ts';
+import { hasCode, isTransient, sentOnce } from '../runtime/retry.ts';
 import { checkedWait } from '../runtime/waits.ts';
 import { watchStat } from '../runtime/watches/watched-state.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { childPath, uniqueId } from '../runtime/znodes/own-znode.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
+import { dataAt } from '../runtime/znodes/reads.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
 /** Options of {@link CountdownLatch.countDown}. */
@@ -151,7 +151,7 @@ export class CountdownLatch {
 
   /** Undefined if the latch does not exist yet. Throws BAD_ARGUMENTS if the znode is not this latch. */
   async #read(session: Session, signal: AbortSignal): Promise<LatchState | undefined> {
-    const znode = await unlessMissing(retried(session, signal, () => session.getData(this.#path, { signal })));
+    const znode = await dataAt(session, this.#path, signal);
     if (znode === undefined) return undefined;
     const [, left, count] = /^(\d+)\/(\d+)$/.exec(znode.text()) ?? [];
     if (count === undefined) throw badArgument('this znode is not a latch', this.#path);

@@ -1,6 +1,7 @@
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Random } from '../../seams/random.ts';
+import { partitionPoint } from '../runtime/partition-point.ts';
 import type { ServiceInstance } from './service-instance.ts';
 
 /** A load-balancing strategy: picks one instance from a non-empty list that is sorted by id. */
@@ -13,17 +14,6 @@ const randomly =
   <Payload>(random: Random): Choice<Payload> =>
   (instances) =>
     instances[random.below(instances.length)];
-
-/** The index of the first instance whose id is above `id`. */
-function indexAfter(instances: readonly ServiceInstance[], id: string): number {
-  let [from, to] = [0, instances.length];
-  while (from < to) {
-    const middle = (from + to) >>> 1;
-    if (instances[middle].id > id) to = middle;
-    else from = middle + 1;
-  }
-  return from;
-}
 
 /** Starts at a random instance, so that clients do not all pick the same one first. */
 function roundRobin<Payload>(random: Random): Choice<Payload> {
@@ -63,3 +53,7 @@ export function choiceOf<Payload>(choice: ChoiceName | Choice<Payload>, random: 
       throw badArgument(`the choice must be round-robin, random, sticky or a function, not ${show(choice)}`);
   }
 }
+
+/** The index of the first instance with a greater id. The instances are sorted by id. */
+const indexAfter = (instances: readonly ServiceInstance[], id: string): number =>
+  partitionPoint(instances, (instance) => !(instance.id > id));

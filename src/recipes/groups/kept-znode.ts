@@ -7,9 +7,10 @@ import { Waiters } from '../../io/async/waiters.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
+import { refusal } from '../runtime/errors.ts';
 import { confirmed, onDoubt } from '../runtime/lease.ts';
 import { checkSession } from '../runtime/options.ts';
-import { retried } from '../runtime/retry.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 import { listenerErrorsOf, warnOfUnheard } from '../runtime/warnings.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
@@ -136,12 +137,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
         return this.#waiters.when(() => this.#claim.isWritten && this.#state === 'registered', signal);
       });
     } catch (error) {
-      if (
-        !isWanted ||
-        !(error instanceof ZabError) ||
-        !(error.code === 'ABORTED' || error.code === 'OPERATION_TIMEOUT')
-      )
-        throw error;
+      if (!isWanted || !(error instanceof ZabError) || !hasCode(error, 'ABORTED', 'OPERATION_TIMEOUT')) throw error;
       throw new ZabError(error.code, `${error.message}; the data may still be written`, 'unknown', this.#claim.path, {
         cause: error,
       });
@@ -164,7 +160,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
       },
     });
     const isClosed = this.#closing.signal.aborted;
-    this.#waiters.end(isClosed ? new ZabError('ABORTED', 'ABORTED: the registration was closed') : reason);
+    this.#waiters.end(isClosed ? refusal('ABORTED', 'the registration was closed') : reason);
     try {
       if (isClosed && last !== undefined) await awaitCleanup(last, this.#claim.remove(last));
     } finally {
@@ -195,11 +191,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
         if (isRegistered) {
           this.#setState('registered');
           stopDoubt = onDoubt(session, claim.path, (reason) => this.#doubt(reason));
-        } else
-          this.#setState(
-            'absent',
-            new ZabError('NODE_EXISTS', `NODE_EXISTS: another session owns ${claim.path}`, 'not-done', claim.path),
-          );
+        } else this.#setState('absent', refusal('NODE_EXISTS', `another session owns ${claim.path}`, claim.path));
         await this.#change(session, isRegistered, this.#wake.signal);
       }
     } finally {
@@ -226,8 +218,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
         (znode) => (isRegistered ? !isOwnedBy(session, znode?.stat ?? null) : znode === null),
         either.signal,
       );
-      if (isRegistered)
-        this.#setState('absent', new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path));
+      if (isRegistered) this.#setState('absent', refusal('NO_NODE', `${path} was deleted`, path));
     } catch (error) {
       if (closing.aborted || !wake.aborted) throw error;
     } finally {

@@ -1,12 +1,12 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
 import { Waiters } from '../../io/async/waiters.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { refusal } from '../runtime/errors.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { clockOf, isLive, onContact, onState, withWaitOptions } from '../runtime/waits.ts';
 import { listenerErrorsOf, warnOfUnheard } from '../runtime/warnings.ts';
@@ -139,9 +139,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
       },
     });
     this.#isComplete = false;
-    this.#waiters.end(
-      signal.aborted ? new ZabError('ABORTED', `ABORTED: the list of ${this.folder} was closed`) : reason,
-    );
+    this.#waiters.end(signal.aborted ? refusal('ABORTED', `the list of ${this.folder} was closed`) : reason);
   }
 
   async #follow(session: Session): Promise<never> {

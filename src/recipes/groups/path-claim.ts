@@ -5,11 +5,13 @@ import type { Stat } from '../../base/model/records.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
+import { refusal } from '../runtime/errors.ts';
 import { confirming } from '../runtime/lease.ts';
-import { hasCode, isTransient, isUnknown, retried, sentOnce } from '../runtime/retry.ts';
+import { hasCode, isTransient, isUnknown, retried, sentOnce, synced } from '../runtime/retry.ts';
 import { isOver } from '../runtime/waits.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import { inContainers } from '../runtime/znodes/parents.ts';
+import { statAt } from '../runtime/znodes/reads.ts';
 
 /** The desired data of a znode. */
 interface Content {
@@ -117,15 +119,14 @@ export class PathClaim {
   /** Whether another session's znode can be replaced. Throws if the znode is not ephemeral. */
   #mayReplace({ ephemeralOwner }: Stat): boolean {
     if (ephemeralOwner.isZero()) {
-      throw new ZabError('NODE_EXISTS', `NODE_EXISTS: ${this.path} exists and is not ephemeral`, 'not-done', this.path);
+      throw refusal('NODE_EXISTS', `${this.path} exists and is not ephemeral`, this.path);
     }
     return this.#accepted === undefined || this.#creators.has(String(ephemeralOwner));
   }
 
   /** Whether another client won a race, so that the znode must be read again. */
   #isRace(error: unknown): boolean {
-    if (!(error instanceof ZabError) || error.path !== this.path) return false;
-    return error.code === 'NODE_EXISTS' || error.code === 'BAD_VERSION' || error.code === 'NO_NODE';
+    return hasCode(error, 'NODE_EXISTS', 'BAD_VERSION', 'NO_NODE') && (error as ZabError).path === this.path;
   }
 
   /** Deletes the znode if it belongs to this claim. */
@@ -135,8 +136,8 @@ export class PathClaim {
       await retried(session, undefined, async () => {
         await this.#reconciling;
         // A create whose reply was lost takes effect before a sync completes, or never.
-        if (this.#written === undefined) await retried(session, undefined, () => session.sync(path));
-        const stat = await retried(session, undefined, () => session.exists(path));
+        if (this.#written === undefined) await synced(session, path);
+        const stat = await statAt(session, path);
         if (isOwnedBy(session, stat)) await sentOnce(session, undefined, () => session.delete(path));
       });
     } catch (error) {

@@ -1,10 +1,10 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
-import { namesIn } from '../locks/contenders.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { clockOf, withWaitOptions } from '../runtime/waits.ts';
+import { namesIn } from '../runtime/znodes/reads.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
 import { type NewService, ServiceRegistration } from './service-registration.ts';
 

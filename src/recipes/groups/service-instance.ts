@@ -1,3 +1,4 @@
+import { asError } from '../../base/util/assert.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
@@ -54,9 +55,7 @@ export function encodeInstance(instance: ServiceInstance): string {
   try {
     return JSON.stringify({ ...stored, uriSpec: parts, ...(enabled ? {} : { enabled }) });
   } catch (error) {
-    throw badArgument(
-      `the payload cannot be serialized as JSON: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw badArgument(`the payload cannot be serialized as JSON: ${asError(error).message}`);
   }
 }
 

@@ -1,9 +1,9 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
 import { checkedLength } from '../runtime/options.ts';
+import { isRefusal } from '../runtime/retry.ts';
 import { clockOf } from '../runtime/waits.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
@@ -57,8 +57,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     try {
       await this.write(data, options);
     } catch (error) {
-      const isRefused = error instanceof ZabError && error.outcome === 'not-done';
-      if (isRefused && this.#instance === instance) this.#instance = before;
+      if (isRefusal(error) && this.#instance === instance) this.#instance = before;
       throw error;
     }
   }

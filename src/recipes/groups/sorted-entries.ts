@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { partitionPoint } from '../runtime/partition-point.ts';
 
 /** A list's record of one znode. */
 export interface ListEntry<Item> {
@@ -45,13 +46,7 @@ export class SortedEntries<Item> {
 
   /** The index of an entry, or its insertion point. */
   #indexOf(entry: ListEntry<Item>): number {
-    let [from, to] = [0, this.#sorted.length];
-    while (from < to) {
-      const middle = (from + to) >>> 1;
-      if (isBefore(this.#sorted[middle], entry)) from = middle + 1;
-      else to = middle;
-    }
-    return from;
+    return partitionPoint(this.#sorted, (other) => isBefore(other, entry));
   }
 }
 

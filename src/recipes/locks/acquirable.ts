@@ -8,7 +8,7 @@ import { inSession } from '../runtime/in-session.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
 import { checkSession } from '../runtime/options.ts';
 import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
-import { clockOf, type Usage, WAIT_OPTIONS, Wait, withWaitOptions } from '../runtime/waits.ts';
+import { clockOf, type Usage, WAIT_OPTIONS, Wait, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 import { DeletedError } from '../runtime/watches/presence.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, type Hold, ZnodeHold } from './hold.ts';
@@ -24,14 +24,14 @@ const ACQUIRING: Usage = {
 export abstract class Acquirable<H extends Held = Hold> {
   protected readonly source: Session | KeptSession;
   protected readonly clock: Clock;
-  readonly #path: string | undefined;
+  readonly #subject: WaitSubject;
 
   /** `path` is used in error messages. */
   protected constructor(source: Session | KeptSession, clock: Clock = clockOf(source), path?: string) {
     checkSession(source);
     this.source = source;
     this.clock = clock;
-    this.#path = path;
+    this.#subject = { clock, source, path };
   }
 
   /**
@@ -65,15 +65,14 @@ export abstract class Acquirable<H extends Held = Hold> {
 
   /** The holders and the waiters, in request order. */
   contenders(options?: WaitOptions): Promise<Contender[]> {
-    const subject = { clock: this.clock, source: this.source, path: this.#path };
-    return withWaitOptions(subject, options, async ({ signal }) =>
+    return withWaitOptions(this.#subject, options, async ({ signal }) =>
       this.list(await sessionOf(this.source, signal), signal),
     );
   }
 
   /** The same for all objects that wait for the same thing. */
   protected get queueName(): string {
-    return this.#path ?? '';
+    return this.#subject.path ?? '';
   }
 
   protected abstract list(session: Session, signal: AbortSignal): Promise<Contender[]>;
@@ -96,17 +95,8 @@ export abstract class Acquirable<H extends Held = Hold> {
     const report: Report = (latest) => {
       cause = latest;
     };
-    const wait = new Wait(
-      {
-        clock: this.clock,
-        source: this.source,
-        path: this.#path,
-        cause: () => cause?.(),
-        interrupt: shutdownSignal(this.source),
-        usage: ACQUIRING,
-      },
-      options,
-    );
+    const interrupt = shutdownSignal(this.source);
+    const wait = new Wait({ ...this.#subject, cause: () => cause?.(), interrupt, usage: ACQUIRING }, options);
     const enter = (): Promise<H | undefined> => this.#enter(wait.signal, isBlocking, report);
     let hold: H | undefined;
     try {

@@ -3,8 +3,8 @@ import type { Session } from '../../api/session.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { hasCode, retried } from '../runtime/retry.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
+import { dataAt } from '../runtime/znodes/reads.ts';
 import { type EntryKind, entryOf, hasMark, isEntry } from './entries.ts';
 
 /** A client that holds or waits for a lock, a lease or the leadership. */
@@ -16,25 +16,6 @@ export interface Contender {
   readonly token: Long;
   /** The id of its session. */
   readonly session: Long;
-}
-
-/** The names of a znode's children; empty if the znode is missing. */
-export async function namesIn(session: Session, parent: string, signal?: AbortSignal): Promise<readonly string[]> {
-  const found = await unlessMissing(retried(session, signal, () => session.getChildren(parent, { signal })));
-  return found?.children ?? [];
-}
-
-/** The holders and waiters of a wait queue, oldest first. */
-export async function contendersIn(
-  session: Session,
-  parent: string,
-  kinds: readonly EntryKind[],
-  signal?: AbortSignal,
-): Promise<Contender[]> {
-  const names = (await namesIn(session, parent, signal)).filter((name) => kindOf(name, kinds));
-  return inTurn(await readAll(session, parent, names, signal), kinds).map(({ znode, holds }) =>
-    contenderOf(znode, holds),
-  );
 }
 
 export function kindOf(name: string, kinds: readonly EntryKind[]): EntryKind | undefined {
@@ -74,21 +55,9 @@ export async function readAll(
 ): Promise<(readonly [name: string, znode: ZnodeData])[]> {
   const found: (readonly [string, ZnodeData])[] = [];
   const read = async (name: string): Promise<void> => {
-    const znode = await unlessMissing(
-      retried(session, signal, () => session.getData(childPath(parent, name), { signal })),
-    );
+    const znode = await dataAt(session, childPath(parent, name), signal);
     if (znode !== undefined) found.push([name, znode]);
   };
   for (let at = 0; at < names.length; at += BATCH) await Promise.all(names.slice(at, at + BATCH).map(read));
   return found.sort(([, a], [, b]) => compareZxid(a.stat.czxid, b.stat.czxid));
-}
-
-/** Undefined if the read fails with NO_NODE. */
-export async function unlessMissing<T>(read: Promise<T>): Promise<T | undefined> {
-  try {
-    return await read;
-  } catch (error) {
-    if (hasCode(error, 'NO_NODE')) return undefined;
-    throw error;
-  }
 }

@@ -1,16 +1,17 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { until } from '../../io/async/waits.ts';
+import { refusal } from '../runtime/errors.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { confirming, mayHold } from '../runtime/lease.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
-import { hasCode, isEnding, retried, sentOnce } from '../runtime/retry.ts';
+import { hasCode, isEnding, retried, sentOnce, synced } from '../runtime/retry.ts';
 import { shutdownSignal } from '../runtime/shutdown.ts';
 import { clockOf, withWaitOptions } from '../runtime/waits.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
+import { statAt } from '../runtime/znodes/reads.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
 
 /**
@@ -53,15 +54,15 @@ async function ownZnode(session: Session, path: string, signal: AbortSignal): Pr
   if (stat?.ephemeralOwner.equals(session.id)) return { path, czxid: stat.czxid };
   if (stat?.ephemeralOwner.isZero()) throw badArgument(`only an ephemeral znode can be held, and ${path} is not`, path);
   const why = stat === undefined ? 'it does not exist' : 'it belongs to another session';
-  throw new ZabError('NO_NODE', `NO_NODE: ${path} cannot be held: ${why}`, 'not-done', path);
+  throw refusal('NO_NODE', `${path} cannot be held: ${why}`, path);
 }
 
 /** A plain retry of a delete whose reply was lost could delete the znode of the next holder. */
 async function removeUnlessReplaced(session: Session, { path, czxid }: OwnZnode): Promise<void> {
   try {
     await retried(session, undefined, async () => {
-      await retried(session, undefined, () => session.sync(path));
-      const stat = await retried(session, undefined, () => session.exists(path));
+      await synced(session, path);
+      const stat = await statAt(session, path);
       if (stat?.czxid.equals(czxid)) await sentOnce(session, undefined, () => session.delete(path));
     });
   } catch (error) {

@@ -1,14 +1,15 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
-import { LightSignal, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+import { LightSignal } from '../../io/async/abort.ts';
 import { observerOf } from '../runtime/activity.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
+import { refusal } from '../runtime/errors.ts';
 import { registerFence } from '../runtime/fence.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
-import { clockOf, onEnd, sessionEndedError } from '../runtime/waits.ts';
+import { clockOf, onAbort, onEnd, sessionEndedError } from '../runtime/waits.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
 import { type OwnZnode, remove } from '../runtime/znodes/own-znode.ts';
 
@@ -41,7 +42,7 @@ export interface Hold extends Held {
 
 /** Why a hold has ended, if its session has not. */
 export const goneError = (path: string, how: 'deleted' | 'released'): ZabError =>
-  new ZabError('NO_NODE', `NO_NODE: ${path} was ${how}`, 'not-done', path);
+  refusal('NO_NODE', `${path} was ${how}`, path);
 
 export class ZnodeHold implements Hold {
   readonly token: Long;
@@ -73,10 +74,8 @@ export class ZnodeHold implements Hold {
     this.#leave = leave;
     observerOf(clockOf(session))?.({ kind: 'hold', session, path, token: czxid, signal: this.signal, lost: this.lost });
     const shutdown = shutdownSignal(session);
-    const listener = { aborted: (): void => this.#doubt.abort(shutdown?.reason) };
-    if (shutdown?.aborted) listener.aborted();
-    else listenToAbort(shutdown, listener);
-    this.#stops.push(delayShutdown(session), () => unlistenToAbort(shutdown, listener));
+    const unsubscribe = onAbort(shutdown, () => this.#doubt.abort(shutdown?.reason));
+    this.#stops.push(delayShutdown(session), unsubscribe);
     this.#stops.push(onDoubt(session, path, (reason) => this.#doubt.abort(reason)));
     this.#stops.push(onEnd(session, () => this.#end(() => sessionEndedError(session))));
     // This wait ends with the znode, which the hold always deletes eventually.

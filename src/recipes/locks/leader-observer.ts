@@ -3,9 +3,9 @@ import type { Session } from '../../api/session.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { inSession } from '../runtime/in-session.ts';
-import { retried } from '../runtime/retry.ts';
+import { synced } from '../runtime/retry.ts';
 import { isShuttingDown, shutdownSignal } from '../runtime/shutdown.ts';
-import { onState, withWaitOptions } from '../runtime/waits.ts';
+import { onState, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
 
@@ -25,27 +25,21 @@ export class LeaderObserver {
   readonly #source: Session | KeptSession;
   readonly #path: string;
   readonly #mark: string;
-  readonly #clock: Clock;
+  readonly #subject: WaitSubject;
   #succession: Succession | undefined;
 
   constructor(source: Session | KeptSession, path: string, mark: string, clock: Clock) {
     this.#source = source;
     this.#path = path;
     this.#mark = mark;
-    this.#clock = clock;
+    this.#subject = { clock, source, path, interrupt: shutdownSignal(source) };
   }
 
   async *states({ signal, timeout }: WaitOptions): AsyncGenerator<Leadership, void> {
-    const subject = {
-      clock: this.#clock,
-      source: this.#source,
-      path: this.#path,
-      interrupt: shutdownSignal(this.#source),
-    };
     const isEnded = (): boolean => signal?.aborted || isShuttingDown(this.#source);
     for (let last: Leadership | undefined; ; ) {
       try {
-        last = await withWaitOptions(subject, { signal, timeout: last ? undefined : timeout }, (wait) =>
+        last = await withWaitOptions(this.#subject, { signal, timeout: last ? undefined : timeout }, (wait) =>
           this.#next(last, wait.signal),
         );
       } catch (error) {
@@ -98,7 +92,7 @@ export class LeaderObserver {
   ): Promise<Contender | undefined> {
     if (this.#succession?.session !== session) this.#succession = new Succession(session, this.#path, this.#mark);
     // A lagging server could report a leader whose term ended long ago.
-    if (!last?.isCurrent) await retried(session, signal, () => session.sync(this.#path, { signal }));
+    if (!last?.isCurrent) await synced(session, this.#path, signal);
     for (;;) {
       const leader = await this.#succession.leader(signal);
       if (!last?.isCurrent || !isSame(leader, last.leader)) return leader;

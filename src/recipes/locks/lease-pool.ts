@@ -1,15 +1,16 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { copyOfData } from '../../client/session/copies.ts';
+import { refusal } from '../runtime/errors.ts';
 import { confirming } from '../runtime/lease.ts';
-import { retried } from '../runtime/retry.ts';
+import { hasCode, retried } from '../runtime/retry.ts';
 import { DeletedError } from '../runtime/watches/presence.ts';
 import { childrenWhen, whenCreated } from '../runtime/watches/watched-state.ts';
 import { childStats, isEphemeral } from '../runtime/znodes/child-stats.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { createParent, inContainers, withParent } from '../runtime/znodes/parents.ts';
-import { type Contender, contenderOf, namesIn, readAll, unlessMissing } from './contenders.ts';
+import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
+import { type Contender, contenderOf, readAll } from './contenders.ts';
 import type { Ticket } from './ticket.ts';
 import type { LockOptions } from './wait-queue.ts';
 
@@ -47,16 +48,11 @@ export class LeasePool {
     if (!this.#isKazoo) return;
     const [path, limit] = [this.#parent, String(this.#limit)];
     for (;;) {
-      const znode = await unlessMissing(retried(session, signal, () => session.getData(path, { signal })));
+      const znode = await dataAt(session, path, signal);
       if (znode !== undefined) {
         const known = Number.parseInt(znode.text(), 10);
         if (Number.isNaN(known) || known === this.#limit) return;
-        throw new ZabError(
-          'BAD_ARGUMENTS',
-          `BAD_ARGUMENTS: the limit of ${path} is ${known}, not ${limit}`,
-          'not-done',
-          path,
-        );
+        throw refusal('BAD_ARGUMENTS', `the limit of ${path} is ${known}, not ${limit}`, path);
       }
       await createParent(session, path, signal, limit);
     }
@@ -106,10 +102,9 @@ export class LeasePool {
         ? withParent(session, this.#parent, write, undefined, String(this.#limit))
         : inContainers(session, this.#parent, write));
     } catch (error) {
-      if (!(error instanceof ZabError)) throw error;
       // An earlier attempt succeeded, but its reply was lost.
-      if (error.code === 'NODE_EXISTS') return;
-      throw error.code === 'NO_NODE' ? new DeletedError(ticket.path) : error;
+      if (hasCode(error, 'NODE_EXISTS')) return;
+      throw hasCode(error, 'NO_NODE') ? new DeletedError(ticket.path) : error;
     }
   }
 

@@ -1,7 +1,8 @@
 import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { partitionPoint } from '../runtime/partition-point.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
-import { namesIn } from './contenders.ts';
+import { namesIn } from '../runtime/znodes/reads.ts';
 import { CEILING, compare, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
 import { ALL_MARKS } from './layouts.ts';
 
@@ -18,13 +19,7 @@ export class Selection {
 
   /** How many entries come before this one. */
   rankOf(entry: QueueEntry): number {
-    let [low, high] = [0, this.entries.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (compare(this.entries[middle], entry) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.entries, (other) => compare(other, entry) < 0);
   }
 
   has(entry: QueueEntry): boolean {

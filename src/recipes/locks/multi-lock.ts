@@ -1,9 +1,9 @@
 import type Long from 'long';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { awaitCleanup, cleanUpInBackground } from '../runtime/cleanup.ts';
+import { refusal } from '../runtime/errors.ts';
 import { fenceOf, registerFence } from '../runtime/fence.ts';
 import { checkedOptions } from '../runtime/options.ts';
 import { Acquirable } from './acquirable.ts';
@@ -28,11 +28,10 @@ export class MultiLock extends Acquirable<MultiHold> {
     super(source, checkedOptions(options).clock, Array.isArray(paths) ? paths[0] : undefined);
     const checked = lockOptions('MultiLock', options);
     if (!Array.isArray(paths) || paths.length === 0)
-      throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the paths must be a non-empty array');
+      throw refusal('BAD_ARGUMENTS', 'the paths must be a non-empty array');
     const sorted = [...paths].sort();
     const twice = sorted.find((path, i) => path === sorted[i - 1]);
-    if (twice !== undefined)
-      throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: ${twice} is listed twice`, 'not-done', twice);
+    if (twice !== undefined) throw refusal('BAD_ARGUMENTS', `${twice} is listed twice`, twice);
     const { lock } = layoutOf(checked.layout);
     this.#queues = sorted.map((path) => new WaitQueue(path, { ...checked, clock: this.clock }, lock));
   }

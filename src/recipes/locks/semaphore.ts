@@ -1,8 +1,8 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { awaitCleanup, cleanUpInBackground } from '../runtime/cleanup.ts';
+import { refusal } from '../runtime/errors.ts';
 import { checkedOptions, recipePath } from '../runtime/options.ts';
 import { Presence } from '../runtime/watches/presence.ts';
 import { childPath, remove } from '../runtime/znodes/own-znode.ts';
@@ -26,12 +26,7 @@ export class Semaphore extends Acquirable {
   constructor(source: Session | KeptSession, path: string, limit: number, options: LockOptions = {}) {
     super(source, checkedOptions(options).clock, path);
     if (!Number.isInteger(limit) || limit < 1) {
-      throw new ZabError(
-        'BAD_ARGUMENTS',
-        `BAD_ARGUMENTS: the limit must be a positive integer, not ${String(limit)}`,
-        'not-done',
-        path,
-      );
+      throw refusal('BAD_ARGUMENTS', `the limit must be a positive integer, not ${String(limit)}`, path);
     }
     const checked = lockOptions('Semaphore', options);
     const queue = checked.layout === 'kazoo' ? `${recipePath(path)}-__lock__` : childPath(recipePath(path), 'locks');

@@ -3,7 +3,8 @@ import { until } from '../../io/async/waits.ts';
 import { childrenWhen, whenCreated, znodeWhen } from '../runtime/watches/watched-state.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
-import { type Contender, contenderOf, namesIn } from './contenders.ts';
+import { namesIn } from '../runtime/znodes/reads.ts';
+import { type Contender, contenderOf } from './contenders.ts';
 import { entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
 import { Listing } from './listing.ts';
 

@@ -1,9 +1,9 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { until } from '../../io/async/waits.ts';
 import { awaitCleanup, cleanUpInBackground } from '../runtime/cleanup.ts';
-import { retried } from '../runtime/retry.ts';
+import { refusal } from '../runtime/errors.ts';
+import { synced } from '../runtime/retry.ts';
 import { DeletedError, Presence } from '../runtime/watches/presence.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
@@ -233,8 +233,8 @@ export class Ticket implements OwnZnode {
     this.#queue.trim();
     const intruder = await until(signal, listing.intruder(family));
     if (intruder === undefined || compare(intruder, this.#entry) > 0) return listing;
-    const what = `BAD_ARGUMENTS: ${this.#parent} is used by another recipe or layout: it contains ${intruder.name}`;
-    throw new ZabError('BAD_ARGUMENTS', what, 'not-done', this.#parent);
+    const what = `${this.#parent} is used by another recipe or layout: it contains ${intruder.name}`;
+    throw refusal('BAD_ARGUMENTS', what, this.#parent);
   }
 
   async #read(family: readonly string[], signal?: AbortSignal): Promise<Listing> {
@@ -243,7 +243,7 @@ export class Ticket implements OwnZnode {
       if (listing.select(family).has(this.#entry)) return listing;
       if (isSynced) throw new DeletedError(this.path);
       // The sync fails if the session has ended. Otherwise the server might have been lagging.
-      await retried(this.#session, signal, () => this.#session.sync(this.#parent, { signal }));
+      await synced(this.#session, this.#parent, signal);
       this.#since = this.#queue.now();
     }
   }

@@ -1,11 +1,12 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { refusal } from '../runtime/errors.ts';
 import { checkedOptions, recipePath } from '../runtime/options.ts';
-import { type Contender, contendersIn } from './contenders.ts';
+import { namesIn } from '../runtime/znodes/reads.ts';
+import { type Contender, contenderOf, inTurn, kindOf, readAll } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
 import { LAYOUTS, type Layout, type QueueLayout } from './layouts.ts';
 import { signedId } from './signature.ts';
@@ -44,7 +45,7 @@ export function lockOptions<Options extends Omit<LockOptions, 'layout'>>(recipe:
 export function layoutOf(layout: Layout = 'curator'): QueueLayout {
   if (Object.hasOwn(LAYOUTS, layout)) return LAYOUTS[layout];
   const known = Object.keys(LAYOUTS).join(' or ');
-  throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: the layout must be ${known}, not ${String(layout)}`);
+  throw refusal('BAD_ARGUMENTS', `the layout must be ${known}, not ${String(layout)}`);
 }
 
 export class WaitQueue {
@@ -84,7 +85,9 @@ export class WaitQueue {
     return (await ticket.turn(this.#kind, this.#family, signal, isBlocking, report)) ? ticket : undefined;
   }
 
-  contenders(session: Session, signal: AbortSignal): Promise<Contender[]> {
-    return contendersIn(session, this.path, this.#kinds, signal);
+  async contenders(session: Session, signal: AbortSignal): Promise<Contender[]> {
+    const names = (await namesIn(session, this.path, signal)).filter((name) => kindOf(name, this.#kinds));
+    const children = await readAll(session, this.path, names, signal);
+    return inTurn(children, this.#kinds).map(({ znode, holds }) => contenderOf(znode, holds));
   }
 }

@@ -7,6 +7,7 @@ import { internalsOf } from '../../client/session/internals.ts';
 import { LocalTree } from '../../client/session/local-tree.ts';
 import { ReadyCalls } from '../../client/session/ready.ts';
 import { abortable, sleep } from '../../io/async/waits.ts';
+import { refusal } from '../runtime/errors.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { connected, isCutOff, isLive, onContact, onState, withWaitOptions } from '../runtime/waits.ts';
 import { warnOfUnheard } from '../runtime/warnings.ts';
@@ -66,16 +67,14 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   }
 
   ready(options?: WaitOptions): Promise<void> {
-    const refusal = (): ZabError | null => {
+    const obstacle = (): ZabError | null => {
       if (this.#end !== null) return this.#end;
-      return this.#isCurrent
-        ? null
-        : new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: the mirror of ${this.path} is not current`);
+      return this.#isCurrent ? null : refusal('CONNECTION_LOSS', `the mirror of ${this.path} is not current`);
     };
     return withWaitOptions(
       { clock: this.#options.clock, source: this.#source, path: this.path },
       options,
-      ({ signal }) => this.#ready.wait({ signal }, refusal),
+      ({ signal }) => this.#ready.wait({ signal }, obstacle),
     );
   }
 
@@ -131,12 +130,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   // ---- sessions ----
 
   async #run(): Promise<void> {
-    const { signal } = this.#closing;
-    try {
-      await inSession(this.#source, signal, (session) => this.#follow(session), true);
-    } catch (error) {
-      this.#finish(error);
-    }
+    const following = inSession(this.#source, this.#closing.signal, (session) => this.#follow(session), true);
+    await following.catch((error: unknown) => this.#finish(error));
   }
 
   async #follow(session: Session): Promise<never> {

@@ -2,10 +2,11 @@ import type { EventEmitter } from 'eventemitter3';
 import type Long from 'long';
 import type { WaitOptions } from '../../api/kept-session.ts';
 import type { TreeReader } from '../../api/tree.ts';
-import { ZabError } from '../../base/model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import type { LongInput } from '../../base/model/zxid.ts';
 import { checkedPath } from '../../client/session/arguments.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
+import { errorAt, refusal } from '../runtime/errors.ts';
 import { listenerErrorsOf } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { MirrorChange } from './tree-copy.ts';
@@ -62,8 +63,7 @@ export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, A
 }
 
 /** The error for a wait on a closed mirror. */
-export const closed = (path: string): ZabError =>
-  new ZabError('ABORTED', `ABORTED: the mirror of ${path} was closed`, 'not-done', path);
+export const closed = (path: string): ZabError => refusal('ABORTED', `the mirror of ${path} was closed`, path);
 
 export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements TreeMirror {
   readonly path: string;
@@ -131,11 +131,6 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   #inside(path: string): string {
     if (path === this.path || (typeof path === 'string' && path.startsWith(this.#prefix))) return path;
     if ((checkedPath(path) || '/') === this.path) return path;
-    throw new ZabError(
-      'BAD_ARGUMENTS',
-      `BAD_ARGUMENTS ${path}: the path is outside the mirrored subtree ${this.path}`,
-      'not-done',
-      path,
-    );
+    throw errorAt('BAD_ARGUMENTS', path, `the path is outside the mirrored subtree ${this.path}`);
   }
 }

@@ -1,9 +1,9 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { refusal } from '../runtime/errors.ts';
 import { clockOf } from '../runtime/waits.ts';
 import { CopiedMirror } from './copied-mirror.ts';
 import type { TreeMirror } from './mirror-view.ts';
@@ -35,13 +35,10 @@ export function mirrorTree(
   const { maxDelay = 1000, clock = clockOf(source) } = options;
   warnOfUnknown('mirrorTree', options, ['maxDelay', 'clock']);
   if (typeof source?.on !== 'function') {
-    throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the first argument must be a node or a session');
+    throw refusal('BAD_ARGUMENTS', 'the first argument must be a node or a session');
   }
   if (!(typeof maxDelay === 'number' && maxDelay > 0)) {
-    throw new ZabError(
-      'BAD_ARGUMENTS',
-      `BAD_ARGUMENTS: maxDelay must be a positive number of ms, not ${String(maxDelay)}`,
-    );
+    throw refusal('BAD_ARGUMENTS', `maxDelay must be a positive number of ms, not ${String(maxDelay)}`);
   }
   return 'tree' in source ? new NodeMirror(source, path, clock) : new CopiedMirror(source, path, { clock, maxDelay });
 }

@@ -1,17 +1,17 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { namesIn } from '../locks/contenders.ts';
 import { awaitCleanup, awaitCleanupBriefly } from '../runtime/cleanup.ts';
+import { refusal } from '../runtime/errors.ts';
 import { inSession } from '../runtime/in-session.ts';
-import { hasCode, retried } from '../runtime/retry.ts';
+import { hasCode, retried, synced } from '../runtime/retry.ts';
 import { isUnusable } from '../runtime/waits.ts';
 import { whenDeleted } from '../runtime/watches/watched-state.ts';
 import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../runtime/znodes/own-znode.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
+import { namesIn, statAt } from '../runtime/znodes/reads.ts';
 import { Division, type Participant } from './division.ts';
 
 /*
@@ -69,8 +69,7 @@ async function excluding(
   const { path } = own;
   const lost = new AbortController();
   const end = anySignal([signal, lost.signal]);
-  const lose = (error?: unknown): void =>
-    lost.abort(error ?? new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path));
+  const lose = (error?: unknown): void => lost.abort(error ?? refusal('NO_NODE', `${path} was deleted`, path));
   whenDeleted(session, path, end.signal).then(() => lose(), lose);
   try {
     await reachFront(session, own, end.signal);
@@ -105,7 +104,7 @@ async function reachFront(session: Session, own: OwnZnode, signal: AbortSignal):
   for (const name of await namesIn(session, parent, signal)) {
     if (!SINGLE.test(name)) continue;
     const path = childPath(parent, name);
-    const stat = await retried(session, signal, () => session.exists(path, { signal }));
+    const stat = await statAt(session, path, signal);
     if (stat !== null && compareZxid(stat.czxid, own.czxid) < 0) await whenDeleted(session, path, signal);
   }
 }
@@ -125,10 +124,10 @@ async function deleteLock(session: Session, lock: string, signal: AbortSignal): 
     try {
       return await retried(session, signal, () => session.delete(lock, { signal }));
     } catch (error) {
-      if (!(error instanceof ZabError) || (error.code !== 'NO_NODE' && error.code !== 'NOT_EMPTY')) throw error;
-      if (error.code === 'NO_NODE') return;
+      if (hasCode(error, 'NO_NODE')) return;
+      if (!hasCode(error, 'NOT_EMPTY')) throw error;
     }
-    await retried(session, signal, () => session.sync(lock, { signal }));
+    await synced(session, lock, signal);
     const names = await namesIn(session, lock, signal);
     const holder = names.find((name) => SINGLE.test(name));
     if (holder !== undefined) await whenDeleted(session, childPath(lock, holder), signal);

@@ -1,14 +1,14 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { namesIn } from '../locks/contenders.ts';
-import { retried, synced } from '../runtime/retry.ts';
+import { synced } from '../runtime/retry.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
+import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
 import { writeElement } from './element-writes.ts';
 import { forgetFailure, readFailure, sweepFailures } from './failures.ts';
 import { linkAt, namesOf, ownLink, statOf, unlink } from './ids.ts';
-import { type ElementName, entryOf, isMissing } from './layout.ts';
+import { type ElementName, entryOf } from './layout.ts';
 import { enqueue } from './moves.ts';
 
 /** An element that was dead-lettered by a worker, by `setAside()`, or because the codec could not decode it. */
@@ -52,23 +52,19 @@ export async function readDeadLetter(
 ): Promise<Omit<DeadLetter<never>, 'value'> | undefined> {
   const { session, parents } = context;
   const path = childPath(parents.deadLetters, id);
-  try {
-    const [failure, { data, stat }, link] = await Promise.all([
-      readFailure(context, id, signal),
-      retried(session, signal, () => session.getData(path, { signal })),
-      linkAt(context, path, signal),
-    ]);
-    return {
-      ...namesOf(id, ownLink(link, stat.czxid)?.id),
-      data: data ?? new Uint8Array(),
-      attempts: failure?.attempts ?? 0,
-      error: failure?.error,
-      time: new Date(stat.ctime),
-    };
-  } catch (error) {
-    if (isMissing(error)) return undefined;
-    throw error;
-  }
+  const [failure, znode, link] = await Promise.all([
+    readFailure(context, id, signal),
+    dataAt(session, path, signal),
+    linkAt(context, path, signal),
+  ]);
+  if (znode === undefined) return undefined;
+  return {
+    ...namesOf(id, ownLink(link, znode.stat.czxid)?.id),
+    data: znode.data ?? new Uint8Array(),
+    attempts: failure?.attempts ?? 0,
+    error: failure?.error,
+    time: new Date(znode.stat.ctime),
+  };
 }
 
 /** Resolves to false if it is gone. */

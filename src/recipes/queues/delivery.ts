@@ -10,6 +10,7 @@ import { goneError, type Hold } from '../locks/hold.ts';
 import { observerOf } from '../runtime/activity.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
+import { errorAt, refusal } from '../runtime/errors.ts';
 import type { Fence } from '../runtime/fence.ts';
 import { registerFence } from '../runtime/fence.ts';
 import { onDoubt } from '../runtime/lease.ts';
@@ -42,16 +43,7 @@ export interface Delivery<T> extends Hold {
   setAside(): Promise<void>;
 }
 
-/** Settles as `cleanup` does. Without a quorum it resolves after the session's timeout, or soon after `stop`. */
-export function awaitClaimCleanup(
-  { context }: Claim,
-  stop: AbortSignal | undefined,
-  cleanup: Promise<unknown>,
-): Promise<void> {
-  return awaitCleanup(context.session, cleanup, stop);
-}
-
-/** Runs a write whose outcome the caller must know. It is cancelled when {@link awaitClaimCleanup} stops waiting. */
+/** Runs a write whose outcome the caller must know. It is cancelled when {@link awaitCleanup} stops waiting. */
 export async function awaitOutcome(
   claim: Claim,
   stop: AbortSignal | undefined,
@@ -59,7 +51,7 @@ export async function awaitOutcome(
 ): Promise<void> {
   const timeout = new LightSignal();
   const writing = write(timeout.signal);
-  await awaitClaimCleanup(claim, stop, writing);
+  await awaitCleanup(claim.context.session, writing, stop);
   timeout.abort('the ensemble is not responding');
   try {
     await writing;
@@ -67,12 +59,7 @@ export async function awaitOutcome(
     if (!(error instanceof ZabError) || error.code !== 'ABORTED') throw error;
     const result =
       error.outcome === 'unknown' ? 'the request was sent and may have been applied' : 'the element stays in the queue';
-    throw new ZabError(
-      'CONNECTION_LOSS',
-      `CONNECTION_LOSS ${claim.path}: the ensemble is not responding; ${result}`,
-      error.outcome,
-      claim.path,
-    );
+    throw errorAt('CONNECTION_LOSS', claim.path, `the ensemble is not responding; ${result}`, error.outcome);
   }
 }
 
@@ -218,7 +205,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.#end(async () => {
       this.#relinquish();
       const moving = move();
-      await awaitClaimCleanup(this.#claim, this.#stop, moving);
+      await awaitCleanup(this.#claim.context.session, moving, this.#stop);
       moving.catch(() => this.#claim.abandon());
     });
   }
@@ -234,13 +221,7 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   async #end(how: () => Promise<void>): Promise<void> {
     if (this.#claim.lost.aborted) throw this.#claim.lost.reason;
-    if (this.#isOver)
-      throw new ZabError(
-        'NO_NODE',
-        `NO_NODE: this delivery of ${this.id} has ended`,
-        'not-done',
-        this.#claim.takenPath,
-      );
+    if (this.#isOver) throw refusal('NO_NODE', `this delivery of ${this.id} has ended`, this.#claim.takenPath);
     this.#isOver = true;
     await this.#follow(how());
   }

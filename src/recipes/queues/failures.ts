@@ -1,11 +1,11 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { namesIn } from '../locks/contenders.ts';
 import { messageOf } from '../runtime/attempts.ts';
 import { retried } from '../runtime/retry.ts';
 import { childPath, remove } from '../runtime/znodes/own-znode.ts';
+import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
 import { fieldsIn } from '../values/records.ts';
 import type { QueueContext } from './context.ts';
-import { failuresOf, isMissing, type QueueParents } from './layout.ts';
+import { failuresOf, type QueueParents } from './layout.ts';
 
 /* A dead letter's failure record is a separate znode, so that the element keeps its data. */
 
@@ -36,15 +36,8 @@ export async function readFailure(
   name: string,
   signal: AbortSignal,
 ): Promise<Failure | undefined> {
-  try {
-    const record = await retried(session, signal, () =>
-      session.getData(childPath(failuresOf(parents), name), { signal }),
-    );
-    return parseFailure(record.text());
-  } catch (error) {
-    if (isMissing(error)) return undefined;
-    throw error;
-  }
+  const record = await dataAt(session, childPath(failuresOf(parents), name), signal);
+  return record && parseFailure(record.text());
 }
 
 /** Undefined if the record is corrupt. */

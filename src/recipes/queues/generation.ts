@@ -1,9 +1,9 @@
 import type Long from 'long';
 import { ZabError } from '../../base/model/errors.ts';
 import { until } from '../../io/async/waits.ts';
-import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove } from '../runtime/znodes/own-znode.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
+import { namesIn } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
 import type { QueueParents } from './layout.ts';
 

@@ -1,13 +1,13 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { until } from '../../io/async/waits.ts';
-import { namesIn } from '../locks/contenders.ts';
-import { hasCode, retried } from '../runtime/retry.ts';
+import { ignoring, retried } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import { withWaitOptions } from '../runtime/waits.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
+import { namesIn } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
 import { inspectId, linkAt, read, statOf, taggedElement } from './ids.ts';
-import { isMissing, tagsOf } from './layout.ts';
+import { tagsOf } from './layout.ts';
 
 /*
  * Deletes the links whose elements are gone. The data of the tags' parent is the number of tags at which the next sweep
@@ -48,13 +48,17 @@ export async function sweepIdsIfDue(context: QueueContext, signal: AbortSignal):
 
 /** Resolves to the number of tags that remain. */
 export async function sweepIds(context: QueueContext, now: number, signal?: AbortSignal): Promise<number> {
-  const tags = await namesIn(context.session, tagsOf(context.parents), signal);
+  const { session } = context;
+  /** Does nothing if another client has changed the link. */
+  const apply = (cleanup: readonly MultiOperation[]): Promise<unknown> =>
+    retried(session, signal, () => session.multi(cleanup, { signal })).catch(ignoring('NO_NODE', 'BAD_VERSION'));
+  const tags = await namesIn(session, tagsOf(context.parents), signal);
   let left = 0;
   for (let from = 0; from < tags.length; from += PAGE) {
     const page = tags.slice(from, from + PAGE);
     const cleanups = await Promise.all(page.map((tag) => cleanupOf(context, tag, now, signal)));
     left += cleanups.filter(({ length }) => length === 0).length;
-    await Promise.all(cleanups.map((cleanup) => cleanup.length > 0 && apply(context, cleanup, signal)));
+    await Promise.all(cleanups.map((cleanup) => cleanup.length > 0 && apply(cleanup)));
   }
   return left;
 }
@@ -72,15 +76,4 @@ async function cleanupOf(
   if (own === undefined) return [{ type: 'delete', path: childPath(tagsOf(context.parents), tag) }];
   const found = await inspectId(context, own.id, signal, { now });
   return found.isFree ? found.operations : [];
-}
-
-/** Does nothing if another client has changed the link. */
-async function apply(
-  { session }: QueueContext,
-  cleanup: readonly MultiOperation[],
-  signal?: AbortSignal,
-): Promise<void> {
-  await retried(session, signal, () => session.multi(cleanup, { signal })).catch((error: unknown) => {
-    if (!isMissing(error) && !hasCode(error, 'BAD_VERSION')) throw error;
-  });
 }

@@ -1,10 +1,10 @@
 import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { unlessMissing } from '../locks/contenders.ts';
 import { readNow } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
+import { unlessMissing } from '../runtime/znodes/reads.ts';
 import { fieldsIn } from '../values/records.ts';
 import type { QueueContext } from './context.ts';
 import { entryOf, idsOf, type QueueParents, tagsOf } from './layout.ts';

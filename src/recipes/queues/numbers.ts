@@ -1,7 +1,7 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { unlessMissing } from '../locks/contenders.ts';
 import { retried } from '../runtime/retry.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
+import { unlessMissing } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
 import { createQueueParent } from './generation.ts';
 import { outOfNames } from './layout.ts';

@@ -9,8 +9,8 @@ import { copyOfData } from '../../client/session/copies.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { namesIn } from '../locks/contenders.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
+import { orElse } from '../runtime/errors.ts';
 import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { mayHold } from '../runtime/lease.ts';
@@ -20,6 +20,7 @@ import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
 import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 import { listenerErrorsOf, warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
+import { namesIn } from '../runtime/znodes/reads.ts';
 import { type Codec, checkedCodec, decoded, encoded, isMalformed, type SchemaCodec } from '../values/codecs.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
@@ -316,8 +317,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       const letters = await this.#work(options, (context, signal) =>
         Promise.all(page.map(({ name }) => readDeadLetter(context, name, signal))),
       );
-      for (const letter of letters)
-        if (letter !== undefined) yield { ...letter, value: this.#valueOrNothing(letter.data) };
+      for (const letter of letters.filter((one) => one !== undefined))
+        yield { ...letter, value: orElse(() => decoded(this.#codec, copyOfData(letter.data), this.#path), undefined) };
     }
   }
 
@@ -451,14 +452,6 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   #reportDeadLetter({ callerId }: Claim, id: string, why: Failure, isHeard = false): void {
     if (!this.emit('deadLetter', { ...namesOf(id, callerId), ...why }) && !isHeard)
       warnOfUnheard(this.#source, this.#path, 'deadLetter', `an element became the dead letter ${id}`, why.error);
-  }
-
-  #valueOrNothing(data: Uint8Array): T | undefined {
-    try {
-      return decoded(this.#codec, copyOfData(data), this.#path);
-    } catch {
-      return undefined;
-    }
   }
 
   /** A take `isIdempotent`: its claims end with the session, and it moves a due element only if that is still there. */

@@ -1,13 +1,13 @@
 import type { EntryKind } from '../locks/entries.ts';
 import { Ticket } from '../locks/ticket.ts';
 import { cleanUpInBackground } from '../runtime/cleanup.ts';
-import { hasCode } from '../runtime/retry.ts';
+import { ignoring } from '../runtime/retry.ts';
 import { withWaitOptions } from '../runtime/waits.ts';
 import { ChangeDetector } from '../runtime/watches/change-detector.ts';
 import { whenDeleted } from '../runtime/watches/watched-state.ts';
 import { childPath, uniqueId } from '../runtime/znodes/own-znode.ts';
+import { unlessMissing } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
-import { isMissing } from './layout.ts';
 
 /** A ticket's name ends in this marker and its sequence number. */
 const NEXT: EntryKind = { mark: 'next-', waitsFor: ['next-'] };
@@ -46,14 +46,16 @@ async function waitWithTicket<T>(
   { waitQueue, watched, attempt, pause }: QueuedAttempt<T>,
   signal: AbortSignal,
 ): Promise<T | undefined> {
-  const waited = (limit: number | undefined, wait: (signal: AbortSignal) => Promise<void>): Promise<boolean> =>
-    untilLimit(withWaitOptions({ clock }, { signal, timeout: limit }, (own) => wait(own.signal)));
+  /** Resolves to undefined if the wait timed out. */
+  const waited = (ms: number | undefined, wait: (signal: AbortSignal) => Promise<void>): Promise<true | undefined> =>
+    withWaitOptions({ clock }, { signal, timeout: ms }, (own) => wait(own.signal)).then(
+      () => true,
+      ignoring('OPERATION_TIMEOUT'),
+    );
   const ticket = await Ticket.take(session, waitQueue, `${uniqueId(session, clock.wall())}-${NEXT.mark}`, null, signal);
   try {
     for (;;) {
-      const before = await ticket.before(NEXT, [NEXT.mark], signal).catch((error: unknown) => {
-        if (!isMissing(error)) throw error;
-      });
+      const before = await unlessMissing(ticket.before(NEXT, [NEXT.mark], signal));
       if (before === undefined) return undefined;
       const last = before.at(-1);
       if (last === undefined) break;
@@ -72,16 +74,5 @@ async function waitWithTicket<T>(
     }
   } finally {
     cleanUpInBackground(session, ticket.leave());
-  }
-}
-
-/** Resolves to false if the wait timed out. */
-async function untilLimit(wait: Promise<void>): Promise<boolean> {
-  try {
-    await wait;
-    return true;
-  } catch (error) {
-    if (hasCode(error, 'OPERATION_TIMEOUT')) return false;
-    throw error;
   }
 }

@@ -3,12 +3,13 @@ import { show } from '../../base/validation/values.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries, checkedTimeout, timeLimit } from '../runtime/attempts.ts';
+import { awaitCleanup } from '../runtime/cleanup.ts';
 import { mayHold } from '../runtime/lease.ts';
 import { refuseLookalikes } from '../runtime/options.ts';
 import { isEnding, isTransient, isUnknown } from '../runtime/retry.ts';
 import { checkedWait } from '../runtime/waits.ts';
 import type { Claim } from './claim.ts';
-import { awaitClaimCleanup, awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
+import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
 import { USAGES } from './usages.ts';
 
@@ -140,7 +141,9 @@ export class Worker<T> {
       if (!stop.aborted) fatal.abort(error);
     }
     await Promise.all(running);
-    await Promise.allSettled([...this.#parked].map((claim) => awaitClaimCleanup(claim, stop, claim.giveBack())));
+    await Promise.allSettled(
+      [...this.#parked].map((claim) => awaitCleanup(claim.context.session, claim.giveBack(), stop)),
+    );
     forget();
     fatal.signal.throwIfAborted();
   }
@@ -169,13 +172,13 @@ export class Worker<T> {
   /** Rejects only with errors that would recur for every element. */
   async #process(claim: Claim, stop: AbortSignal): Promise<void> {
     try {
-      if (stop.aborted) return await awaitClaimCleanup(claim, stop, claim.giveBack());
+      if (stop.aborted) return await awaitCleanup(claim.context.session, claim.giveBack(), stop);
       // Decode first: a worker that can decode the element might allow it more attempts.
       const decoded = this.#host.decode(claim);
-      if ('leaving' in decoded) return await awaitClaimCleanup(claim, stop, decoded.leaving);
+      if ('leaving' in decoded) return await awaitCleanup(claim.context.session, decoded.leaving, stop);
       if (claim.attempts >= this.#attempts) {
         const moving = this.#host.deadLetter(claim, failure(claim.attempts, NO_RESULT));
-        await awaitClaimCleanup(claim, stop, moving);
+        await awaitCleanup(claim.context.session, moving, stop);
         return void moving.catch(() => claim.abandon());
       }
       await awaitOutcome(claim, stop, async (signal) => {

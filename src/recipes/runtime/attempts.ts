@@ -1,8 +1,8 @@
-import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { Deadline } from '../../client/session/deadline.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { errorAt } from './errors.ts';
 
 /* What queue workers and schedules share: how long a job can run, how often it is retried, and how its error is stored. */
 
@@ -39,8 +39,8 @@ export function checkedTimeout(timeout: number | undefined, path: string): numbe
 /** Starts the deadline of an attempt, if it has a timeout. */
 export function timeLimit(clock: Clock, timeout: number, path: string): Deadline | undefined {
   if (timeout === Number.POSITIVE_INFINITY) return undefined;
-  const message = `OPERATION_TIMEOUT ${path}: the job did not finish within ${timeout} ms, and may still be running`;
-  return new Deadline(clock, timeout, () => new ZabError('OPERATION_TIMEOUT', message, 'unknown', path)).start();
+  const message = `the job did not finish within ${timeout} ms, and may still be running`;
+  return new Deadline(clock, timeout, () => errorAt('OPERATION_TIMEOUT', path, message, 'unknown')).start();
 }
 
 /** Rounds `delay` up to an integer. Throws BAD_ARGUMENTS if it is invalid. */

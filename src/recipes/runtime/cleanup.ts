@@ -1,12 +1,11 @@
 import type { Session } from '../../api/session.ts';
 import { asError } from '../../base/util/assert.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { abortable } from '../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { isEnding } from './retry.ts';
 import { shutdownSignal } from './shutdown.ts';
-import { clockOf, onState } from './waits.ts';
+import { clockOf, onAbort, onState } from './waits.ts';
 import { warn } from './warnings.ts';
 
 /*
@@ -37,16 +36,11 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?:
       const limit = stop?.aborted || shutdown?.aborted ? Math.min(AFTER_ABORT, session.timeout) : session.timeout;
       timer = clock.setTimer(since + limit - clock.now(), () => resolve());
     };
-    const stopped = { aborted: check };
-    const unsubscribe = onState(session, check);
-    listenToAbort(stop, stopped);
-    listenToAbort(shutdown, stopped);
+    const subscriptions = [onState(session, check), onAbort(stop, check), onAbort(shutdown, check)];
     check();
     cleanup.then(() => resolve(), reject);
     return () => {
-      unsubscribe();
-      unlistenToAbort(stop, stopped);
-      unlistenToAbort(shutdown, stopped);
+      for (const unsubscribe of subscriptions) unsubscribe();
       clear();
     };
   });
@@ -69,16 +63,12 @@ export function awaitCleanupBriefly(
 ): Promise<void> {
   return abortable<void>(undefined, (resolve, reject) => {
     let timer: TimerHandle | null = null;
-    const listener = {
-      aborted: (): void => {
-        timer = clock.setTimer(AFTER_ABORT, () => resolve());
-      },
-    };
-    if (signal?.aborted) listener.aborted();
-    else listenToAbort(signal, listener);
+    const unsubscribe = onAbort(signal, () => {
+      timer = clock.setTimer(AFTER_ABORT, () => resolve());
+    });
     cleanup.then(() => resolve(), reject);
     return () => {
-      unlistenToAbort(signal, listener);
+      unsubscribe();
       if (timer !== null) clock.clearTimer(timer);
     };
   });

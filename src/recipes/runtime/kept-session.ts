@@ -8,16 +8,16 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { Drain, ShutdownError } from '../../client/session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../../client/session/internals.ts';
 import { GuardedEmitter, type ListenerErrors, silent } from '../../client/session/listeners.ts';
-import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { abortable, sleep, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
 import { awaitCleanup } from './cleanup.ts';
+import { refusal } from './errors.ts';
 import { checkedOptions } from './options.ts';
 import { SessionClock } from './session-clock.ts';
-import { isUnusable, onEnd, withWaitOptions } from './waits.ts';
+import { isUnusable, onAbort, onEnd, withWaitOptions } from './waits.ts';
 import { listenerErrorsOf } from './warnings.ts';
 
 /** An attempt that fails after this many ms has waited itself. A longer pause after it would only prolong an outage. */
@@ -116,21 +116,19 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
   ready(options?: WaitOptions): Promise<Session> {
     return withWaitOptions({ clock: this.#clock, source: this }, options, ({ signal }) =>
       abortable<Session>(signal, (resolve, reject) => {
-        const closed = { aborted: () => reject(this.#closing.signal.reason) };
         this.on('session', resolve);
-        listenToAbort(this.#closing.signal, closed);
-        if (this.#closing.signal.aborted) closed.aborted();
-        else if (this.current !== undefined && !isUnusable(this.current)) resolve(this.current);
+        const unsubscribe = onAbort(this.#closing.signal, () => reject(this.#closing.signal.reason));
+        if (!this.isClosed && this.current !== undefined && !isUnusable(this.current)) resolve(this.current);
         return () => {
           this.off('session', resolve);
-          unlistenToAbort(this.#closing.signal, closed);
+          unsubscribe();
         };
       }),
     );
   }
 
   close(): Promise<void> {
-    return this.end(new ZabError('SESSION_EXPIRED', 'SESSION_EXPIRED: the kept session was closed'));
+    return this.end(refusal('SESSION_EXPIRED', 'the kept session was closed'));
   }
 
   /** Like `close`. Waits for a session reject with `reason`. */

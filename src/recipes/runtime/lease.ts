@@ -1,8 +1,9 @@
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../../client/session/internals.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import { refusal } from './errors.ts';
 import { retried } from './retry.ts';
 import { runtimeOf } from './runtime.ts';
 import { clockOf, connected, isUnusable, onState, pause, sessionEndedError } from './waits.ts';
@@ -179,8 +180,7 @@ export function onDoubt(session: Session, path: string, listener: (reason: ZabEr
     stop();
     listener(reason);
   };
-  const mayBeLost = (why: string): void =>
-    doubt(new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${path} may be lost: ${why}`, 'not-done', path));
+  const mayBeLost = (why: string): void => doubt(refusal('CONNECTION_LOSS', `${path} may be lost: ${why}`, path));
   const check = (): void => {
     if (isUnusable(session)) doubt(sessionEndedError(session));
     else if (session.state === 'suspended' && !internalsOf(session).lease?.isAssured)

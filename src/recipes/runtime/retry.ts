@@ -1,8 +1,7 @@
 import type { Session } from '../../api/session.ts';
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
-import { clockOf, connected, isClosing, isUnusable, onState, pause, randomOf } from './waits.ts';
+import { clockOf, connected, isClosing, isUnusable, onAbort, onState, pause, randomOf } from './waits.ts';
 
 /* The one rule for the requests of all recipes: a transient error never ends a call, a watch or a cleanup. */
 
@@ -81,13 +80,10 @@ function unlessAbandoned<T>(session: Session, signal: AbortSignal | undefined, c
       const message = 'CONNECTION_LOSS: the call was abandoned while the session was suspended';
       reject(new ZabError('CONNECTION_LOSS', message, 'unknown'));
     };
-    const listener: Abortable = { aborted: check };
-    const unsubscribe = onState(session, check);
-    listenToAbort(signal, listener);
+    const subscriptions = [onState(session, check), onAbort(signal, check)];
     check();
     void call.then(resolve, reject).finally(() => {
-      unsubscribe();
-      unlistenToAbort(signal, listener);
+      for (const unsubscribe of subscriptions) unsubscribe();
     });
   });
 }
@@ -96,4 +92,11 @@ function unlessAbandoned<T>(session: Session, signal: AbortSignal | undefined, c
 export function unlessUnknown(error: unknown): false {
   if (isUnknown(error)) return false;
   throw error;
+}
+
+/** A rejection handler that swallows errors with these codes, and rethrows any other. */
+export function ignoring(...codes: readonly ErrorCode[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!hasCode(error, ...codes)) throw error;
+  };
 }

@@ -6,11 +6,12 @@ import { isSignal, show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { Deadline, timeoutMessage } from '../../client/session/deadline.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { listenToAbort } from '../../io/async/abort.ts';
+import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { abortable, anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Random } from '../../seams/random.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
+import { refusal } from './errors.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';
 import { runtimeOf } from './runtime.ts';
 import { acceptWrite } from './shutdown.ts';
@@ -142,10 +143,7 @@ export const isUnusable = (session: Session): boolean => isFinal(session) || isC
 /** The error for a session that has ended. */
 export function sessionEndedError(session: Session): ZabError {
   const state = isFinal(session) ? session.state : 'being closed';
-  return new ZabError(
-    'SESSION_EXPIRED',
-    `SESSION_EXPIRED: the session is ${state}, and its ephemeral znodes and watches are gone`,
-  );
+  return refusal('SESSION_EXPIRED', `the session is ${state}, and its ephemeral znodes and watches are gone`);
 }
 
 /** These listeners share one registration on the session, because removing one of thousands from its emitter is slow. */
@@ -208,4 +206,12 @@ export async function connected(session: Session, signal?: AbortSignal): Promise
   } finally {
     either.unsubscribe();
   }
+}
+
+/** Calls `aborted` when `signal` is aborted, or at once if it already is. Returns a function that stops listening. */
+export function onAbort(signal: AbortSignal | undefined, aborted: () => void): () => void {
+  const listener = { aborted };
+  if (signal?.aborted) aborted();
+  else listenToAbort(signal, listener);
+  return () => unlistenToAbort(signal, listener);
 }

@@ -7,13 +7,13 @@ import { CLOCK_SETTLING, CLOCK_TOLERANCE } from '../../base/util/clock-skew.ts';
 import { sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { namesIn } from '../locks/contenders.ts';
 import { awaitCleanupBriefly } from '../runtime/cleanup.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
-import { hasCode, retried } from '../runtime/retry.ts';
+import { ignoring, retried } from '../runtime/retry.ts';
 import { ChangeDetector } from '../runtime/watches/change-detector.ts';
 import { childPath, remove, uniqueId } from '../runtime/znodes/own-znode.ts';
+import { dataAt, namesIn, statAt, unlessMissing } from '../runtime/znodes/reads.ts';
 
 /*
  * The time that the processes of a schedule agree on. By its own clock alone, an elected process that is an hour ahead
@@ -73,7 +73,7 @@ export class ClockPoll {
   async now(maxAge: number, signal: AbortSignal): Promise<number> {
     const clock = this.#clock;
     const session = await sessionOf(this.#source, signal);
-    const parent = await retried(session, signal, () => session.exists(this.#parent, { signal }));
+    const parent = await statAt(session, this.#parent, signal);
     const isValid = ({ at, wall, pzxid }: Agreement): boolean => {
       const age = clock.now() - at;
       if (this.#isSettling && age >= CLOCK_SETTLING) return false;
@@ -118,7 +118,7 @@ export class ClockPoll {
     const deadline = this.#clock.now() + VOTE_TIMEOUT;
     for (let pause = FIRST_PAUSE; ; pause *= 2) {
       const names = (await namesIn(session, this.#parent, signal)).filter((name) => name.startsWith(PREFIX));
-      const znodes = await Promise.all(names.map((name) => read(session, childPath(this.#parent, name), signal)));
+      const znodes = await Promise.all(names.map((name) => dataAt(session, childPath(this.#parent, name), signal)));
       const answers = znodes.filter(
         (znode) => znode !== undefined && compareZxid(znode.stat.mzxid, poll.mzxid) > 0,
       ) as ZnodeData[];
@@ -150,20 +150,9 @@ async function write(
   signal: AbortSignal,
 ): Promise<Stat> {
   for (;;) {
-    try {
-      return await retried(session, signal, () => session.setData(path, data(), { signal }));
-    } catch (error) {
-      if (!hasCode(error, 'NO_NODE')) throw error;
-    }
-    await retried(session, signal, () => session.createPath(path, data(), { mode, signal })).catch((error: unknown) => {
-      if (!hasCode(error, 'NODE_EXISTS', 'NO_NODE')) throw error;
-    });
+    const stat = await unlessMissing(retried(session, signal, () => session.setData(path, data(), { signal })));
+    if (stat !== undefined) return stat;
+    const creating = retried(session, signal, () => session.createPath(path, data(), { mode, signal }));
+    await creating.catch(ignoring('NODE_EXISTS', 'NO_NODE'));
   }
-}
-
-function read(session: Session, path: string, signal: AbortSignal): Promise<ZnodeData | undefined> {
-  return retried(session, signal, () => session.getData(path, { signal })).catch((error: unknown) => {
-    if (hasCode(error, 'NO_NODE')) return undefined;
-    throw error;
-  });
 }

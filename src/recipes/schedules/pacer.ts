@@ -4,9 +4,9 @@ import { sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { unlessUnknown } from '../runtime/retry.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
-import { recordCodec } from '../values/records.ts';
-import { SharedValue } from '../values/shared-value.ts';
+import type { SharedValue } from '../values/shared-value.ts';
 import type { ClockPoll } from './clock-poll.ts';
+import { storedTime } from './run-log.ts';
 import type { OpenRun } from './runs.ts';
 import type { Timetable } from './timetable.ts';
 
@@ -40,11 +40,7 @@ export class Pacer {
   constructor(source: Session | KeptSession, path: string, poll: ClockPoll, clock: Clock) {
     this.#poll = poll;
     this.#clock = clock;
-    this.#beforeReset = new SharedValue(source, childPath(path, 'before-reset'), {
-      codec: recordCodec<number>(),
-      initial: 0,
-      clock,
-    });
+    this.#beforeReset = storedTime(source, childPath(path, 'before-reset'), clock);
   }
 
   /** Resolves when `last` must be replaced, or to undefined after a wait. Without `mayWait` it is replaced at once. */

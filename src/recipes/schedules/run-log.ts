@@ -1,12 +1,12 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { unlessMissing } from '../locks/contenders.ts';
 import { Election } from '../locks/election.ts';
-import { retried } from '../runtime/retry.ts';
+import { hasCode, isUnknown, synced } from '../runtime/retry.ts';
 import { exactlyOnce } from '../runtime/writer/exactly-once.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
+import { dataAt } from '../runtime/znodes/reads.ts';
 import { recordCodec } from '../values/records.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { ABANDONED, type History, type OpenRun, parseHistory, withResult } from './runs.ts';
@@ -40,7 +40,7 @@ export class RunLog {
     this.#session = session;
     this.#lastPath = lastPath(path);
     this.#historyPath = historyPath(path);
-    this.#last = new SharedValue(session, this.#lastPath, { codec: recordCodec<number>(), initial: 0, clock });
+    this.#last = storedTime(session, this.#lastPath, clock);
     this.#election = new Election(session, electionPath(path), { clock });
     this.#clock = clock;
   }
@@ -48,7 +48,7 @@ export class RunLog {
   async read(signal?: AbortSignal): Promise<LogReading> {
     const session = this.#session;
     const [znode, { value, version }] = await Promise.all([
-      unlessMissing(retried(session, signal, () => session.getData(this.#historyPath, { signal }))),
+      dataAt(session, this.#historyPath, signal),
       this.#last.get({ signal }),
     ]);
     const history = parseHistory(znode?.text() ?? '');
@@ -58,7 +58,7 @@ export class RunLog {
 
   /** The current state for a reader. An attempt whose process is gone is shown as the next runner will record it. */
   async view(signal: AbortSignal): Promise<LogReading> {
-    await this.#sync(signal);
+    await synced(this.#session, this.#historyPath, signal);
     for (let found = await this.read(signal); ; ) {
       const { history, historyVersion } = found;
       if (history.open?.status !== 'running' || !(await this.isAbandoned(history.open, signal))) return found;
@@ -89,14 +89,13 @@ export class RunLog {
       ]);
       return true;
     } catch (error) {
-      const isConflict = error instanceof ZabError && (error.code === 'BAD_VERSION' || error.code === 'NO_NODE');
-      if (!isConflict || error.outcome === 'unknown') throw error;
-      await this.#sync();
+      if (!hasCode(error, 'BAD_VERSION', 'NO_NODE') || isUnknown(error)) throw error;
+      await synced(session, this.#historyPath);
       return false;
     }
   }
-
-  async #sync(signal?: AbortSignal): Promise<void> {
-    await retried(this.#session, signal, () => this.#session.sync(this.#historyPath, { signal }));
-  }
 }
+
+/** A znode that holds a time in ms, and reads as 0 while it is missing. */
+export const storedTime = (source: Session | KeptSession, path: string, clock: Clock): SharedValue<number> =>
+  new SharedValue(source, path, { codec: recordCodec<number>(), initial: 0, clock });

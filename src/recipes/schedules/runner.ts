@@ -1,9 +1,9 @@
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
 import { sleep, until } from '../../io/async/waits.ts';
 import type { Term } from '../locks/election.ts';
 import { checkedDelay, messageOf, type Retries } from '../runtime/attempts.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
+import { isUnknown } from '../runtime/retry.ts';
 import { type AttemptTerms, attemptJob } from './attempt.ts';
 import type { Pacer } from './pacer.ts';
 import { type LogReading, RunLog } from './run-log.ts';
@@ -173,7 +173,7 @@ export class Runner {
       if (!(await this.#log.write(found, last, trimmed(history, this.#host.keep)))) return false;
       this.#last = last;
     } catch (error) {
-      if (!(error instanceof ZabError) || error.outcome !== 'unknown') throw error;
+      if (!isUnknown(error)) throw error;
       // Report the event all the same: if the change was written, no other process will report it.
       isCertain = false;
     }

@@ -2,6 +2,7 @@ import { Cron } from 'croner';
 import { warnOnce } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { orElse } from '../runtime/errors.ts';
 import { parseRecord } from '../values/records.ts';
 
 /** The times at which a job is due, in ms since the Unix epoch. */
@@ -37,11 +38,7 @@ export function storedTimetable<Fallback extends Timetable | undefined>(
   fallback: Fallback,
 ): Timetable | Fallback {
   if (definition === fallback?.definition) return fallback;
-  try {
-    return timetableOf(parseRecord(definition) as Times);
-  } catch {
-    return fallback;
-  }
+  return orElse(() => timetableOf(parseRecord(definition) as Times), fallback);
 }
 
 function interval(every: number | undefined, offset = 0): Timetable {

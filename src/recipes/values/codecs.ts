@@ -2,6 +2,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
+import { orElse } from '../runtime/errors.ts';
 import { withDefaults } from './defaults.ts';
 import { isStandardSchema, type StandardSchema, validated } from './standard-schema.ts';
 
@@ -215,12 +216,7 @@ export const isCheckedJson = (codec: object): boolean => traitsOf(codec).check !
 /** Whether data that a codec has rejected violates a built-in format, so that no schema or check would accept it. */
 export function isMalformed(codec: object, data: Uint8Array): boolean {
   if (!isCheckedJson(codec)) return traitsOf(codec).isPlain === true;
-  try {
-    parse(data);
-    return false;
-  } catch {
-    return true;
-  }
+  return orElse(() => parse(data), undefined) === undefined;
 }
 
 /** A private copy of the bytes that a reader receives. */
@@ -269,11 +265,7 @@ export function encodedInitial<Input>(
 ): Uint8Array | string | null {
   if (traitsOf(codec).isPlain || 'standardSchema' in codec) return encoded(codec, value, path);
   const data = unverified(codec, value, path);
-  try {
-    return verified(codec, data, path).data;
-  } catch {
-    return null;
-  }
+  return orElse(() => verified(codec, data, path).data, null);
 }
 
 function unverified<Input>(codec: Codec<unknown, Input>, value: Input, path: string): Uint8Array | string {

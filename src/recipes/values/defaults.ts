@@ -1,4 +1,5 @@
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { orElse } from '../runtime/errors.ts';
 import { fingerprint } from './fingerprint.ts';
 
 /*
@@ -34,15 +35,10 @@ const valueAt = (root: unknown, path: readonly string[]): unknown =>
  */
 export function withDefaults(check: Check, input: string, output: unknown): { data: string; value: unknown } {
   const unchanged = { data: input, value: output };
-  const expected = isEcho(input, output) ? undefined : fingerprint(output);
+  const isEcho = orElse(() => JSON.stringify(output) === input, false);
+  const expected = isEcho ? undefined : fingerprint(output);
   if (expected === undefined) return unchanged;
-  const read = (data: string): unknown => {
-    try {
-      return check(JSON.parse(data));
-    } catch {
-      return REJECTED;
-    }
-  };
+  const read = (data: string): unknown => orElse(() => check(JSON.parse(data)), REJECTED);
   const added = [...addedTo(JSON.parse(input), output, [])];
   const defaults = groupsOf(added).flatMap((group) => defaultsIn(group, input, read));
   const time = added.find((field) => !defaults.includes(field) && isDefaultOfNow(check, input, field));
@@ -67,19 +63,7 @@ function isDefaultOfNow(check: Check, input: string, { path, value }: Added): bo
   if (!(value instanceof Date) || Math.abs(Date.now() - value.getTime()) > 1000) return false;
   const root: unknown = JSON.parse(input);
   (valueAt(root, path.slice(0, -1)) as Fields)[path.at(-1)!] = new Date(0);
-  try {
-    return Number(valueAt(check(root), path)) === 0;
-  } catch {
-    return false;
-  }
-}
-
-function isEcho(input: string, output: unknown): boolean {
-  try {
-    return JSON.stringify(output) === input;
-  } catch {
-    return false;
-  }
+  return orElse(() => Number(valueAt(check(root), path)) === 0, false);
 }
 
 function* addedTo(input: unknown, output: unknown, parent: readonly string[]): Iterable<Added> {
@@ -116,9 +100,5 @@ function withFields(input: string, fields: readonly Added[]): string {
   if (fields.length === 0) return input;
   const root: unknown = JSON.parse(input);
   for (const { path, value } of fields) (valueAt(root, path.slice(0, -1)) as Fields)[path.at(-1)!] = value;
-  try {
-    return JSON.stringify(root);
-  } catch {
-    return input;
-  }
+  return orElse(() => JSON.stringify(root), input);
 }

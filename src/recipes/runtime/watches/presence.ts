@@ -3,8 +3,9 @@ import { ZabError } from '../../../base/model/errors.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import { anySignal } from '../../../io/async/waits.ts';
 import { mayHold } from '../lease.ts';
-import { retried } from '../retry.ts';
+import { synced } from '../retry.ts';
 import { onState } from '../waits.ts';
+import { statAt } from '../znodes/reads.ts';
 import { znodeWhen } from './watched-state.ts';
 
 /** A waiter's znode was deleted by another client. The waiter must start over. */
@@ -77,8 +78,8 @@ export class Presence implements Disposable {
       const mustSync = this.#mustSync;
       this.#mustSync = this.#mustRead = false;
       // The new server might lag behind the events that the old one sent.
-      if (mustSync) await retried(session, signal, () => session.sync(path, { signal }));
-      const stat = await retried(session, signal, () => session.exists(path, { signal }));
+      if (mustSync) await synced(session, path, signal);
+      const stat = await statAt(session, path, signal);
       if (stat === null) this.#deleted();
     }
   }

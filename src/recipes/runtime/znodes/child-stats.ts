@@ -1,7 +1,7 @@
 import type { Session } from '../../../api/session.ts';
 import type { Stat } from '../../../base/model/records.ts';
-import { retried } from '../retry.ts';
 import { childPath } from './own-znode.ts';
+import { statAt } from './reads.ts';
 
 /** The maximum number of reads that one search has in flight. */
 const MAX_BATCH = 256;
@@ -21,7 +21,7 @@ export async function* childStats<T extends { readonly name: string }>(
 ): AsyncGenerator<readonly [child: T, stat: Stat | null]> {
   const read = async (child: T): Promise<readonly [T, Stat | null]> => [
     child,
-    await retried(session, signal, () => session.exists(childPath(parent, child.name), { signal })),
+    await statAt(session, childPath(parent, child.name), signal),
   ];
   let batch: T[] = [];
   let size = 1;

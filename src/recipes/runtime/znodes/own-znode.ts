@@ -7,8 +7,9 @@ import { acrossCopies } from '../../../base/util/across-copies.ts';
 import { until } from '../../../io/async/waits.ts';
 import { cleanUpInBackground } from '../cleanup.ts';
 import { confirming } from '../lease.ts';
-import { hasCode, isTransient, isUnknown, retried, sentOnce } from '../retry.ts';
+import { hasCode, isTransient, isUnknown, retried, sentOnce, synced } from '../retry.ts';
 import { isOver } from '../waits.ts';
+import { statAt } from './reads.ts';
 import { syncedChildren } from './synced-children.ts';
 
 /** A znode that a recipe has created. */
@@ -99,10 +100,10 @@ async function find(
   signal?: AbortSignal,
 ): Promise<OwnZnode | undefined> {
   const isSequential = mode?.includes('Sequential');
-  if (!isSequential) await retried(session, signal, () => session.sync(split(path)[0], { signal }));
+  if (!isSequential) await synced(session, split(path)[0], signal);
   const createdPath = isSequential ? await numbered(session, path, mode!, signal) : path;
   if (createdPath === undefined) return undefined;
-  const stat = await retried(session, signal, () => session.exists(createdPath, { signal }));
+  const stat = await statAt(session, createdPath, signal);
   return stat === null ? undefined : { path: createdPath, czxid: stat.czxid };
 }
 
@@ -120,8 +121,7 @@ async function numbered(
     return name && childPath(parent, name);
   } catch (error) {
     if (hasCode(error, 'NO_NODE')) return undefined;
-    if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR' || mode !== 'ephemeralSequential')
-      throw error;
+    if (!hasCode(error, 'MARSHALLING_ERROR') || mode !== 'ephemeralSequential') throw error;
     // The list exceeds the reply limit. getEphemerals is only the fallback, because ZooKeeper 3.5 lacks it.
     return (await retried(session, signal, () => session.getEphemerals(path, { signal })))[0];
   }

@@ -4,7 +4,7 @@ import type { WatchEvent } from '../../../api/watches.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import { parentsOf } from '../../../tree/paths.ts';
-import { hasCode, readNow, retried } from '../retry.ts';
+import { ignoring, readNow, retried } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
 import { childPath, split } from './own-znode.ts';
 
@@ -37,11 +37,7 @@ export async function createParent(
   signal?: AbortSignal,
   data: DataInput = '',
 ): Promise<void> {
-  try {
-    await retried(session, signal, () => session.createPath(parent, data, { signal }));
-  } catch (error) {
-    if (!hasCode(error, 'NODE_EXISTS')) throw error;
-  }
+  await retried(session, signal, () => session.createPath(parent, data, { signal })).catch(ignoring('NODE_EXISTS'));
 }
 
 /**

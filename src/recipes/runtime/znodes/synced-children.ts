@@ -1,6 +1,6 @@
 import type { Session } from '../../../api/session.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
-import { retried } from '../retry.ts';
+import { retried, synced } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
 
 class Reads {
@@ -20,7 +20,7 @@ export function syncedChildren(session: Session, parent: string): Promise<readon
   if (own.next !== undefined) return own.next;
   const next = own.ended.then(async () => {
     own.next = undefined;
-    await retried(session, undefined, () => session.sync(parent));
+    await synced(session, parent);
     return (await retried(session, undefined, () => session.getChildren(parent))).children;
   });
   own.next = next;
