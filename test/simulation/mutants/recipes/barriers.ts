@@ -9,7 +9,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'it may not know yet that the barrier was set',
     rule: 'barrier',
     file: 'src/recipes/barriers/barrier.ts',
-    find: '      await retried(session, signal, () => session.sync(this.#path, { signal }));\n',
+    find: '      await synced(session, this.#path, signal);\n',
     replace: '',
     seeds: 10,
   },
