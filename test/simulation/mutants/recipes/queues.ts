@@ -1,33 +1,30 @@
 import type * as rules from '../../../unit/recipes/rules/queues.ts';
 import type { RecipeMutant } from '../mutant.ts';
 
-const producer = 'src/recipes/queues/producer.ts';
-
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
     name: 'queue: an element is put again when the answer is lost',
     why: 'a lost answer does not tell whether the element is there',
     rule: 'lostAnswers',
-    file: producer,
-    find: 'await transactions(this.#context).under({ fences }).multi(operations, signal);',
-    replace:
-      "const { session } = this.#context; await (await import('../retry.ts')).retried(session, signal, () => session.multi(operations, { signal }));",
+    file: 'src/recipes/runtime/writer/exactly-once.ts',
+    find: 'version: mark.version }',
+    replace: "version: operations.some(({ mode }) => mode === 'persistentSequential') ? undefined : mark.version }",
     seeds: 10,
   },
   {
     name: 'queue: two producers use the same room',
     why: 'the queue may have changed since its elements were counted',
     rule: 'queue',
-    file: producer,
-    find: 'data: null, version: reservation.version });',
-    replace: 'data: null });',
+    file: 'src/recipes/queues/puts.ts',
+    find: 'data: null, version };',
+    replace: 'data: null };',
     seeds: 10,
   },
   {
     name: 'queue: delayed elements do not count',
     why: 'the limit holds for all elements',
     rule: 'queue',
-    file: 'src/recipes/queues/batches.ts',
+    file: 'src/recipes/queues/puts.ts',
     find: '(later?.numChildren ?? 0) + ',
     replace: '',
     seeds: 10,
@@ -57,7 +54,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: 'src/recipes/queues/layout.ts',
     find: 'a.priority - b.priority || ',
     replace: '',
-    seeds: 5,
+    seeds: 90,
   },
   {
     name: 'queue: an element that is given back stays out of a watched backlog',
@@ -90,9 +87,9 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'queue: a shared transaction has only the write of its first member',
     why: 'the others would be told that theirs is done',
     rule: 'bursts',
-    file: 'src/recipes/queues/shared-writes.ts',
-    find: 'members.flatMap(({ write }) => write.operations)',
-    replace: 'members[0].write.operations',
+    file: 'src/recipes/queues/element-writes.ts',
+    find: 'operations.push(...own);',
+    replace: 'if (calls.length === 1) operations.push(...own);',
     seeds: 5,
   },
   {
@@ -118,17 +115,18 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'its consumer is already working on it',
     rule: 'ids',
     file: 'src/recipes/queues/removal.ts',
-    find: 'directory === parents.entries ? unclaimed : []',
-    replace: '[]',
+    find: '[...removal, ...unclaimed]',
+    replace: 'removal',
     seeds: 5,
   },
   {
     name: 'queue: an id is looked up without a sync',
     why: 'a lagging server still has the completed element, so the put is lost',
     rule: 'ids',
-    file: 'src/recipes/queues/ids.ts',
-    find: 'await retried(session, signal, () => session.sync(parents.marks, { signal }));',
-    replace: '',
+    file: 'src/recipes/queues/producer.ts',
+    find: 'if (hasIds && beforeSync === undefined)',
+    replace:
+      "for (const [i, { id }] of batches.entries()) if (id && !(await inspectId({ ...this.#queue, session }, id.id)).isFree) calls[i].settle({ value: 'ignored' }); if (hasIds && beforeSync === undefined)",
     seeds: 30,
   },
   {

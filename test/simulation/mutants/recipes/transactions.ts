@@ -7,8 +7,9 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a job has no order',
     rule: 'together',
     file: 'src/recipes/map/attempt.ts',
-    find: '    this.undo.push(() => batches.pop() && batches.length === 0 && this.puts.delete(queue));\n',
-    replace: '',
+    find: 'this.#undoWrites();\n      return { error };',
+    replace:
+      "const puts = this.steps.slice(this.#stepsBefore).filter((step) => 'queue' in step); this.#undoWrites(); this.steps.push(...puts); return { error };",
     seeds: 3,
   },
   {
@@ -44,8 +45,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'its calls are applied twice',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: "if (ofMark.code === 'BAD_VERSION' && isLost) return null;",
+    find: "if (ofMark.code === 'BAD_VERSION' && isLost) return void mark.version++;",
     replace: "if (ofMark.code === 'BAD_VERSION' && isLost) throw ofMark;",
-    seeds: 20,
+    seeds: 40,
   },
 ];
