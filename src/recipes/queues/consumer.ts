@@ -188,7 +188,9 @@ export class Consumer {
     );
     const answers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
     const found = answers.filter((answer) => typeof answer === 'object');
-    for (const { lost } of found) if (!lost.aborted && ++this.#held) lost.addEventListener('abort', () => this.#held--);
+    const held = found.filter(({ lost }) => !lost.aborted);
+    this.#held += held.length;
+    for (const { lost } of held) lost.addEventListener('abort', () => this.#held--);
     if (found.length === answers.length) this.#spread = Math.floor(0.9 * this.#spread);
     else if (
       this.#spread > 0 ||

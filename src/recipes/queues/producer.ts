@@ -26,7 +26,7 @@ import { repairQueue } from './repair.ts';
 import { retryInQueue } from './retry-in-queue.ts';
 import { USAGES } from './usages.ts';
 
-type Put = WriteCall<CallTerms & { readonly batch: Batch; wasLookedUp?: boolean }>;
+type Put = WriteCall<CallTerms & { readonly batch: Batch }>;
 
 /** Stores a batch after the session's earlier ones. `waits` says that the call blocks while the queue is full. */
 export function submitPut(queue: QueuePart, batch: Batch, waits: boolean, options?: WriteOptions): Promise<PutResult> {
@@ -38,7 +38,7 @@ export function submitPut(queue: QueuePart, batch: Batch, waits: boolean, option
   const result = writer.submit<PutResult>(call);
   if (batch.id === undefined) return result;
   return inCallOrder(queue, { id: batch.id.id, isRemoval: false }, (removal) => {
-    if (removal === undefined) writer.planner.ignoreIfUsed(call);
+    if (removal === undefined) writer.planner.watchId(call);
     else writer.postpone(call, removal);
     return result;
   });
@@ -48,8 +48,12 @@ export function submitPut(queue: QueuePart, batch: Batch, waits: boolean, option
 class Producer implements Planner<Put, Capacity> {
   readonly path: string;
   readonly markers: MarkerLocation;
+  /** Whether the last plan found no room, for the error of a timeout. */
+  isFull = false;
   readonly #queue: QueuePart;
   readonly #waits: boolean;
+  /** The pending puts with an id that has not been looked up while the queue was full. */
+  readonly #unchecked = new Set<Put>();
   /** The round that waits for capacity, and how much it needs. */
   #blocked: { readonly round: Round<Put>; readonly count: number } | undefined;
 
@@ -58,10 +62,6 @@ class Producer implements Planner<Put, Capacity> {
     this.markers = markersOf(queue);
     this.#queue = queue;
     this.#waits = waits;
-  }
-
-  get isFull(): boolean {
-    return this.#blocked !== undefined;
   }
 
   source(): Session | KeptSession {
@@ -79,10 +79,13 @@ class Producer implements Planner<Put, Capacity> {
   async commit(round: Round<Put>): Promise<void> {
     const { parents, clock } = this.#queue;
     // The producer keeps its place in the wait queue until it has stored, or the next one would race it for the room.
-    const attempt = (): Promise<true | undefined> => round.commit().then(() => (this.isFull ? undefined : true));
-    this.#blocked = undefined;
+    const attempt = async (): Promise<true | undefined> => {
+      this.#blocked = undefined;
+      await round.commit();
+      this.#ignoreUsedIds();
+      return this.#mustWait ? undefined : true;
+    };
     if (await attempt()) return;
-    for (const { calls } of round.lanes) for (const call of calls) this.ignoreIfUsed(call);
     const queued = { waitQueue: parents.producers, watched: [parents.entries, parents.delayed], attempt };
     await retryInQueue({ session: round.session, parents, clock }, queued, round.signal);
   }
@@ -100,7 +103,8 @@ class Producer implements Planner<Put, Capacity> {
     const puts = planned.puts.map((put, i) => ({ ...put, call: calls[i] })).filter(({ call }) => !call.isOver);
     const stored = puts.filter(({ result }) => result === 'stored');
     const isFull = planned.puts[0].result === 'full';
-    this.#blocked = isFull && this.#waits ? { round, count: batches[0].elements.length } : undefined;
+    this.isFull = isFull && this.#waits;
+    this.#blocked = this.isFull ? { round, count: batches[0].elements.length } : undefined;
     if (isFull && hasIds && !this.#waits) {
       // The element that filled the queue can be one with the same id, which was completed before its lookup.
       const { free, version } = await this.read(round);
@@ -120,24 +124,34 @@ class Producer implements Planner<Put, Capacity> {
     };
   }
 
-  /** The next call might need less capacity than the one that has ended. Otherwise it inherits the place. */
-  ended(): void {
-    if (this.#blocked === undefined) return;
-    const { round, count } = this.#blocked;
-    for (const { first } of round.lanes) if ((first?.write.batch.elements.length ?? 0) < count) round.abort();
+  ended(call: Put): void {
+    this.#unchecked.delete(call);
+    if (!this.#mustWait) this.#blocked?.round.abort();
   }
 
-  /** Settles a put whose id is in use, while the puts before it wait for capacity. */
-  ignoreIfUsed(call: Put): void {
-    const { id } = call.write.batch;
-    if (id === undefined || this.#blocked === undefined || call.write.wasLookedUp) return;
+  /** Makes sure that a put does not wait for capacity if its id is in use. */
+  watchId(call: Put): void {
+    if (!call.isOver) this.#unchecked.add(call);
+    this.#ignoreUsedIds();
+  }
+
+  /** If the blocked call ends, the next one inherits its place in the wait queue, unless it needs less capacity. */
+  get #mustWait(): boolean {
+    if (this.#blocked === undefined) return false;
+    const [{ first }] = this.#blocked.round.lanes;
+    return (first?.write.batch.elements.length ?? 0) >= this.#blocked.count;
+  }
+
+  #ignoreUsedIds(): void {
+    if (this.#blocked === undefined) return;
     const { session } = this.#blocked.round;
-    call.write.wasLookedUp = true;
-    synced(session, this.path)
-      .then(() => inspectId({ ...this.#queue, session }, id.id))
-      .then(({ isFree }) => isFree || call.transaction !== undefined || call.settle({ value: 'ignored' }))
-      // The put's own round looks again, and reports the error.
-      .catch(() => {});
+    for (const call of this.#unchecked)
+      synced(session, this.path)
+        .then(() => inspectId({ ...this.#queue, session }, call.write.batch.id!.id))
+        .then(({ isFree }) => isFree || call.transaction !== undefined || call.settle({ value: 'ignored' }))
+        // The put's own round looks again, and reports the error.
+        .catch(() => {});
+    this.#unchecked.clear();
   }
 
   /** The calls that fit into one transaction and, if they would wait, into the free capacity. At least one. */

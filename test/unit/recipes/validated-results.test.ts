@@ -90,6 +90,20 @@ it('a write is stored if the call that would have undone it is aborted', async (
   expect(far.map.get('k')).toBe(1);
 });
 
+it('a waiting put gets the room for which an aborted one was being prepared', async () => {
+  const [bounded, stop] = [new Queue(far.session, '/queue', { codec: int, limit: 1 }), new AbortController()];
+  await sim.run(bounded.put(1));
+  const puts = Promise.allSettled([
+    bounded.put(2, { id: 'x', signal: stop.signal }),
+    bounded.put(3, { timeout: 9000 }),
+  ]);
+  await sim.advance(2000);
+  await sim.run(near.queue.run(() => {}));
+  await sim.advance(2 * DISTANCE);
+  stop.abort();
+  expect(await sim.run(puts)).toMatchObject([{ reason: { outcome: 'not-done' } }, { status: 'fulfilled' }]);
+});
+
 describe('the put of a transaction', () => {
   it.each([5, 2 * DISTANCE + 5])('is not lost to an element that is completed %i ms later', async (delay) => {
     await sim.run(far.queue.put(1, { id: 'doc' }));

@@ -5,6 +5,7 @@ import { LightSignal } from '../../../io/async/abort.ts';
 import { checkFence } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { isRefusal, synced } from '../retry.ts';
+import { isUnusable } from '../waits.ts';
 import { CONFLICT, compareAndSet } from './compare-and-set.ts';
 import type { Lane } from './lane.ts';
 import type { Latency } from './latency.ts';
@@ -108,6 +109,8 @@ export class Round<Call extends WriteCall> {
       await inSession(this.#planner.source(), this.signal, commit, true);
     } catch (error) {
       if (this.signal.aborted) return;
+      // The end of the session concerns every call of the lanes.
+      if (this.calls.length > 0 && isUnusable(this.session)) this.calls = [];
       // The refusal of several calls is no fault of all, so each is then tried alone.
       if (isRefusal(error) && this.calls.length > 1) for (const call of this.calls) call.isAlone = true;
       else this.#fail(this.calls.length > 0 ? this.calls : [...this.lanes].flatMap(({ calls }) => [...calls]), error);
