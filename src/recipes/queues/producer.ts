@@ -11,7 +11,7 @@ import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
 import { markersOf } from './context.ts';
 import { inCallOrder } from './id-order.ts';
-import { inspectId } from './ids.ts';
+import { indexPath, inspectId, statOf } from './ids.ts';
 import {
   type Batch,
   bytesOf,
@@ -94,10 +94,14 @@ class Producer implements Planner<Put, Capacity> {
     const { session, signal } = round;
     const calls = (round.calls = this.#firstOf(round.calls, capacity));
     const batches = calls.map(({ write }) => write.batch);
-    const hasIds = batches.some(({ id }) => id !== undefined);
-    // A sync validates the ignored puts. With checks, each completion of such an element would fail the whole batch.
-    if (hasIds && beforeSync === undefined) return { calls, operations: [] };
     const context = await this.#queue.contextIn(session, signal);
+    const indexes = batches.flatMap(({ id }) => (id === undefined ? [] : indexPath(context.parents, id.id)));
+    // A sync validates the ignored puts. With checks, each completion of such an element would fail the whole batch.
+    if (
+      beforeSync === undefined &&
+      (await Promise.all(indexes.map((path) => statOf(context, path, signal)))).some(Boolean)
+    )
+      return { calls, operations: [] };
     const planned = await planPuts(context, batches, capacity, signal);
     if (planned === CONFLICT) return CONFLICT;
     const puts = planned.puts.map((put, i) => ({ ...put, call: calls[i] })).filter(({ call }) => !call.isOver);
@@ -105,14 +109,14 @@ class Producer implements Planner<Put, Capacity> {
     const isFull = planned.puts[0].result === 'full';
     this.isFull = isFull && this.#waits;
     this.#blocked = this.isFull ? { round, count: batches[0].elements.length } : undefined;
-    if (isFull && hasIds && !this.#waits) {
+    if (isFull && indexes.length > 0 && !this.#waits) {
       // The element that filled the queue can be one with the same id, which was completed before its lookup.
       const { free, version } = await this.read(round);
       if (free > 0 || version !== capacity.version) return undefined;
     }
     const isFinal = {
       stored: true,
-      ignored: true,
+      ignored: beforeSync !== undefined,
       repeated: puts.length === calls.length,
       full: isFull && !this.#waits,
     };

@@ -68,6 +68,8 @@ class Updates implements Planner<Call, Snapshot> {
 
   async plan(round: Round<Call>, found: Snapshot | undefined): Promise<Next<Call>> {
     const { calls, data } = await this.#applyAll(round.calls, found);
+    // The time that these async functions took says nothing about the next calls.
+    round.startedAt = this.markers.clock.now();
     if (data === undefined) return { calls, operations: [] };
     // The first update was computed from its own initial value, if the znode is missing.
     const [first] = calls;

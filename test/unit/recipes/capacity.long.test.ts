@@ -129,7 +129,8 @@ async function measure({ callers, disk, scale, open }: Workload, rate?: number) 
   return counts;
 }
 
-it.each(Object.entries(WORKLOADS))('%s', async (_name, workload) => {
+// The largest workload makes about two million calls.
+it.each(Object.entries(WORKLOADS))('%s', { timeout: 600_000 }, async (_name, workload) => {
   const capacity = (await measure(workload)).ok;
   const counts = await measure(workload, (4 * capacity) / WINDOW);
   expect(counts.ok / capacity).toBeGreaterThanOrEqual(0.8);

@@ -61,6 +61,9 @@ export interface RoundHost<Call extends WriteCall> {
 
 type Retry = typeof CONFLICT | undefined;
 
+const isReadOnly = <Call extends WriteCall>(next: Next<Call>): next is Plan<Call> & { readonly operations: [] } =>
+  typeof next === 'object' && next.operations.length === 0 && next.calls.length > 0;
+
 export class Round<Call extends WriteCall> {
   /** Whether the round takes only calls that depend on no read. */
   readonly isBlind: boolean;
@@ -70,6 +73,8 @@ export class Round<Call extends WriteCall> {
   session!: Session;
   /** The calls of the current attempt. Those of one lane are in order. */
   calls: readonly Call[] = [];
+  /** When the current attempt began, for its latency. */
+  startedAt = 0;
   attempt: Promise<Retry> | undefined;
   readonly #host: RoundHost<Call>;
   readonly #planner: Planner<Call>;
@@ -192,31 +197,31 @@ export class Round<Call extends WriteCall> {
   }
 
   async #attempt(state: unknown): Promise<Retry> {
+    const { clock } = this.#planner.markers;
+    this.startedAt = clock.now();
     let next = await this.#planner.plan(this, state);
-    let syncedAt: number | undefined;
-    if (typeof next === 'object' && next.operations.length === 0 && next.calls.length > 0) {
-      syncedAt = this.#planner.markers.clock.now();
+    if (isReadOnly(next)) {
       const fresh = await this.#syncAndRead();
       // A call that was made during the sync could miss a write that was complete before it.
       this.calls = next.calls.filter(({ isOver }) => !isOver);
       next = this.calls.length === 0 ? undefined : await this.#planner.plan(this, fresh, next);
     }
-    while (typeof next === 'object') next = await this.#send(next, syncedAt);
+    const isWrite = !isReadOnly(next);
+    while (typeof next === 'object') next = await this.#send(next);
+    // An attempt counts even if its calls timed out before it was sent, or an overloaded writer would never learn.
+    if (isWrite) this.#host.latency.add(clock.now() - this.startedAt);
     return next;
   }
 
-  /** The latency of a plan that needed a sync counts from `syncedAt`. */
-  async #send(plan: Plan<Call>, syncedAt: number | undefined): Promise<Next<Call>> {
+  async #send(plan: Plan<Call>): Promise<Next<Call>> {
     const { calls, operations } = plan;
-    const { markers } = this.#planner;
     this.calls = calls;
     // The other answers can depend on a call that was cancelled during the planning.
     if (calls.some(({ isOver }) => isOver)) return undefined;
     if (operations.length > 0 || calls.some(({ fence }) => fence !== undefined)) {
-      const transaction = new Transaction(this.session, markers, plan);
+      const transaction = new Transaction(this.session, this.#planner.markers, plan);
       try {
         await transaction.outcome;
-        this.#host.latency.add(markers.clock.now() - (syncedAt ?? transaction.sentAt));
         await plan.applied?.();
       } catch (error) {
         if (transaction.state !== 'refused') return void this.#fail(calls, error);

@@ -32,8 +32,6 @@ const SUCCESSORS: Readonly<Record<TransactionState, readonly TransactionState[]>
 export class Transaction {
   /** Resolves when the transaction is applied. */
   readonly outcome: Promise<void>;
-  /** By the monotonic clock. */
-  sentAt = 0;
   #state: TransactionState = 'planned';
   readonly #session: Session;
   readonly #markers: MarkerLocation;
@@ -80,7 +78,6 @@ export class Transaction {
     const sending = (): void => {
       if (this.#state === 'sent') return;
       this.#enter('sent');
-      this.sentAt = clock.now();
       sent?.(this.outcome);
     };
     try {
