@@ -24,8 +24,7 @@ export interface MapParts<T, Input> {
   readonly contents: Contents<T>;
   readonly codec: Codec<T, Input>;
   source(): Session | KeptSession;
-  /** Throws if the map was closed. */
-  checkOpen(): void;
+  readonly closing: AbortSignal;
   /** Resolves when the map shows everything that `session` has seen. */
   catchUp(session: Session, signal: AbortSignal): Promise<void> | undefined;
 }

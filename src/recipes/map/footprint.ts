@@ -8,7 +8,7 @@ const MAX_TURNS = 16;
 export class Footprint {
   /** By path: the wait queue of the sessions that contend for the znode, if the result depends on it. */
   readonly used = new Map<string, string | undefined>();
-  readonly written = new Set<string>();
+  readonly written: string[] = [];
 
   read(path: string, turn: string): void {
     this.used.set(path, turn);
@@ -16,7 +16,7 @@ export class Footprint {
 
   write(path: string): void {
     this.used.set(path, this.used.get(path));
-    this.written.add(path);
+    this.written.push(path);
   }
 
   get turns(): string[] {

@@ -43,6 +43,8 @@ export interface MapWrite<Result = unknown> extends CallTerms {
   /** What the first run of a transaction has used. */
   footprint?: Footprint;
   conflicts?: number;
+  /** Whether the session has synced since the call was made. */
+  hasSynced?: boolean;
   /** Set once the call has failed to delete the expired entries that it reads. */
   sparesExpired?: boolean;
 }
@@ -99,7 +101,11 @@ export class MapPlanner implements Planner<MapCall, void> {
       round.release(intake);
       if (await round.giveWay(prepared.calls.filter(({ write }) => write.key === undefined))) return undefined;
     }
-    return this.#planOf(round, prepared, false);
+    return this.#planOf(
+      round,
+      prepared,
+      prepared.calls.every(({ write }) => write.hasSynced),
+    );
   }
 
   explain(error: unknown, { write: { key } }: MapCall): unknown {
@@ -114,6 +120,7 @@ export class MapPlanner implements Planner<MapCall, void> {
   /** The functions run again only if the sync has changed what they read. */
   async #planAfterSync(round: Round<MapCall>, before: Prepared): Promise<Next<MapCall>> {
     const { drafts } = before.attempt;
+    for (const { write } of round.calls) write.hasSynced = true;
     await this.#catchUp(round, before.attempt);
     if (before.calls.length === round.calls.length && [...drafts.values()].every(({ isValid }) => isValid))
       return this.#planOf(round, before, true);
@@ -186,7 +193,8 @@ export class MapPlanner implements Planner<MapCall, void> {
       operations: queues === undefined ? operations : [...operations, ...queues.operations],
       fences: queues?.fences,
       sent: queues?.sent,
-      applied: () => this.#catchUp(round, attempt),
+      // Another map that has been closed shows nothing any more, which must not fail the calls.
+      applied: () => this.#catchUp(round, attempt, true),
       refused: async (error, failed) => {
         if (failed === undefined || !queues?.operations.includes(failed))
           return this.#refused(round, prepared, error, failed);
@@ -239,8 +247,12 @@ export class MapPlanner implements Planner<MapCall, void> {
     return this.#conflict(calls, error.path);
   }
 
-  async #catchUp({ session, signal }: Round<MapCall>, { drafts }: Attempt): Promise<void> {
+  async #catchUp({ session, signal }: Round<MapCall>, { drafts }: Attempt, skipsClosed = false): Promise<void> {
     await this.#parts.catchUp(session, signal);
-    for (const parts of drafts.keys()) if (parts !== this.#parts) await parts.catchUp(session, signal);
+    for (const parts of drafts.keys())
+      if (parts !== this.#parts)
+        await parts.catchUp(session, signal)?.catch((error: unknown) => {
+          if (!skipsClosed || !parts.closing.aborted) throw error;
+        });
   }
 }

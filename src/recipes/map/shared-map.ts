@@ -125,7 +125,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       if (internalsOf(session).isStopped?.()) return Promise.reject(stoppedError('not-done', null, this.path));
       return void contents.apply();
     };
-    const parts = { layout, contents, codec, source, catchUp, checkOpen: (): void => closing.throwIfAborted() };
+    const parts = { layout, contents, codec, source, catchUp, closing };
     MAP_PARTS.set(this, parts);
     this.#source = source;
     this.#mirror = mirror;
@@ -396,7 +396,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Resolves when the map shows the write. Throws for invalid options, and if the write is not accepted. */
   #submit<Result>(write: MapWrite<Result>, options?: WriteOptions): Promise<Result> {
     const call = new WriteCall(write, this.#subject, options);
-    this.#parts.checkOpen();
+    this.#parts.closing.throwIfAborted();
     return this.#writer.submit(call);
   }
 

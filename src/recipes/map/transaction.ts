@@ -120,7 +120,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
   in<Other, OtherInput>(map: object): MapTransaction<Other, OtherInput> {
     const given = this.#partOf(MAP_PARTS.get(map), 'a SharedMap', map);
     this.#checkSource(given.source(), given.layout.path);
-    given.checkOpen();
+    given.closing.throwIfAborted();
     // Two drafts of one map would not see each other's writes.
     const twin = [this.#parts, ...this.#attempt.drafts.keys()].find(({ layout }) => layout.path === given.layout.path);
     if ((twin ?? given) !== given)

@@ -58,6 +58,24 @@ describe('the transactions of a map', () => {
     expect([multis(), map.size, (await sim.run(queue.counts())).entries]).toEqual([1, 50, 0]);
   });
 
+  it('do not fail because one of them uses a map that is closed meanwhile', async () => {
+    const map = await open(sim.node(1));
+    const other = await sim.run(SharedMap.open(sim.node(1), '/other', { codec: int }));
+    const calls = Promise.all([map.transaction((tx) => tx.in(other).set('k', 1)), add(map, 'k')]);
+    await sim.advance(0.01);
+    await other.close();
+    expect(await sim.run(calls)).toEqual([undefined, [1]]);
+  });
+
+  it('that find their queue full share one sync', async () => {
+    const session = await sim.openSession(1);
+    const [map, queue] = [await open(session), new Queue(session, '/queue', { codec: text, limit: 1 })];
+    await sim.run(queue.put('first'));
+    const syncs = countCalls(session, 'sync');
+    const calls = numbered(50).map((job) => map.transaction((tx) => tx.put(queue, job)).catch(({ code }) => code));
+    expect([...new Set(await sim.run(Promise.all(calls))), syncs()]).toEqual(['QUOTA_EXCEEDED', 1]);
+  });
+
   it('do not starve one of another instance that uses all their keys', async () => {
     const busy = await open(sim.node(sim.leader!));
     const wide = await open(sim.node(sim.servers.find((id) => id !== sim.leader)!));
