@@ -58,6 +58,10 @@ export class Caller {
   /** A delivery fences only the writes of its own session. */
   deliveryFence: Fence | undefined;
   mayConsume = true;
+  /** The timeout of the next write in ms, in place of a random one. */
+  nextTimeout: number | undefined;
+  /** Called when a write knows what it will send, which for a function is at each run. */
+  beforeWrite: (() => void) | undefined;
 
   constructor(
     readonly instance: Instance,
@@ -111,11 +115,16 @@ export class Caller {
   /** Records a write, which can get a timeout, an abort, a fence and an oversize value. */
   write(name: string, lane: string | undefined, perform: (write: Write) => Promise<readonly Step[]>): Promise<Call> {
     const { chance, recorder, lockFence } = this.stage;
-    const delay = (trait: Trait): number | undefined =>
-      recorder.unknowns < MOST_UNKNOWNS && this.draws(trait)
-        ? chance.between(1, chance.pick([10, 40, 150]))
+    const delay = (trait: Trait, ms?: number): number | undefined =>
+      recorder.unknowns < MOST_UNKNOWNS && (ms !== undefined || this.draws(trait))
+        ? (ms ?? chance.between(1, chance.pick([10, 40, 150])))
         : undefined;
-    const [timeout, abortAfter, isOversize] = [delay('timeout'), delay('abort'), this.draws('oversize')];
+    const [timeout, abortAfter, isOversize] = [
+      delay('timeout', this.nextTimeout),
+      delay('abort'),
+      this.draws('oversize'),
+    ];
+    this.nextTimeout = undefined;
     const abort = abortAfter === undefined ? undefined : new AbortController();
     if (abort) void this.instance.sleep(abortAfter!).then(() => abort.abort());
     const fence = chance.pick([lockFence, lockFence, this.deliveryFence, undefined]);
@@ -124,6 +133,12 @@ export class Caller {
     const options = { timeout, signal: abort?.signal, fence: fence?.hold };
     const pad = (value: string): string => (isOversize ? value.padEnd(MAX_REQUEST_BYTES + 1) : value);
     const head = { who: this.instance.name, name: isOversize ? `oversize ${name}` : name, lane, fence: fence?.step };
-    return recorder.record(head, codes, (might) => perform({ options, might, pad }));
+    return recorder.record(head, codes, (record) => {
+      const might: Write['might'] = (steps) => {
+        record(steps);
+        this.beforeWrite?.();
+      };
+      return perform({ options, might, pad });
+    });
   }
 }

@@ -12,6 +12,7 @@ import { LATE } from './lifetime.ts';
 import { type ActionName, drawMix } from './mix.ts';
 import { Recorder } from './recorder.ts';
 import { findDeadEnd } from './search.ts';
+import { actInVolleys } from './volleys.ts';
 
 const ACTIONS: Record<ActionName, (caller: Caller) => Promise<unknown>> = {
   ...maps,
@@ -67,7 +68,10 @@ export async function runEpisode(
   await Promise.all(callers.map((caller) => caller.open()));
   const far = chosen.findLast(({ id }) => id !== sim.leader)!;
   if (stage.mix.lag !== 'none') faults.distance(far.id, stage.mix.lag === 'sending');
-  await faults.during(act(callers, stage), STORM);
+  const work = stage.mix.hasVolleys
+    ? actInVolleys(sim, callers, stage, () => ACTIONS[chance.pick(stage.mix.actions)])
+    : act(callers, stage);
+  await faults.during(work, STORM);
   if (stage.mix.traits.ttl && chance.chance(0.2)) await sim.advance(LATE + 500);
   await readAll(callers);
   await Promise.all(callers.flatMap((caller) => caller.maps.map((map) => map.close())));

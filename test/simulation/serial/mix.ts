@@ -39,6 +39,8 @@ export interface Mix {
   readonly lag: 'sending' | 'receiving' | 'none';
   /** The longest pause between the calls of a task, in ms. */
   readonly pause: number;
+  /** Whether the calls come in volleys (volleys.ts) instead of a steady stream. */
+  readonly hasVolleys?: boolean;
 }
 
 /** Each theme replaces parts of a random mix. */
@@ -68,6 +70,14 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
   },
   logins: { actions: ['set', 'trySet', 'update', 'peek'], traits: { ttl: 1, lasting: 0.7 }, keys: 3 },
   timeouts: { actions: ['updateValue', 'add', 'transaction'], traits: { timeout: 0.5 }, maps: 1, keys: 1 },
+  'late replies': {
+    actions: ['updateValue', 'updateValue', 'update', 'transaction'],
+    traits: { timeout: 0.1 },
+    maps: 1,
+    keys: 1,
+    lag: 'none',
+    hasVolleys: true,
+  },
   fences: { actions: ['lock', 'set', 'peek', 'peek'], maps: 1, keys: 1 },
   outbox: {
     actions: ['publish', 'consume', 'consume'],
