@@ -9,7 +9,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/runtime/writer/round.ts',
     find: 'const fresh = await this.#syncAndRead();',
     replace: 'const fresh = await this.#planner.read?.(this);',
-    seeds: 40,
+    seeds: 150,
   },
   {
     name: 'serial: a call joins a plan after its sync began',
@@ -18,7 +18,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/runtime/writer/round.ts',
     find: 'this.calls = next.calls.filter(({ isOver }) => !isOver);',
     replace: 'this.calls = this.#select();',
-    seeds: 40,
+    seeds: 300,
   },
   {
     name: 'serial: a key that was read as expired is not deleted',
@@ -45,7 +45,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/runtime/writer/round.ts',
     find: 'return plan.refused(',
     replace: "return error.code === 'NODE_EXISTS' && error.path.includes('/id-') ? plan : plan.refused(",
-    seeds: 40,
+    seeds: 50,
   },
   {
     name: 'serial: the age of a write is judged by earlier evidence',
@@ -64,7 +64,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     find: '(await hasRival(session, parents.taken).catch(() => false))',
     // The assignment passes this guard, and also the one that counts the claims of others.
     replace: '(this.#held = -Infinity)',
-    seeds: 40,
+    seeds: 160,
   },
   {
     name: 'serial: a transaction that is aborted in flight counts as refused',
