@@ -38,7 +38,10 @@ import { claimElement } from './taker.ts';
 /** How many races for elements a call can lose before it joins the wait queue. */
 const MAX_TRIES = 5;
 
-/** How many elements a client skips at most, so that clients do not all contend for the same ones. */
+/**
+ * How many elements a client skips at most, so that clients do not all contend for the same ones. Without skipping, the
+ * row "job, 16" of the `everyday` benchmark loses 22%.
+ */
 const mostSkipped = (count: number): number => Math.max(31, 7 * Math.min(count, 16));
 
 /** The most elements that one transaction claims. The name of a dead letter has two digits for their position. */

@@ -9,7 +9,7 @@ const SETTLING = 3000;
 const COLD_LAG = 10_000;
 
 const CLOCKS = ['right', 'right', 'right', 'forward', 'back', 'both ways', 'one wrong', 'cold start'] as const;
-const KINDS = ['stall', 'stall', 'slow path', 'slow path', 'cut', 'reset', 'crash'] as const;
+const KINDS = ['stall', 'stall', 'slow path', 'slow path', 'cut', 'reset', 'lost reply', 'crash'] as const;
 
 /** The faults of one run. They are dense and short, so that they hit calls in flight and end no session. */
 export class Faults {
@@ -92,7 +92,21 @@ export class Faults {
       sim.clock.setTimer(ms, () => sim.network.heal(from, to));
     } else if (kind === 'reset') {
       if (chance.chance(0.3)) sim.network.reset(from, to);
-    } else if (this.bare !== undefined && chance.chance(0.2)) sim.crash(this.bare);
+    } else if (kind === 'lost reply') this.#loseReplies(ms);
+    else if (this.bare !== undefined && chance.chance(0.2)) sim.crash(this.bare);
+  }
+
+  /** A client's requests arrive for a while without any reply, and then its connection breaks. */
+  #loseReplies(ms: number): void {
+    const sim = this.#sim;
+    const { id } = this.#chance.pick(sim.clients);
+    for (const server of sim.servers) {
+      sim.network.cut(server, id);
+      sim.clock.setTimer(ms, () => {
+        sim.network.reset(server, id);
+        sim.network.heal(server, id);
+      });
+    }
   }
 
   #stepClocks(): void {

@@ -16,7 +16,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the next get returns the old value',
     rule: 'map',
     file: 'src/recipes/map/planner.ts',
-    find: 'applied: () => this.#catchUp(round, attempt),',
+    find: 'applied: () => this.#catchUp(round, attempt, true),',
     replace: '',
     seeds: 5,
   },
