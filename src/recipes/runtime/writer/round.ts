@@ -5,15 +5,16 @@ import { LightSignal } from '../../../io/async/abort.ts';
 import { checkFence } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { isRefusal, synced } from '../retry.ts';
+import { runtimeOf } from '../runtime.ts';
 import { isUnusable } from '../waits.ts';
 import { CONFLICT, compareAndSet } from './compare-and-set.ts';
-import type { Lane } from './lane.ts';
+import type { Key, Lane } from './lane.ts';
 import type { Latency } from './latency.ts';
 import type { MarkerLocation } from './markers.ts';
 import type { Next, Plan } from './plan.ts';
 import { Transaction } from './transaction.ts';
 import type { WriteCall } from './write-call.ts';
-import { occupiedQueues } from './write-turn.ts';
+import { occupiedQueues, WriteTurn } from './write-turn.ts';
 
 /*
  * A round applies the first calls of some lanes. Each *attempt* reads, lets the recipe plan, validates the plan and
@@ -166,6 +167,13 @@ export class Round<Call extends WriteCall> {
       this.release(lane);
     }
     return true;
+  }
+
+  /** Whether the session still has the turn that this round took for `key`. */
+  hasTurnFor(key: Key): boolean {
+    const [lane] = this.lanes;
+    if (this.session === undefined || lane?.turn === undefined || lane.key !== key) return false;
+    return runtimeOf(this.session).all(WriteTurn).get(lane.turn)?.hasTicket === true;
   }
 
   /** Lets a lane go on without this round, which must not send any of its calls. */

@@ -51,6 +51,11 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
   /** The lanes that have calls and no round: those that need their own, the blind ones, and the rest. */
   readonly #ready = { apart: new Set<Lane<Call>>(), blind: new Set<Lane<Call>>(), reading: new Set<Lane<Call>>() };
   readonly #idle: (() => void) | undefined;
+  /**
+   * The last round that could queue for a turn. While that turn lasts, its key skips the optimistic round, which would
+   * only give way. Without this, the row "update of 1 key" of the `everyday` benchmark loses 11%.
+   */
+  #lastInTurn: Round<Call> | undefined;
   #bytes = 0;
   #rounds = 0;
   #optimisticRounds = 0;
@@ -142,7 +147,8 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     const { first } = lane;
     lane.round = undefined;
     if (first === undefined) return void this.lanes.delete(lane.key);
-    const isApart = first.isAlone || lane.isContended || !this.planner.mixesKeys;
+    const isApart =
+      first.isAlone || lane.isContended || !this.planner.mixesKeys || this.#lastInTurn?.hasTurnFor(lane.key);
     this.#ready[isApart ? 'apart' : first.write.isBlind ? 'blind' : 'reading'].add(lane);
     this.#schedule();
   }
@@ -203,6 +209,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
   async #run(round: Round<Call>): Promise<void> {
     this.#rounds++;
     if (round.isOptimistic) this.#optimisticRounds++;
+    if (!round.isOptimistic) this.#lastInTurn = round;
     await round.run();
     this.#rounds--;
     if (round.isOptimistic) this.#optimisticRounds--;

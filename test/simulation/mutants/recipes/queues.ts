@@ -124,9 +124,9 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a lagging server still has the completed element, so the put is lost',
     rule: 'ids',
     file: 'src/recipes/queues/producer.ts',
-    find: 'if (hasIds && beforeSync === undefined)',
+    find: 'const indexes =',
     replace:
-      "for (const [i, { id }] of batches.entries()) if (id && !(await inspectId({ ...this.#queue, session }, id.id)).isFree) calls[i].settle({ value: 'ignored' }); if (hasIds && beforeSync === undefined)",
+      "for (const [i, { id }] of batches.entries()) if (id && !(await inspectId({ ...this.#queue, session }, id.id)).isFree) calls[i].settle({ value: 'ignored' }); const indexes =",
     seeds: 30,
   },
   {
