@@ -88,7 +88,7 @@ const WORKLOADS: Record<string, Workload> = {
     scale: 375,
   },
   'update of one key': batched(withMap((map) => (options) => map.update('hot', (n = 0) => n + 1, options))),
-  transaction: batched(withMap((map) => (options) => map.transaction((tx) => tx.set('a', tx.get('b') ?? 0), options))),
+  transaction: batched(withMap((map) => (options) => map.transaction((tx) => tx.set('a', tx.get('a') ?? 0), options))),
   value: batched((node) => {
     const value = new SharedValue(node.session, '/value', { codec, initial: 0 });
     return (options) => value.update((n) => n + 1, options);
@@ -129,8 +129,7 @@ async function measure({ callers, disk, scale, open }: Workload, rate?: number) 
   return counts;
 }
 
-// The largest workload makes about two million calls.
-it.each(Object.entries(WORKLOADS))('%s', { timeout: 600_000 }, async (_name, workload) => {
+it.each(Object.entries(WORKLOADS))('%s', async (_name, workload) => {
   const capacity = (await measure(workload)).ok;
   const counts = await measure(workload, (4 * capacity) / WINDOW);
   expect(counts.ok / capacity).toBeGreaterThanOrEqual(0.8);

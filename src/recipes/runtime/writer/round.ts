@@ -208,16 +208,17 @@ export class Round<Call extends WriteCall> {
     const { clock } = this.#planner.markers;
     this.startedAt = clock.now();
     let next = await this.#planner.plan(this, state);
+    const planned = this.calls;
     if (isReadOnly(next)) {
       const fresh = await this.#syncAndRead();
       // A call that was made during the sync could miss a write that was complete before it.
       this.calls = next.calls.filter(({ isOver }) => !isOver);
       next = this.calls.length === 0 ? undefined : await this.#planner.plan(this, fresh, next);
     }
-    const isWrite = !isReadOnly(next);
+    // An attempt that sends nothing says little about the latency, unless its calls have timed out meanwhile.
+    const isSample = (typeof next === 'object' && next.operations.length > 0) || planned.some(({ isOver }) => isOver);
     while (typeof next === 'object') next = await this.#send(next);
-    // An attempt counts even if its calls timed out before it was sent, or an overloaded writer would never learn.
-    if (isWrite) this.#host.latency.add(clock.now() - this.startedAt);
+    if (isSample) this.#host.latency.add(clock.now() - this.startedAt);
     return next;
   }
 
