@@ -134,7 +134,8 @@ export class ZnodeTree {
   readonly sessions = new LongMap<SessionInfo>();
   /** The last transaction applied. */
   lastZxid: Long = ZXID_NONE;
-  #lastTime: number | undefined;
+  /** The time of that transaction, unless it came in a snapshot. */
+  appliedAt?: number;
   onEvent: TreeListener | null = null;
   /** The comparison with the tree that this one will replace, if one is needed. */
   comparison?: TreeComparison;
@@ -304,23 +305,6 @@ export class ZnodeTree {
     return words[CHILDREN] === 0 && isDisposable(words, now);
   }
 
-  /**
-   * The time of the last transaction; undefined for a new tree. A snapshot does not store it, so until the next
-   * transaction this scans all znodes for the last one that was written.
-   */
-  lastTime(): number | undefined {
-    if (this.#lastTime !== undefined) return this.#lastTime;
-    // Each server stamps the configuration with its own clock.
-    const config = this.table.find(CONFIG_PATH);
-    let last: Stat | undefined;
-    for (let slot = 1; slot < this.table.end; slot++) {
-      if (slot === config || !this.table.isUsed(slot)) continue;
-      const stat = this.stat(slot);
-      if (stat.mtime > 0 && (last === undefined || compareZxid(stat.mzxid, last.mzxid) > 0)) last = stat;
-    }
-    return last?.mtime;
-  }
-
   // ---- changes ----
 
   /**
@@ -341,7 +325,7 @@ export class ZnodeTree {
     // Only after all parts of a multi. If a snapshot's zxid covered half of one, a restart would
     // lose the other half (ZOOKEEPER-3127).
     if (compareZxid(header.zxid, this.lastZxid) > 0) this.lastZxid = header.zxid;
-    this.#lastTime = header.time;
+    this.appliedAt = header.time;
     if (this.digestOn) this.#checkDigest(header.zxid, txn.digest);
     if (!wantResult) return null;
     if (results !== null) return { zxid: header.zxid, err, path: null, stat: null, results };
@@ -627,4 +611,21 @@ export class ZnodeTree {
     this.#snapshotDigest = known;
     if (compareZxid(known.zxid, zxid) <= 0) this.#checkDigest(known.zxid, null);
   }
+}
+
+/**
+ * The time of the last transaction; undefined for a new tree. A snapshot does not store it, so until the next
+ * transaction this scans all znodes for the last one that was written.
+ */
+export function lastTimeOf(tree: ZnodeTree): number | undefined {
+  if (tree.appliedAt !== undefined) return tree.appliedAt;
+  // Each server stamps the configuration with its own clock.
+  const config = tree.table.find(CONFIG_PATH);
+  let last: Stat | undefined;
+  for (let slot = 1; slot < tree.table.end; slot++) {
+    if (slot === config || !tree.table.isUsed(slot)) continue;
+    const stat = tree.stat(slot);
+    if (stat.mtime > 0 && (last === undefined || compareZxid(stat.mzxid, last.mzxid) > 0)) last = stat;
+  }
+  return last?.mtime;
 }

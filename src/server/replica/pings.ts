@@ -3,6 +3,7 @@ import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { Contact } from '../../client/session/contact.ts';
 import { deferOnce } from '../../io/async/defer-once.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { lastTimeOf } from '../../tree/tree.ts';
 import type { Extension } from '../../zab/extension.ts';
 import { type LearnerInfoMessage, Packet, type PingMessage } from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
@@ -68,7 +69,7 @@ export class Pings implements LinkExtension {
     this.time = new EnsembleTime(clock, {
       isVoter: (id) => peer.config.quorum.isVoter(id),
       stepped: () => this.#askAgain(),
-      lastTime: () => host.published.tree.lastTime(),
+      lastTime: () => lastTimeOf(host.published.tree),
       warn: (text) => host.warn(text),
     });
     this.contact = new Contact(clock, () => this.#isAlone);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { lastTimeOf } from '../../../src/tree/tree.ts';
 import { create, dump, Rig, reload, text } from './support.ts';
 
 test('a slice of a snapshot ends with a large znode, however many were asked for', () => {
@@ -13,12 +14,12 @@ test('a slice of a snapshot ends with a large znode, however many were asked for
 
 test('a tree from a snapshot knows the time of its last write', () => {
   const rig = new Rig();
-  expect(rig.tree.lastTime()).toBeUndefined();
+  expect(lastTimeOf(rig.tree)).toBeUndefined();
   for (const [path, time] of Object.entries({ '/a': 9000, '/b': 5000 })) {
     const txn = rig.propose(create(path));
     rig.tree.apply({ ...txn, header: { ...txn.header, time } }, false);
   }
   const loaded = reload(rig.tree);
   loaded.setConfig(text(''), loaded.lastZxid.add(1), 7000);
-  expect([rig.tree.lastTime(), loaded.lastTime()]).toEqual([5000, 5000]);
+  expect([lastTimeOf(rig.tree), lastTimeOf(loaded)]).toEqual([5000, 5000]);
 });
