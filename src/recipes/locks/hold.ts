@@ -67,6 +67,7 @@ export class ZnodeHold implements Hold {
     registerFence(this.token, {
       paths: [path],
       isOver: () => this.#loss.aborted,
+      ended: this.#loss.signal,
       session: isReusable ? session : undefined,
     });
     this.#session = session;

@@ -94,9 +94,9 @@ class AllHolds implements MultiHold {
     const all = [...holds.values()];
     this.tokens = new Map([...holds].map(([path, { token }]) => [path, token]));
     const paths = [...holds.values()].flatMap((hold) => fenceOf(hold)?.paths ?? []);
-    registerFence(this.tokens, { paths, isOver: () => this.lost.aborted });
     this.signal = anySignal(all.map(({ signal }) => signal)).signal;
     this.lost = anySignal(all.map(({ lost }) => lost)).signal;
+    registerFence(this.tokens, { paths, isOver: () => this.lost.aborted, ended: this.lost });
     this.release = async () => {
       await Promise.all(all.map((hold) => hold.release()));
     };

@@ -95,6 +95,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       paths: [takenPath],
       session: context.session,
       isOver: () => this.#isOver || lost.aborted,
+      ended: lost,
       // The transaction reports its own error. It can still meet a conflict, so the delivery lasts until its outcome.
       sent: (outcome) => void this.#follow(claim.removing(outcome)).catch(() => {}),
     };

@@ -36,6 +36,7 @@ export function submitPut(queue: QueuePart, batch: Batch, waits: boolean, option
   const call: Put = new WriteCall(write, { clock, source, path, usage: USAGES.put, cause }, options);
   const writer = Writer.of<Put, Producer>(source, `puts ${limit} ${waits} ${path}`, () => new Producer(queue, waits));
   const result = writer.submit<PutResult>(call);
+  if (waits && !write.isBlind) call.watchFence();
   if (batch.id === undefined) return result;
   return inCallOrder(queue, { id: batch.id.id, isRemoval: false }, (removal) => {
     if (removal === undefined) writer.planner.watchId(call);

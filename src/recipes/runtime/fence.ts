@@ -24,6 +24,8 @@ export interface Fence {
   readonly paths: readonly string[];
   /** Whether this process knows that it has ended. */
   isOver(): boolean;
+  /** Aborted once the hold has ended for good. A fence from release 0.5.0 in the same process has none. */
+  readonly ended: AbortSignal | undefined;
   /** Set if the next holder reuses the path. The check then proves something only in the holder's own session. */
   readonly session?: Session;
 }

@@ -1,4 +1,5 @@
 import { fencingToken } from '../../base/model/fencing-token.ts';
+import { LightSignal } from '../../io/async/abort.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
@@ -36,9 +37,10 @@ export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, att
   // A job that returns after an abort has either finished or given up. It cannot have given up without a signal.
   let hasSignal = false;
   // An attempt that has timed out must not write beside the next one, although the term goes on.
-  let isOver = false;
+  const over = new LightSignal();
   const [token, ofTerm] = [fencingToken(term.token), fenceOf(term) as Fence];
-  registerFence(token, { ...ofTerm, isOver: () => isOver || ofTerm.isOver() });
+  const { unsubscribe } = anySignal([ofTerm.ended], over);
+  registerFence(token, { ...ofTerm, isOver: () => over.aborted || ofTerm.isOver(), ended: over.signal });
   const occurrence: Occurrence = {
     due,
     token,
@@ -58,7 +60,8 @@ export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, att
   } catch (error) {
     if (!signal.aborted) return { status: 'failed', error };
   } finally {
-    isOver = true;
+    over.abort('the attempt has ended');
+    unsubscribe();
     ended?.();
     limit?.end();
     either?.unsubscribe();

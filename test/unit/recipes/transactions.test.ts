@@ -225,21 +225,20 @@ describe('a fence', () => {
     expect([failed, map.size, await sim.run(counter.get()), jobs()]).toEqual([[3, 4, 5], 2, 2, ['0', '2']]);
   });
 
-  it.each(
-    Object.entries({
-      semaphore: (session, work) => new Semaphore(session, '/held', 2).run(work),
-      'multi-lock': (session, work) => new MultiLock(session, ['/held/a', '/held/b']).run(work),
-      term: (session, work) => new Election(session, '/held').lead(work),
-      share: (session, work, signal) =>
-        new Partitioner(session, '/held', ['a']).run((_, term) => work(term), { signal }),
-      run: (session, work, signal) => new Schedule(session, '/held', { every: 1000 }).run(work, { signal }),
-      delivery: async (session, work) => {
-        const queue = new Queue(session, '/held', { codec: int });
-        await queue.put(1);
-        await queue.run(work);
-      },
-    }),
-  )('can be a %s', async (_, hold) => {
+  const HOLDS = Object.entries({
+    semaphore: (session, work) => new Semaphore(session, '/held', 2).run(work),
+    'multi-lock': (session, work) => new MultiLock(session, ['/held/a', '/held/b']).run(work),
+    term: (session, work) => new Election(session, '/held').lead(work),
+    share: (session, work, signal) => new Partitioner(session, '/held', ['a']).run((_, term) => work(term), { signal }),
+    run: (session, work, signal) => new Schedule(session, '/held', { every: 1000 }).run(work, { signal }),
+    delivery: async (session, work) => {
+      const queue = new Queue(session, '/held', { codec: int });
+      await queue.put(1);
+      await queue.run(work);
+    },
+  });
+
+  it.each(HOLDS)('can be a %s', async (_, hold) => {
     const { session } = sim.node(1);
     const [map, stop] = [await open(session), new AbortController()];
     let former: never;
@@ -252,6 +251,24 @@ describe('a fence', () => {
     await sim.advance(100);
     await rejection(map.set('x', 2, { fence: former! })).toMatchObject({ code: 'ENDED_HOLD' });
     expect(map.get('x')).toBe(1);
+  });
+
+  it.each(HOLDS)('of a %s ends the wait of a put for capacity, and only that wait', async (_, hold) => {
+    const { session } = sim.node(1);
+    const [mails, stop] = [new Queue(session, '/mails', { codec: text, limit: 1 }), new AbortController()];
+    await sim.run(mails.put('first'));
+    let fenced!: Promise<unknown>;
+    let unfenced!: Promise<unknown>;
+    const work = async (fence: never) => {
+      fenced = mails.put('fenced', { fence, timeout: 60_000 }).catch((error) => error);
+      unfenced = mails.put('unfenced');
+      await mails.put('late', { timeout: 200 }).catch(() => {});
+      stop.abort();
+    };
+    await sim.run(hold(session, work, stop.signal).catch(() => {}));
+    expect(await sim.run(fenced)).toMatchObject({ code: 'ENDED_HOLD', outcome: 'not-done' });
+    await sim.run(Promise.all([mails.run(() => {}), unfenced]));
+    expect(jobs()).toEqual(['unfenced']);
   });
 
   it.each([null, 7, {}, { token: '7' }])('cannot be %j', async (fence) => {

@@ -1,8 +1,8 @@
 import { ZabError } from '../../../base/model/errors.ts';
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
-import { type Fence, fenceOf, type WriteOptions } from '../fence.ts';
-import { checkedWait, explainAbort, Wait, type WaitSubject } from '../waits.ts';
+import { type Fence, fencedError, fenceOf, type WriteOptions } from '../fence.ts';
+import { checkedWait, explainAbort, onAbort, Wait, type WaitSubject } from '../waits.ts';
 import type { Key } from './lane.ts';
 
 /** What a call returns or throws. */
@@ -91,8 +91,18 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   cancel(reason: unknown): void {
     if (this.isOver) return;
     const error = abortError({ reason } as AbortSignal, this.#subject.path, this.mayBeApplied ? 'unknown' : 'not-done');
-    this.settle({ error: this.#withOutcome(explainAbort(error, reason)) }, true);
-    this.transaction?.cancelled(this);
+    this.#cancelWith(this.#withOutcome(explainAbort(error, reason)));
+  }
+
+  /**
+   * Rejects the call when its hold ends, unless it is in flight. A round checks fences only when it makes an attempt,
+   * which is too late for a call that can wait indefinitely.
+   */
+  watchFence(): void {
+    const { fence } = this;
+    if (fence === undefined) return;
+    const stop = onAbort(fence.ended, () => this.mayBeApplied || this.#cancelWith(fencedError(fence.paths[0])));
+    this.result.then(stop, stop);
   }
 
   /** Rejects with the error of a request, which need not be the request that carried this call. */
@@ -108,6 +118,11 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     this.#ended?.(wasCancelled);
     if ('error' in answer) this.#reject(answer.error);
     else this.#resolve(answer.value);
+  }
+
+  #cancelWith(error: unknown): void {
+    this.settle({ error }, true);
+    this.transaction?.cancelled(this);
   }
 
   #withOutcome(cause: unknown): unknown {
