@@ -58,6 +58,15 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
     lag: 'receiving',
     pause: 40,
   },
+  // The calls of one key that write nothing share a sync, and further ones arrive while it is in flight.
+  'shared syncs': {
+    actions: ['set', 'update', 'update', 'update', 'update'],
+    traits: { throw: 1 },
+    maps: 1,
+    keys: 1,
+    lag: 'receiving',
+    pause: 40,
+  },
   reversals: { actions: ['set', 'delete', 'update'], traits: { timeout: 0.2, abort: 0.2 }, maps: 1, keys: 1, pause: 5 },
   refusals: { actions: ['update', 'set', 'updateValue', 'setValue'], traits: { throw: 0.5, oversize: 0.1 }, maps: 1 },
   leases: {

@@ -18,7 +18,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/runtime/writer/round.ts',
     find: 'this.calls = next.calls.filter(({ isOver }) => !isOver);',
     replace: 'this.calls = this.#select();',
-    seeds: 300,
+    seeds: 200,
   },
   {
     name: 'serial: a key that was read as expired is not deleted',
@@ -64,7 +64,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     find: '(await hasRival(session, parents.taken).catch(() => false))',
     // The assignment passes this guard, and also the one that counts the claims of others.
     replace: '(this.#held = -Infinity)',
-    seeds: 160,
+    seeds: 270,
   },
   {
     name: 'serial: a transaction that is aborted in flight counts as refused',
