@@ -32,7 +32,7 @@ export interface Stage {
   readonly recorder: Recorder;
   /** The number of unique names so far. */
   names: number;
-  /** The latest hold of the lock. Every session uses it, so that writes race its release. */
+  /** The latest hold of any caller's lock. Every session uses it, so that writes race its release. */
   lockFence?: Fence;
 }
 
@@ -73,7 +73,7 @@ export class Caller {
     this.queues = Array.from({ length: mix.queues }, (_, i) => new Queue(session, `${root}/q${i}`, { codec: text }));
     this.value = new SharedValue(session, `${root}/value`, { codec: text, initial: '' });
     this.counter = new Counter(session, `${root}/counter`);
-    this.lock = new Lock(session, `${root}/lock`);
+    this.lock = new Lock(session, `${root}/lock-${instance.name}`);
   }
 
   async open(): Promise<void> {

@@ -87,7 +87,7 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
     lag: 'none',
     hasVolleys: true,
   },
-  fences: { actions: ['lock', 'set', 'peek', 'peek'], maps: 1, keys: 1 },
+  fences: { actions: ['lock', 'set', 'set', 'peek'], maps: 1, keys: 3, lag: 'sending', pause: 20 },
   outbox: {
     actions: ['publish', 'consume', 'consume'],
     traits: { txDone: 1, readOnly: 1, id: 1 },

@@ -76,4 +76,13 @@ export const mutants: readonly RecipeMutant<never>[] = [
       "if (this.#state !== 'sent') return; if (--this.#pendingCalls > 0) { this.#state = 'planned'; return abort(); }",
     seeds: 40,
   },
+  {
+    name: 'serial: the leader does not check a fence',
+    why: 'a write that is in flight is applied after the release',
+    plan: 'recipes',
+    file: 'src/recipes/runtime/writer/exactly-once.ts',
+    find: '[count, ...guards, ...operations]',
+    replace: "[count, ...guards.map(() => ({ type: 'check', path: '/' })), ...operations]",
+    seeds: 130,
+  },
 ];

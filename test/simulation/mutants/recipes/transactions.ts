@@ -29,7 +29,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: 'src/recipes/runtime/writer/exactly-once.ts',
     find: 'const guards = guardsOf(fences);',
     replace: 'const guards = [];',
-    seeds: 10,
+    seeds: 12,
   },
   {
     name: 'transaction: a key is readable until it is deleted',

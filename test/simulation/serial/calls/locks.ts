@@ -1,4 +1,5 @@
 import type { Caller } from '../caller.ts';
+import { peek } from './maps.ts';
 
 /** Holds the lock for a moment, and offers the hold as a fence. In the history a hold is a key that its release sets. */
 export async function lock(caller: Caller): Promise<void> {
@@ -12,6 +13,7 @@ export async function lock(caller: Caller): Promise<void> {
     await hold.release();
     return [{ op: 'set', on, value: 'ended' }];
   });
-  await caller.pause();
+  // A fenced write that this read does not see must never be applied.
+  await peek(caller);
   if (stage.lockFence?.hold === hold) stage.lockFence = undefined;
 }

@@ -89,8 +89,10 @@ async function overwrite(client: Client): Promise<never> {
   const lock = new Lock(client.source, '/lock', { clock: client.clock });
   return repeat(client, () =>
     lock.run(async (fence) => {
+      // The first write creates a marker. A later one is sent at once, before its holder learns of an eviction.
+      await state.set('owner', `${fence.token}`, { fence });
       await client.sleep(client.chance.between(0, 400));
-      if (client.chance.chance(0.2)) await evict(await client.source.ready(), fence.token);
+      if (client.chance.chance(0.5)) await evict(await client.source.ready(), fence.token);
       const write = state.set('owner', `${fence.token}`, { fence }).catch(() => {});
       if (client.chance.chance(0.5)) await write;
     }),
