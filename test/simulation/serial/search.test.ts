@@ -124,6 +124,24 @@ describe('the search for a serial order', () => {
     expect(verdicts(at(5000, get('x')))).toEqual([false, true]);
   });
 
+  it.each(
+    Object.entries({
+      'puts that later ones of their lane follow': (time: number, value: string): Call[] => [
+        call(time, Infinity, put(value), { lane: 'q' }),
+        call(time + 1, time + 2, put(`${value}'`), { lane: 'q' }),
+        at(1000 + time, take(value), take(`${value}'`)),
+      ],
+      'completions that a release follows': (time: number, value: string): Call[] => [
+        at(time, put(value), take(value, false)),
+        call(time + 2, Infinity, done(value)),
+        at(time + 3, { op: 'release', on: 'q', hold: value }),
+      ],
+    }),
+  )('does not try every subset of the unknown %s', (_name, callsOf) => {
+    const calls = [...'abcdefgh'].flatMap((value, i) => callsOf(10 * i, value));
+    expect(findDeadEnd({ calls: [...calls, at(2000, EMPTY)], clockSteps: [] }, 50)).toBeUndefined();
+  });
+
   it('fails if it gives up', () => {
     expect(findDeadEnd({ calls: inTurn(add(1), add(1), add(1)), clockSteps: [] }, 2)?.hasGivenUp).toBe(true);
   });

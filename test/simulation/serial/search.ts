@@ -1,4 +1,4 @@
-import { type Call, type History, isAheadInLane, subjectsOf } from './history.ts';
+import { type Call, type History, isAheadInLane, type Step, subjectsOf } from './history.ts';
 import { EMPTY, type State, statesAfter, textOf } from './model.ts';
 
 /*
@@ -22,9 +22,9 @@ interface Item {
   readonly call: Call;
   readonly bit: bigint;
   readonly subjects: readonly string[];
-  /** The resolved calls that are ahead in its lane. */
+  /** The calls that are ahead in its lane and have certainly happened. */
   readonly after: bigint;
-  /** The `unknown` calls that are ahead in its lane. They cannot happen after it. */
+  /** The other calls that are ahead in its lane. They cannot happen after it. */
   readonly overtakes: bigint;
 }
 
@@ -42,10 +42,16 @@ export function findDeadEnd({ calls, clockSteps }: History, mostVisits = MOST_VI
 
 function itemsOf(calls: readonly Call[]): Item[] {
   const items = calls.map((call, i) => ({ call, bit: 1n << BigInt(i), subjects: subjectsOf(call) }));
-  const ahead = (of: Call, outcome: Call['outcome']): bigint =>
-    maskOf(items.filter(({ call }) => call.outcome === outcome && isAheadInLane(call, of)));
+  const valuesOf = ({ runs }: Call, op: 'put' | 'take'): string[] =>
+    runs.flat().flatMap((step) => (step.op === op ? step.value : []));
+  const taken = new Set(calls.flatMap((call) => (call.outcome === 'done' ? valuesOf(call, 'take') : [])));
+  // Values are unique, so an `unknown` put has happened if its element was taken.
+  const hasHappened = (call: Call): boolean =>
+    call.outcome === 'done' || valuesOf(call, 'put').some((value) => taken.has(value));
+  const ahead = (of: Call, isCertain: boolean): bigint =>
+    maskOf(items.filter(({ call }) => isAheadInLane(call, of) && hasHappened(call) === isCertain));
   return items
-    .map((item) => ({ ...item, after: ahead(item.call, 'done'), overtakes: ahead(item.call, 'unknown') }))
+    .map((item) => ({ ...item, after: ahead(item.call, true), overtakes: ahead(item.call, false) }))
     .sort((a, b) => a.call.end - b.call.end || a.call.start - b.call.start);
 }
 
@@ -91,6 +97,7 @@ function search(
     const read = moves.find(
       ({ item, result }) => result === state && (item.overtakes & used) === item.overtakes && onlyReads(item.call),
     );
+    moves.sort((a, b) => Number(strands(state, a.result, left)) - Number(strands(state, b.result, left)));
     for (const { item, result } of read ? [read] : moves) {
       const gone = item.bit | item.overtakes;
       const rest = left.filter(({ bit }) => (bit & gone) === 0n);
@@ -102,6 +109,21 @@ function search(
   }
 
   return visit(EMPTY, 0n, items) ? undefined : { ...furthest!, hasGivenUp: visits > mostVisits };
+}
+
+/**
+ * Whether a move makes an element available that none of the calls `left` takes or removes. Such a move is tried last,
+ * because only the final drain refutes it. An example is a release before the `unknown` completion that did happen.
+ */
+function strands(before: State, after: State, left: readonly Item[]): boolean {
+  if (after.elements === before.elements) return false;
+  const freed = after.elements.filter((element) => element.hold === undefined && !before.elements.includes(element));
+  return freed.some(({ queue, value, id }) => {
+    const consumes = (step: Step): boolean =>
+      step.on === queue &&
+      (step.op === 'take' ? step.value === value : step.op === 'remove' && step.id === id && step.result !== false);
+    return !left.some(({ call }) => call.runs.some((steps) => steps.some(consumes)));
+  });
 }
 
 const READS = new Set(['get', 'peek', 'has', 'differs', 'empty']);
