@@ -113,14 +113,18 @@ class Updates implements Planner<Call, Snapshot> {
   #inTime(call: Call, later: Promise<UpdateResult>): Promise<UpdateResult | undefined> {
     const { clock } = this.markers;
     return abortable<UpdateResult | undefined>(undefined, (resolve) => {
-      const timer = clock.setTimer(Math.max(BATCH_TIMEOUT, 2 * call.write.took), () => {
-        this.writer.postpone(call, later);
+      let isWaiting = true;
+      const proceed = (): void => {
+        if (isWaiting) this.writer.postpone(call, later);
         resolve(undefined);
-      });
+      };
+      // After a pause of the process the timer can fire just before a result that is ready, which keeps its place.
+      const timer = clock.setTimer(Math.max(BATCH_TIMEOUT, 2 * call.write.took), () => clock.defer(proceed));
       this.cause = 'waiting for the function of another update';
       void later.then(resolve);
       call.result.catch(() => resolve(undefined));
       return () => {
+        isWaiting = false;
         clock.clearTimer(timer);
         this.cause = undefined;
       };

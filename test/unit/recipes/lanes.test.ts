@@ -92,6 +92,20 @@ describe('the transactions of a map', () => {
   });
 });
 
+it.each([
+  ['keeps its place if its result is ready after a pause of the process', 300, 'ab'],
+  ['is passed by a later one if its function is still pending after such a pause', 900, 'ba'],
+])('an async update %s', async (_name, ms, expected) => {
+  const value = new SharedValue(sim.node(1).session, '/value', { codec: text, initial: '' });
+  const slowly = (old: string) =>
+    new Promise<string>((resolve) => {
+      sim.machine(1).clock.setTimer(ms, () => resolve(`${old}a`));
+      if (old === '') sim.pause(1, 500);
+    });
+  await sim.run(Promise.all([value.update(slowly), value.update((old) => `${old}b`)]));
+  expect((await sim.run(value.get())).value).toBe(expected);
+});
+
 const VALUE = 'x'.repeat(2 ** 20 - 4096);
 
 it.each(
