@@ -96,7 +96,8 @@ export abstract class Acquirable<H extends Held = Hold> {
       cause = latest;
     };
     const interrupt = shutdownSignal(this.source);
-    const wait = new Wait({ ...this.#subject, cause: () => cause?.(), interrupt, usage: ACQUIRING }, options);
+    // The spread comes last, because Node.js 20 takes microseconds to add properties after a leading one.
+    const wait = new Wait({ cause: () => cause?.(), interrupt, usage: ACQUIRING, ...this.#subject }, options);
     const enter = (): Promise<H | undefined> => this.#enter(wait.signal, isBlocking, report);
     let hold: H | undefined;
     try {

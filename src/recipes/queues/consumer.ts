@@ -132,7 +132,7 @@ export class Consumer {
 
   #request(terms: Omit<TakeRequest, 'resolve' | 'reject'>, signal: AbortSignal): Promise<Found> {
     return abortable<Found>(signal, (resolve, reject) => {
-      const request: TakeRequest = { ...terms, resolve, reject };
+      const request: TakeRequest = { resolve, reject, ...terms };
       this.#requests.add(request);
       if (!this.#isRunning) this.#run();
       return () => {

@@ -55,7 +55,7 @@ export function submitInQueue<Write extends CallTerms, Result>(
 
 /** Resolves to false if the element is gone. */
 export async function writeElement(context: QueueContext, write: ElementWrite, signal?: AbortSignal): Promise<boolean> {
-  return submitInQueue(context, { name: 'elements', plan }, { ...write, isAlone: write.key !== undefined }, signal);
+  return submitInQueue(context, { name: 'elements', plan }, { isAlone: write.key !== undefined, ...write }, signal);
 }
 
 export const generationChecks = (claims: readonly Holder[]): MultiOperation[] =>

@@ -105,7 +105,9 @@ class Producer implements Planner<Put, Capacity> {
       return { calls, operations: [] };
     const planned = await planPuts(context, batches, capacity, signal);
     if (planned === CONFLICT) return CONFLICT;
-    const puts = planned.puts.map((put, i) => ({ ...put, call: calls[i] })).filter(({ call }) => !call.isOver);
+    const puts = planned.puts
+      .map(({ result, operations }, i) => ({ result, operations, call: calls[i] }))
+      .filter(({ call }) => !call.isOver);
     const stored = puts.filter(({ result }) => result === 'stored');
     const isFull = planned.puts[0].result === 'full';
     this.isFull = isFull && this.#waits;

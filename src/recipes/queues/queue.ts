@@ -467,7 +467,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       const run = async (session: Session): Promise<R> => {
         const context = await this.#part.contextIn(session, signal);
         if (checked !== undefined) checkFence(checked, session);
-        return work({ ...context, fence }, signal);
+        return work({ fence, ...context }, signal);
       };
       return inSession(this.#source, signal, run, isIdempotent);
     });

@@ -76,7 +76,7 @@ export async function planSteps(
 function batchesFor({ path, parents }: QueuePart, steps: readonly QueueStep[]): Batch[] {
   let completed: readonly string[] = [];
   return steps.flatMap((step) => {
-    if ('queue' in step) return step.queue.path === path ? { ...step.batch, completed } : [];
+    if ('queue' in step) return step.queue.path === path ? { completed, ...step.batch } : [];
     if (step.claim.context.parents.entries === parents.entries) completed = [...completed, step.claim.path];
     return [];
   });

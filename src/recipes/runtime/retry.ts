@@ -80,10 +80,12 @@ function unlessAbandoned<T>(session: Session, signal: AbortSignal | undefined, c
       const message = 'CONNECTION_LOSS: the call was abandoned while the session was suspended';
       reject(new ZabError('CONNECTION_LOSS', message, 'unknown'));
     };
-    const subscriptions = [onState(session, check), onAbort(signal, check)];
+    const stopState = onState(session, check);
+    const stopAbort = signal && onAbort(signal, check);
     check();
     void call.then(resolve, reject).finally(() => {
-      for (const unsubscribe of subscriptions) unsubscribe();
+      stopState();
+      stopAbort?.();
     });
   });
 }

@@ -19,7 +19,8 @@ export class Runtime<Source extends object> {
 
   /** The session's only instance of a class. */
   one<Part>(kind: new (source: Source) => Part): Part {
-    return getOrAdd(this.#parts, kind, () => new kind(this.#source)) as Part;
+    if (!this.#parts.has(kind)) this.#parts.set(kind, new kind(this.#source));
+    return this.#parts.get(kind) as Part;
   }
 
   /** The session's instances of a class, usually by path. Whoever adds one must delete it when it is unused. */
@@ -31,5 +32,8 @@ export class Runtime<Source extends object> {
 /** A runtime is no property of its session, because an application can wrap a session or implement its own. */
 const runtimes = new WeakMap<object, Runtime<object>>();
 
-export const runtimeOf = <Source extends object>(source: Source): Runtime<Source> =>
-  getOrAdd(runtimes, source, () => new Runtime(source)) as Runtime<Source>;
+/** Every request calls this and `one`, so both avoid the closure that `getOrAdd` would allocate. */
+export function runtimeOf<Source extends object>(source: Source): Runtime<Source> {
+  if (!runtimes.has(source)) runtimes.set(source, new Runtime(source));
+  return runtimes.get(source) as Runtime<Source>;
+}

@@ -84,7 +84,7 @@ function create(
   { parents = [], ...options }: CreateOnceOptions,
   signal: AbortSignal | undefined,
 ): Promise<{ readonly path: string; readonly stat: Stat | null }> {
-  if (parents.length === 0) return session.create(path, data, { ...options, signal });
+  if (parents.length === 0) return session.create(path, data, { signal, ...options });
   return session.multi([...parents, { type: 'create', path, data, ...options }], { signal }).then((results) => {
     const created = results.filter((result) => result.type === 'create');
     // In a multi only the creation of a container returns a Stat.
