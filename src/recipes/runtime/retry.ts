@@ -81,7 +81,7 @@ function unlessAbandoned<T>(session: Session, signal: AbortSignal | undefined, c
       reject(new ZabError('CONNECTION_LOSS', message, 'unknown'));
     };
     const stopState = onState(session, check);
-    const stopAbort = signal && onAbort(signal, check);
+    const stopAbort = signal ? onAbort(signal, check) : undefined;
     check();
     void call.then(resolve, reject).finally(() => {
       stopState();
