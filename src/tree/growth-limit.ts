@@ -115,10 +115,15 @@ export class GrowthLimit {
     this.#deletes = false;
   }
 
-  /** The current transaction is proposed as `zxid`. */
-  end(zxid: Long): void {
+  /** Accepts what the current transaction has done so far. Its next section is judged separately. */
+  keep(): void {
     this.#size += this.#growth;
     this.rollBack();
+  }
+
+  /** The current transaction is proposed as `zxid`. */
+  end(zxid: Long): void {
+    this.keep();
     if (this.#checkpoint !== null) return;
     this.#checkpoint = zxid;
     this.#predicted = this.#size;

@@ -5,6 +5,7 @@ import type { Octets } from '../base/util/bytes.ts';
 import { clearArray } from '../base/util/clear-array.ts';
 import { LongMap } from '../base/util/long-map.ts';
 import { THRESHOLDS } from '../base/util/thresholds.ts';
+import { TransientMap } from '../base/util/transient-map.ts';
 import { CLOSED_ACL, isOpenList, worldPerms } from './acl.ts';
 import { isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { parentOf } from './paths.ts';
@@ -31,6 +32,8 @@ export class PendingZnode {
   zxid: Long | null = null;
   /** The session that has created it as an ephemeral znode, in an outstanding change. */
   creator: Long | null = null;
+  /** The number of the last multi or section that has saved this znode for its rollback. */
+  savedIn = 0;
 
   copy(other: PendingZnode): void {
     this.path = other.path;
@@ -58,9 +61,7 @@ export class PendingZnode {
 export class Outstanding {
   readonly #tree: ZnodeTree;
   readonly #digest: boolean;
-  #changes = new Map<string, PendingZnode>();
-  /** The number of transactions that were applied since that map was created. */
-  #mapAge = 0;
+  #changes = new TransientMap<string, PendingZnode>();
   /**
    * The entries of `#changes` by parent path, maintained from the first query for children until everything is applied.
    */
@@ -85,6 +86,8 @@ export class Outstanding {
    */
   #undo: { change: PendingZnode; before: PendingZnode | null }[] | null = null;
   #undoQueue = 0;
+  /** Counts the calls of {@link beginMulti}. */
+  #multis = 0;
   readonly #undoSum = new Sum64();
 
   constructor(tree: ZnodeTree, digest: boolean) {
@@ -185,8 +188,11 @@ export class Outstanding {
    * throughout a transaction.
    */
   touch(change: PendingZnode, zxid: Long): void {
+    if (this.#undo !== null && change.savedIn !== this.#multis) {
+      this.#undo.push({ change, before: change.zxid === null ? null : this.#cloneOf(change) });
+      change.savedIn = this.#multis;
+    }
     if (change.zxid === zxid) return;
-    if (this.#undo !== null) this.#undo.push({ change, before: change.zxid === null ? null : this.#cloneOf(change) });
     if (change.zxid === null) this.#enter(change);
     change.zxid = zxid;
     this.#queue.push(change);
@@ -254,7 +260,9 @@ export class Outstanding {
       if (change.zxid === null) this.#recycle(change);
   }
 
+  /** Starts a multi, or the next section of one. */
   beginMulti(): void {
+    this.#multis++;
     this.#undo = [];
     this.#undoQueue = this.#queue.length;
     this.#undoSum.copy(this.sum);
@@ -319,17 +327,10 @@ export class Outstanding {
       head = 0;
     }
     this.#head = head;
-    if (++this.#mapAge > THRESHOLDS.changeMapTxns + this.#changes.size) this.#renewMap();
-  }
-
-  /** Returns the map to the young generation (docs/internals/architecture.md#writes-in-flight). */
-  #renewMap(): void {
-    this.#changes = new Map(this.#changes);
-    this.#mapAge = 0;
   }
 
   reset(): void {
-    this.#changes.clear();
+    this.#changes = new TransientMap();
     this.#created.clear();
     this.#byParent = null;
     this.#queue = [];

@@ -6,6 +6,7 @@ import type {
   CreateTxn,
   DeleteContainerRequest,
   DeleteRequest,
+  ErrorTxn,
   Id,
   LeaderRequest,
   MultiOp,
@@ -13,12 +14,13 @@ import type {
   ReconfigRequest,
   SetAclRequest,
   SetDataRequest,
+  SetDataTxn,
   Txn,
   TxnBody,
 } from '../base/model/records.ts';
 import { compareZxid } from '../base/model/zxid.ts';
 import { assert } from '../base/util/assert.ts';
-import { allocBytes, octetsFromText, readUtf8, writeUtf8 } from '../base/util/bytes.ts';
+import { allocBytes, type Octets, octetsFromText, readUtf8, writeUtf8 } from '../base/util/bytes.ts';
 import { Fifo } from '../base/util/fifo.ts';
 import { LongMap } from '../base/util/long-map.ts';
 import { checkAcl, fixAcl } from './acl.ts';
@@ -33,6 +35,7 @@ import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, Prepar
 import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
 import type { ProcedureRunner, Write } from './procedure-runner.ts';
 import { ProposedUsage } from './proposed-usage.ts';
+import { type SectionRefusal, SKIPPED, sectionsOf, verdictOf } from './sections.ts';
 import {
   AVERSION,
   CVERSION,
@@ -515,6 +518,9 @@ export class Preparer {
     if (size > this.#maxData) return { type: Op.error, err: Err.badArguments };
     const { ops } = record;
     if (ops.length === 0 && !this.#sessionOk()) return { type: Op.error, err: Err.sessionExpired };
+    const lengths = sectionsOf(ops, this.#maxData - size);
+    if (lengths !== null && this.#out.find(ops[0].path)?.isOwnedBy(this.#session))
+      return { type: Op.multi, txns: this.#sections(ops, lengths) };
     const call = this.#procedures === null || ops.length === 0 ? null : parseCall(record);
     return { type: Op.multi, txns: call === null ? this.#parts(ops) : this.#call(call, this.#procedures!) };
   }
@@ -527,7 +533,38 @@ export class Preparer {
     return txns;
   }
 
+  /** Prepares the head and then each section as if it were a multi of its own (sections.ts). */
+  #sections(ops: readonly MultiOp[], lengths: readonly number[]): TxnBody[] {
+    const headLength = lengths.reduce((rest, length) => rest - length, ops.length);
+    const txns = this.#parts(ops.slice(0, headLength));
+    if (this.#hasPartFailed) return ops.map((_, i) => txns[i] ?? { type: Op.error, err: Err.runtimeInconsistency });
+    const refusals: SectionRefusal[] = [];
+    for (let section = 0; section < lengths.length; section++) {
+      const own = this.#parts(ops.slice(txns.length, txns.length + lengths[section]));
+      if (this.#hasPartFailed) {
+        const operation = own.findIndex(({ type }) => type === Op.error);
+        refusals.push({ section, operation, err: (own[operation] as ErrorTxn).err });
+      }
+      for (const txn of own) txns.push(this.#hasPartFailed ? SKIPPED : txn);
+    }
+    if (refusals.length > 0) txns[0] = this.#appended(txns[0] as SetDataTxn, verdictOf(refusals));
+    return txns;
+  }
+
+  /** Adds a verdict to the write of a marker. No limit can refuse it, because the other sections are already applied. */
+  #appended({ path, data: manifest, version }: SetDataTxn, verdict: string): SetDataTxn {
+    const change = this.#out.find(path)!;
+    const data = (manifest + verdict) as Octets;
+    this.#limit?.dataSet(change, data);
+    this.#usage?.add(this.#zxid, path, verdict.length, 0);
+    change.data = data;
+    this.#out.redigest(change);
+    return new PreparedSetData(path, data, version);
+  }
+
   #beginParts(): void {
+    this.#usage?.keep();
+    this.#limit?.keep();
     this.#hasPartFailed = false;
     this.#isInMulti = true;
     this.#largestGrowth = 0;
@@ -562,7 +599,7 @@ export class Preparer {
     if (this.#hasPartFailed) return;
     this.#hasPartFailed = true;
     this.#out.rollBack();
-    this.#usage?.rollBack(this.#zxid);
+    this.#usage?.rollBack();
     this.#limit?.rollBack();
   }
 

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { compareZxid, zxidEquals } from '../base/model/zxid.ts';
+import { compareZxid } from '../base/model/zxid.ts';
 import { Fifo } from '../base/util/fifo.ts';
 import { getOrAdd } from '../base/util/get-or-add.ts';
 import type { QuotaUse } from './quota.ts';
@@ -23,6 +23,8 @@ export class ProposedUsage {
   /** The sums of `#additions` by the path of the quota, for the quotas of `#revision`. */
   readonly #sums = new Map<string, { bytes: number; count: number }>();
   #revision = 0;
+  /** The number of additions since {@link keep}. */
+  #tentative = 0;
 
   constructor(tree: ZnodeTree) {
     this.#tree = tree;
@@ -40,14 +42,20 @@ export class ProposedUsage {
   add(zxid: Long, path: string, bytes: number, count: number): void {
     const addition = { zxid, path, bytes, count };
     this.#additions.push(addition);
+    this.#tentative++;
     this.#sum(addition, 1);
   }
 
-  /** Reverts the additions of the latest transaction, a failed multi. */
-  rollBack(zxid: Long): void {
+  /** Exempts the additions so far from {@link rollBack}. */
+  keep(): void {
+    this.#tentative = 0;
+  }
+
+  /** Reverts the additions of a failed multi or section. */
+  rollBack(): void {
     const additions = this.#additions;
     let { length } = additions;
-    while (length > 0 && zxidEquals(additions.at(length - 1).zxid, zxid)) this.#sum(additions.at(--length), -1);
+    for (; this.#tentative > 0; this.#tentative--) this.#sum(additions.at(--length), -1);
     additions.truncate(length);
   }
 
@@ -63,6 +71,7 @@ export class ProposedUsage {
   }
 
   reset(): void {
+    this.keep();
     this.#additions.clear();
     this.#sums.clear();
   }

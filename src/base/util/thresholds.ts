@@ -22,8 +22,8 @@ export const THRESHOLDS = {
   slabRecordBytes: 8192,
   /** A queue is compacted only after this many items have been taken from it. */
   queueSlack: 1024,
-  /** A leader's map of outstanding changes is copied after this many transactions more than it has entries. */
-  changeMapTxns: 16_384,
+  /** A small `TransientMap` is copied after this many deletions. */
+  mapDeletions: 256,
   /** The cleaner examines this many znodes at a time, which takes a few ms. */
   cleanerSeen: 20_000,
   /** The cleaner deletes this many znodes at a time. */

@@ -31,7 +31,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   logWriteBytes: [512, 2048],
   logZeroBytes: [256, 2048],
   fileReadBytes: [300, 2000],
-  changeMapTxns: [0, 8],
+  mapDeletions: [0, 8],
   portBatchFlushes: [0, 2],
   checksumViewBytes: [0, 64],
   lastCounter: [5, 40, 150],
