@@ -46,7 +46,10 @@ export type Deliver<W> = (watcher: W, type: EventTypeCode, path: string) => void
 export class WatchTable<W extends object> {
   readonly #byPath = new Map<string, Map<W, number>>();
   readonly #byWatcher = new Map<W, Set<string>>();
-  #recursive = 0;
+  /** The number of recursive watches by the length of their paths. An event looks up only such ancestors. */
+  readonly #recursive = new Map<number, number>();
+  /** Those lengths, the longest first. */
+  #lengths: number[] = [];
   #count = 0;
 
   /** Whether there is any watch: the quick check before {@link trigger}. */
@@ -55,7 +58,7 @@ export class WatchTable<W extends object> {
   }
 
   get hasRecursive(): boolean {
-    return this.#recursive > 0;
+    return this.#lengths.length > 0;
   }
 
   /** Watches of all kinds, a kind on a path counting once per watcher. */
@@ -95,7 +98,7 @@ export class WatchTable<W extends object> {
   #setModes(path: string, watchers: Map<W, number>, watcher: W, modes: number): void {
     const before = watchers.get(watcher) ?? 0;
     this.#count += bitCount(modes) - bitCount(before);
-    this.#recursive += Number((modes & RECURSIVE) !== 0) - Number((before & RECURSIVE) !== 0);
+    if (((modes ^ before) & RECURSIVE) !== 0) this.#countRecursive(path, (modes & RECURSIVE) === 0 ? -1 : 1);
     if (modes !== 0) {
       watchers.set(watcher, modes);
       return;
@@ -105,6 +108,14 @@ export class WatchTable<W extends object> {
     const paths = this.#byWatcher.get(watcher);
     paths?.delete(path);
     if (paths?.size === 0) this.#byWatcher.delete(watcher);
+  }
+
+  #countRecursive({ length }: string, change: number): void {
+    const count = (this.#recursive.get(length) ?? 0) + change;
+    if (count === 0) this.#recursive.delete(length);
+    else this.#recursive.set(length, count);
+    if (this.#lengths.length !== this.#recursive.size)
+      this.#lengths = [...this.#recursive.keys()].sort((a, b) => b - a);
   }
 
   /** Removes watches of a kind; `any` removes all on the path. False (-121) when there was none. */
@@ -160,15 +171,13 @@ export class WatchTable<W extends object> {
   /** Adds the watchers with a recursive watch on `path` or above it. */
   #collectRecursive(path: string, others: Set<W> | null): Set<W> | null {
     let hit = others;
-    if (!this.hasRecursive) return hit;
-    for (let at = path; ; at = at.slice(0, at.lastIndexOf('/')) || '/') {
-      for (const [watcher, modes] of this.#byPath.get(at) ?? []) {
-        if ((modes & RECURSIVE) === 0) continue;
-        hit ??= new Set();
-        hit.add(watcher);
-      }
-      if (at === '/') return hit;
+    for (const length of this.#lengths) {
+      const isAncestor = length < path.length && (length === 1 || path[length] === '/');
+      const watchers = isAncestor || length === path.length ? this.#byPath.get(path.slice(0, length)) : undefined;
+      if (watchers === undefined) continue;
+      for (const [watcher, modes] of watchers) if ((modes & RECURSIVE) !== 0) (hit ??= new Set()).add(watcher);
     }
+    return hit;
   }
 
   /** Delivers an event to the recursive watches alone. */

@@ -191,8 +191,8 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'recursive watches cover only direct children',
     why: 'a recursive watch covers all descendants',
     file: watches,
-    find: "      if (at === '/') return hit;",
-    replace: "      if (at.lastIndexOf('/') === 0) return hit;",
+    find: "(length === 1 || path[length] === '/')",
+    replace: "length === (path.lastIndexOf('/') || 1)",
     seeds: 10,
   },
   {
