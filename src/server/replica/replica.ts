@@ -46,6 +46,7 @@ import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
 import { recoverStore } from './store-recovery.ts';
 import { TransportManager } from './transport-manager.ts';
+import { WriteLoop } from './write-loop.ts';
 
 /*
  * The driver connects the protocol, which performs no I/O, to the transport, the storage and the clock.
@@ -126,6 +127,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #unbatchedWrites = new UnbatchedWrites();
   readonly #drainLater: () => void;
   /** Guards `#drain` against re-entry from a hook. */
+  readonly #writeLoop = new WriteLoop();
   #draining = false;
   /** The callbacks of `stop`; null once the transport and the storage are released. */
   #awaitingRelease: (() => void)[] | null = [];
@@ -203,6 +205,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       step: (input) => this.#step(input),
     });
     this.#drainLater = deferOnce(options.clock, () => {
+      this.#writeLoop.turnEnded();
       if (!this.#life.hasEnded) this.#drain();
     });
   }
@@ -285,6 +288,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     let taken = false;
     try {
       taken = this.#backpressure.submit(message);
+      this.#writeLoop.submitted(this.#peer.kind === 'leading' && this.#inFlight === 1);
       // A learner only forwards the request. That calls no hook, so it need not wait for the end of the turn.
       const forwards = this.#peer.kind === 'following' || this.#peer.kind === 'observing';
       if (!this.#draining && forwards && this.#unbatchedWrites.areExpected(this.#inFlight)) {
@@ -643,7 +647,12 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   #send(): void {
     const { sendLinks, sendMessages, durableSends } = this.#out;
-    const isUnbatched = this.#unbatchedWrites.areExpected(this.#inFlight);
+    let isUnbatched = this.#unbatchedWrites.areExpected(this.#inFlight);
+    if (isUnbatched && sendLinks.length > 0 && this.#out.committed.length > 0) {
+      isUnbatched = !this.#writeLoop.isRunning;
+      // The drain that sends the next proposal must be scheduled before the links schedule their flush.
+      if (this.#writeLoop.committed()) this.#drainLater();
+    }
     this.#learnerMetrics.sending(sendLinks, sendMessages);
     // The last of several messages to a link flushes the others too.
     for (let i = 0; i < sendLinks.length; i++) {

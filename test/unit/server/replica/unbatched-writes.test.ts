@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { UnbatchedWrites } from '../../../../src/base/util/unbatched-writes.ts';
 import type { QuorumLink, Transport } from '../../../../src/index.ts';
@@ -73,5 +74,25 @@ test('messages of an unbatched write are sent immediately, and those of concurre
   seen = new Map();
   await Promise.all(Array.from({ length: 20 }, (_, i) => session.create(`/more${i}`)));
   for (const step of steps) expect(seen.get(step), `packets of type ${step}`).not.toContain(true);
+  await rig.stopAll();
+});
+
+test("the COMMIT of a write at the leader leaves with the proposal of that caller's next write", async () => {
+  const rig = new Rig({ voters: 3 });
+  const seen: [type: number, isUrgent: boolean][] = [];
+  for (const { id } of rig.servers)
+    rig.make(id, { transport: recording(rig.network.transport(), (...message) => seen.push(message)) });
+  await Promise.all([...rig.nodes.values()].map((node) => node.start()));
+  const session = await (await rig.roles()).leader.openSession();
+  for (let i = 0; i < 20; i++) await session.create(`/before${i}`);
+  seen.length = 0;
+  for (let i = 0; i < 10; i++) await session.create(`/after${i}`);
+  await rig.converge();
+  const urgencies = (type: number) => new Set(seen.filter(([one]) => one === type).map(([, isUrgent]) => isUrgent));
+  expect([urgencies(Packet.COMMIT), urgencies(Packet.PROPOSAL)]).toEqual([new Set([false]), new Set([true])]);
+  await nextTurn();
+  seen.length = 0;
+  await session.create('/single');
+  expect(urgencies(Packet.COMMIT)).toEqual(new Set([true]));
   await rig.stopAll();
 });
