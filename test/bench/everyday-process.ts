@@ -4,7 +4,18 @@ import { answerCalls } from '../../examples/support/processes.ts';
 
 /* An application of the row `everyday`: an instance of a fleet, or a client of Redis. It loads only its side's libraries. */
 
-export type Operation = 'get' | 'znode' | 'set' | 'expiring' | 'hot' | 'spread' | 'lock' | 'job';
+export type Operation =
+  | 'get'
+  | 'znode'
+  | 'set'
+  | 'expiring'
+  | 'hot'
+  | 'spread'
+  | 'hotSwap'
+  | 'spreadSwap'
+  | 'lock'
+  | 'job'
+  | 'order';
 
 export interface Turn {
   readonly operation: Operation;
@@ -14,6 +25,8 @@ export interface Turn {
 
 const KEYS = 10_000;
 const TTL = 3_600_000;
+/** The leader removes the parents of locks this often, in ms, instead of once a minute, so that their row pays for it. */
+const CLEANING = 50;
 const CONCURRENCY = 16;
 const VALUE = { text: 'x'.repeat(100) };
 const keyBelow = (count: number): string => `k${Math.floor(Math.random() * count)}`;
@@ -21,6 +34,7 @@ const allKeys = Array.from({ length: KEYS }, (_, i) => `k${i}`);
 
 let operations: Record<Operation, () => unknown>;
 let transactions = (): number => 0;
+let lockParents = (): number => 0;
 let jobsDone = 0;
 const handle = async (): Promise<void> => void jobsDone++;
 
@@ -31,7 +45,7 @@ function found(value: unknown): void {
 async function useFleet(options: FleetOptions): Promise<void> {
   const { createEnsembleNode } = await import('zab-ensemble');
   const { int, json, Lock, Queue, SharedMap } = await import('zab-ensemble/recipes');
-  const node = await createEnsembleNode({ ...options, logger: () => {} });
+  const node = await createEnsembleNode({ ...options, containerCheckInterval: CLEANING, logger: () => {} });
   const { session } = node;
   const values = await SharedMap.open(node, '/values', { codec: json() });
   const expiring = await SharedMap.open(node, '/expiring', { codec: json() });
@@ -40,18 +54,40 @@ async function useFleet(options: FleetOptions): Promise<void> {
   await Promise.all(allKeys.map((key) => session.set(`/znodes/${key}`, '')));
   await Promise.all(allKeys.map((key) => values.set(key, VALUE)));
   void jobs.work(handle, { concurrency: CONCURRENCY });
+  const orders = new Queue(session, '/orders', { codec: json<string>() });
+  void orders.work(
+    (order) =>
+      values
+        .transaction((tx) => {
+          tx.set(order.value, tx.get(order.value));
+          tx.done(order);
+        })
+        .then(handle),
+    { concurrency: CONCURRENCY },
+  );
+  await session.set('/locks', '');
+  lockParents = () => node.tree.exists('/locks')!.numChildren;
+  const increment = (key: string): Promise<number> => counts.update(key, (count = 0) => count + 1);
   transactions = () => node.tree.lastZxid.low;
   operations = {
     get: () => found(values.get(keyBelow(KEYS))),
     znode: () => session.setData(`/znodes/${keyBelow(KEYS)}`, JSON.stringify(VALUE)),
     set: () => values.set(keyBelow(KEYS), VALUE),
     expiring: () => expiring.set(keyBelow(KEYS), VALUE, { ttl: TTL }),
-    hot: () => counts.update('hot', (count = 0) => count + 1),
-    spread: () => counts.update(keyBelow(100), (count = 0) => count + 1),
+    hot: () => increment('hot'),
+    spread: () => increment(keyBelow(100)),
+    hotSwap: () => increment('hot'),
+    spreadSwap: () => increment(keyBelow(100)),
     lock: () => new Lock(session, `/locks/${keyBelow(1e9)}`).run(() => {}),
     job: () => jobs.put(VALUE),
+    order: () => orders.put(keyBelow(KEYS)),
   };
 }
+
+/** A compare-and-set. After a conflict it returns the current value, which saves the retry a read. */
+const SWAP = `local value = redis.call('get', KEYS[1]) or '0'
+if value ~= ARGV[1] then return value end
+redis.call('set', KEYS[1], ARGV[2])`;
 
 async function useRedis(port: number): Promise<void> {
   const { Redis } = await import('ioredis');
@@ -61,7 +97,7 @@ async function useRedis(port: number): Promise<void> {
   await client.wait(2, 0);
   /** The writes of one turn of the event loop share a WAIT for one replica. */
   let replication: Promise<unknown> | undefined;
-  const replicated = (write: Promise<unknown>): Promise<unknown> => {
+  const replicated = (write: Promise<unknown>): Promise<unknown[]> => {
     replication ??= nextTurn().then(() => {
       replication = undefined;
       return client.wait(1, 0);
@@ -70,12 +106,19 @@ async function useRedis(port: number): Promise<void> {
   };
   const script = "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end";
   const unlock = (await client.script('LOAD', script)) as string;
-  const jobs = new Queue('jobs', { connection: client });
-  new Worker('jobs', handle, {
-    connection: client.duplicate(),
-    concurrency: CONCURRENCY,
-    removeOnComplete: { count: 0 },
-  });
+  const swap = (await client.script('LOAD', SWAP)) as string;
+  const increment = async (key: string): Promise<void> => {
+    let seen: unknown = (await client.get(key)) ?? '0';
+    while (seen !== null) [seen] = await replicated(client.evalsha(swap, 1, key, `${seen}`, Number(seen) + 1));
+  };
+  const [jobs, orders] = ['jobs', 'orders'].map((name) => new Queue(name, { connection: client }));
+  const options = { concurrency: CONCURRENCY, removeOnComplete: { count: 0 } };
+  new Worker('jobs', handle, { connection: client.duplicate(), ...options });
+  const confirm = async ({ data: key }: { data: string }): Promise<void> => {
+    const value = JSON.parse((await client.get(`values:${key}`))!);
+    await replicated(client.set(`values:${key}`, JSON.stringify(value))).then(handle);
+  };
+  new Worker('orders', confirm, { connection: client.duplicate(), ...options });
   await Promise.all(allKeys.map((key) => client.set(`values:${key}`, JSON.stringify(VALUE))));
   const set = (): Promise<unknown> => replicated(client.set(`values:${keyBelow(KEYS)}`, JSON.stringify(VALUE)));
   operations = {
@@ -85,12 +128,15 @@ async function useRedis(port: number): Promise<void> {
     expiring: () => replicated(client.set(`expiring:${keyBelow(KEYS)}`, JSON.stringify(VALUE), 'PX', TTL)),
     hot: () => replicated(client.incr('hot')),
     spread: () => replicated(client.incr(keyBelow(100))),
+    hotSwap: () => increment('hot'),
+    spreadSwap: () => increment(keyBelow(100)),
     async lock() {
       const name = `locks:${keyBelow(1e9)}`;
       await replicated(client.set(name, process.pid, 'PX', 20_000, 'NX'));
       await replicated(client.evalsha(unlock, 1, name, process.pid));
     },
     job: () => replicated(jobs.add('job', VALUE)),
+    order: () => replicated(orders.add('order', keyBelow(KEYS))),
   };
 }
 
@@ -109,7 +155,12 @@ async function perform({ operation, inFlight, seconds }: Turn): Promise<number> 
   return count;
 }
 
-const handlers = { useFleet, useRedis, perform, totals: () => ({ jobsDone, transactions: transactions() }) };
+const handlers = {
+  useFleet,
+  useRedis,
+  perform,
+  totals: () => ({ jobsDone, lockParents: lockParents(), transactions: transactions() }),
+};
 
 export type EverydayHandlers = typeof handlers;
 answerCalls(handlers);

@@ -32,17 +32,19 @@ type Kind = Omit<Turn, 'seconds'> & { readonly name: string; readonly target?: n
 const KINDS: readonly Kind[] = [
   { name: 'get, 32', operation: 'get', inFlight: 32 },
   { name: 'setData, 32', operation: 'znode', inFlight: 32 },
-  { name: 'set, 32', operation: 'set', inFlight: 32, target: 0.7 },
-  { name: 'set with ttl, 32', operation: 'expiring', inFlight: 32, target: 0.5 },
-  { name: 'update of 1 key, 32', operation: 'hot', inFlight: 32, target: 0.25 },
-  { name: 'update of 100 keys, 32', operation: 'spread', inFlight: 32 },
-  { name: 'job, 16', operation: 'job', inFlight: 16, target: 0.8 },
-  { name: 'set, 1', operation: 'set', inFlight: 1 },
+  { name: 'set, 32', operation: 'set', inFlight: 32, target: 0.85 },
+  { name: 'set with ttl, 32', operation: 'expiring', inFlight: 32, target: 0.6 },
+  { name: 'update of 1 key, 32', operation: 'hot', inFlight: 32, target: 0.45 },
+  { name: 'update of 100 keys, 32', operation: 'spread', inFlight: 32, target: 0.35 },
+  { name: 'compare-and-set of 1 key, 32', operation: 'hotSwap', inFlight: 32 },
+  { name: 'compare-and-set of 100 keys, 32', operation: 'spreadSwap', inFlight: 32 },
+  { name: 'job, 16', operation: 'job', inFlight: 16, target: 0.9 },
+  { name: 'job with a transaction, 16', operation: 'order', inFlight: 16 },
+  { name: 'set, 1', operation: 'set', inFlight: 1, target: 0.75 },
   { name: 'update of 100 keys, 1', operation: 'spread', inFlight: 1 },
   { name: 'job, 1', operation: 'job', inFlight: 1 },
-  // Last, because the leader goes on removing their parents.
   { name: 'lock, 1', operation: 'lock', inFlight: 1 },
-  { name: 'lock, 32', operation: 'lock', inFlight: 32, target: 0.3 },
+  { name: 'lock, 32', operation: 'lock', inFlight: 32, target: 0.5 },
 ];
 
 /** Each side's time for each kind of work, in s. */
@@ -120,23 +122,28 @@ async function startRedis(sides: Side[], name: string, root: string): Promise<vo
 
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
-async function totalsOf({ applications }: Side): Promise<{ jobsDone: number; transactions: number }> {
+async function totalsOf({ applications }: Side): Promise<ReturnType<EverydayHandlers['totals']>> {
   const all = await Promise.all(applications.map((application) => application.call('totals', undefined)));
   return {
     jobsDone: sum(all.map(({ jobsDone }) => jobsDone)),
+    lockParents: sum(all.map(({ lockParents }) => lockParents)),
     transactions: Math.max(...all.map(({ transactions }) => transactions)),
   };
 }
 
-/** The time of jobs lasts until a worker has handled the last one. */
+/** The time of jobs lasts until a worker has handled the last one, and that of locks until their parents are gone. */
 async function measure(side: Side, turn: Turn): Promise<Sample> {
   const pids = [...side.applications, ...(side.servers?.processes ?? [])].map(({ pid }) => pid as number);
   const used = async (): Promise<number> => sum(await Promise.all(pids.map(processorTime)));
   const [before, cpu] = [await totalsOf(side), await used()];
   const begin = performance.now();
   const count = sum(await Promise.all(side.applications.map((application) => application.call('perform', turn))));
-  const areDone = async () => (await totalsOf(side)).jobsDone >= before.jobsDone + count;
-  if (turn.operation === 'job') await eventually('all jobs are done', areDone, { timeout: Infinity, interval: 20 });
+  const jobs = turn.operation === 'job' || turn.operation === 'order' ? count : 0;
+  const isDone = async (): Promise<boolean> => {
+    const { jobsDone, lockParents } = await totalsOf(side);
+    return jobsDone >= before.jobsDone + jobs && lockParents === 0;
+  };
+  await eventually('all work is done', isDone, { timeout: Infinity, interval: 20 });
   return {
     rate: (1000 * count) / (performance.now() - begin),
     cpu: (1000 * ((await used()) - cpu)) / count,
