@@ -110,7 +110,26 @@ export interface TreeOptions {
  * znode's.
  * @internal
  */
-export type TreeListener = (type: EventTypeCode, path: string, zxid: Long, acl: readonly Acl[]) => void;
+export type TreeListener = (
+  type: EventTypeCode,
+  path: string,
+  zxid: Long,
+  acl: readonly Acl[],
+  write?: ZnodeWrite,
+) => void;
+
+/**
+ * Not part of the public API. What a create or a setData has stored.
+ * @internal
+ */
+export interface ZnodeWrite {
+  readonly data: Octets | null;
+  readonly version: number;
+  readonly mzxid: Long;
+  readonly mtime: number;
+  /** Undefined for a setData. */
+  readonly czxid: Long | undefined;
+}
 
 const sizeOf = (data: Octets | null): number => (data === null ? 0 : data.length);
 
@@ -422,7 +441,8 @@ export class ZnodeTree {
     this.quotas.created(slot, path);
     this.#touched = slot;
     if (this.onEvent !== null) {
-      this.onEvent(EventType.nodeCreated, path, header.zxid, body.acl);
+      const write = { data: body.data, version: 0, mzxid: header.zxid, mtime: header.time, czxid: header.zxid };
+      this.onEvent(EventType.nodeCreated, path, header.zxid, body.acl, write);
       this.onEvent(EventType.nodeChildrenChanged, outer(table.path(parent)), header.zxid, this.aclOf(parent));
     }
     return Err.ok;
@@ -484,7 +504,16 @@ export class ZnodeTree {
     dataSet(page, at, body.version, header.zxid, header.time);
     this.#redigest(slot, page, at, path, body.data);
     this.#touched = slot;
-    if (this.onEvent !== null) this.onEvent(EventType.nodeDataChanged, body.path, header.zxid, this.aclOf(slot));
+    if (this.onEvent !== null) {
+      const write = {
+        data: body.data,
+        version: body.version,
+        mzxid: header.zxid,
+        mtime: header.time,
+        czxid: undefined,
+      };
+      this.onEvent(EventType.nodeDataChanged, body.path, header.zxid, this.aclOf(slot), write);
+    }
     return Err.ok;
   }
 

@@ -125,8 +125,12 @@ export function writeUtf8(b: Uint8Array, text: string, at: number): number {
 
 /** The bytes of a view as {@link Octets}: a copy, independent of the view from then on. */
 export function octetsFromBytes(view: Uint8Array): Octets {
+  // The native call needs the `buffer`, which makes V8 move a small array out of its heap.
+  if (view.length <= 16) return String.fromCharCode.apply(null, view as unknown as number[]) as Octets;
   return readOctets(asBytes(view), 0, view.byteLength);
 }
+
+export const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text);
 
 /** V8 makes a string of this length or more a view of the strings that it was sliced or joined from. */
 const SHORTEST_VIEW = 13;
@@ -161,10 +165,7 @@ export const octetsToBytes: (octets: Octets) => Uint8Array = native
 
 /** `octets` decoded as UTF-8. */
 export function octetsToText(octets: Octets): string {
-  for (let i = 0; i < octets.length; i++) {
-    if (octets.charCodeAt(i) > 0x7f) return decoder.decode(octetsToBytes(octets));
-  }
-  return octets;
+  return isAscii(octets) ? octets : decoder.decode(octetsToBytes(octets));
 }
 
 /** Two lower-case hexadecimal digits for each byte. */

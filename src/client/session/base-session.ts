@@ -89,6 +89,7 @@ export interface BaseSessionOptions {
   readonly contact?: Contact;
   readonly isStopped?: SessionInternals['isStopped'];
   readonly hasZnode?: SessionInternals['hasZnode'];
+  readonly peek?: SessionInternals['peek'];
   readonly logger: Logger;
   /** Receives listener errors if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
@@ -140,6 +141,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       contact: options.contact,
       isStopped: options.isStopped,
       hasZnode: options.hasZnode,
+      peek: options.peek,
       processName: options.clock.now === monotonicNow ? hostProcess() : undefined,
       staleness: () => this.staleness(),
       isEmbargoed: () => this.isEmbargoed(),

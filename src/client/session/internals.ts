@@ -1,10 +1,13 @@
 import type Long from 'long';
+import type { Watcher } from '../../api/watches.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
+import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { Contact } from './contact.ts';
 import type { Drain } from './drain.ts';
 import type { LeaseTerms } from './lease-terms.ts';
+import type { Feed } from './watches.ts';
 
 /** The key under which a session exposes its non-public state to the recipes. */
 export const INTERNALS: unique symbol = Symbol.for('zab-ensemble.session-internals');
@@ -28,6 +31,10 @@ export interface SessionInternals {
   isEmbargoed(): boolean | Promise<boolean>;
   /** Whether a znode exists now, in the replica of this process. A network session has none. */
   readonly hasZnode?: (path: string) => boolean;
+  /** Like {@link hasZnode}, with the znode. Undefined if it is missing, or the session may not read it. */
+  readonly peek?: (path: string) => ZnodeData | undefined;
+  /** A recursive watch with a {@link Feed}. Only a node has it. */
+  readonly follow?: (path: string, listener: Watcher, feed: Feed | undefined) => () => void;
   /** Whether its node was stopped. A leader then still answers the calls in flight, but no watch reports them. */
   readonly isStopped?: () => boolean;
   /** The process that has it, as `host:pid`. Undefined with a custom clock, so that a simulation is reproducible. */

@@ -38,7 +38,7 @@ export class TreeEvents {
     this.#tree.onEvent = listener;
   }
 
-  readonly #all: TreeListener = (type, path, zxid, acl) => {
-    for (const watcher of this.#watchers) if (watcher.isWatching) watcher.onEvent(type, path, zxid, acl);
+  readonly #all: TreeListener = (type, path, zxid, acl, write) => {
+    for (const watcher of this.#watchers) if (watcher.isWatching) watcher.onEvent(type, path, zxid, acl, write);
   };
 }

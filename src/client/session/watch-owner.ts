@@ -10,6 +10,7 @@ import {
   type EventDelivery,
   EventGate,
   type EventSink,
+  type Feed,
   ListenerSink,
   OneShotWatches,
   PersistentWatch,
@@ -39,9 +40,10 @@ export class WatchOwner {
   }
 
   /** Calls `listener` until the returned function is called, `signal` aborts or the owner ends. */
-  listen(path: string, listener: Watcher, options: WatchOptions | undefined): () => void {
+  listen(path: string, listener: Watcher, options: WatchOptions | undefined, feed?: Feed): () => void {
     const sink = new ListenerSink(listener, this.#failed);
     const watch = new PersistentWatch(outer(checkedPath(path)), options?.recursive ?? false, sink, this.#gate);
+    watch.feed = feed;
     const signal = options?.signal;
     const end = () => {
       if (sink.ended) return;

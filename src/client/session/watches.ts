@@ -3,7 +3,7 @@ import type { WatchEvent, Watcher } from '../../api/watches.ts';
 import { EventType, type EventTypeCode } from '../../base/model/codes.ts';
 import { detached } from '../../base/util/bytes.ts';
 import { outer } from '../../tree/paths.ts';
-import type { ZnodeTree } from '../../tree/tree.ts';
+import type { TreeListener, ZnodeTree, ZnodeWrite } from '../../tree/tree.ts';
 import { TreeComparison } from '../../tree/tree-comparison.ts';
 import { diffZnode } from '../../tree/tree-diff.ts';
 import { WatchKind, WatchTable } from '../../tree/watches.ts';
@@ -55,8 +55,17 @@ export class EventGate {
   }
 }
 
+/**
+ * Takes the changes of a subtree straight from their transaction. `write` is undefined for a deletion. The tree is in
+ * the middle of that transaction, so a feed must neither read it nor call the application.
+ */
+export type Feed = (path: string, zxid: Long, write: ZnodeWrite | undefined) => void;
+
 /** An entry of the watch table: finds the sinks that get an event. */
 export abstract class WatchEntry {
+  /** Replaces the events of transactions while the gate is open. What a replica catches up on still comes as events. */
+  feed: Feed | undefined;
+
   constructor(readonly gate: EventGate) {}
 
   /** Calls `out` for each sink that gets the event. */
@@ -213,9 +222,10 @@ export class Watches implements TreeWatcher, WatchRegistry {
     return size;
   }
 
-  readonly onEvent = (type: EventTypeCode, path: string, zxid: Long): void => {
+  readonly onEvent: TreeListener = (type, path, zxid, _acl, write) => {
     let event: WatchEvent | undefined;
     this.#table.trigger(type, path, (watching) => {
+      if (watching.feed !== undefined && watching.gate.isOpen) return watching.feed(path, zxid, write);
       event ??= { type: typeName(type), path, zxid };
       this.#fire(watching, event);
     });

@@ -1,3 +1,5 @@
+import { TransientMap } from '../../base/util/transient-map.ts';
+
 /** A pending call or wait that is cancelled when its caller's signal aborts. */
 export interface Abortable {
   /** Called when the signal aborts. */
@@ -91,10 +93,10 @@ export class LightSignal {
 
 /** The only listener of a signal, shared by all calls in this process that wait with it. */
 class SignalListener {
-  readonly waiting = new Set<Abortable>();
+  readonly waiting = new TransientMap<Abortable, Abortable>();
 
   handleEvent(): void {
-    for (const abortable of [...this.waiting]) abortable.aborted();
+    for (const abortable of this.waiting.values()) abortable.aborted();
   }
 }
 
@@ -113,7 +115,7 @@ export function listenToAbort(signal: AbortSignal | null | undefined, abortable:
     watches.set(signal, watch);
   }
   if (watch.waiting.size === 0) signal.addEventListener('abort', watch);
-  watch.waiting.add(abortable);
+  watch.waiting.set(abortable, abortable);
 }
 
 /** Undoes {@link listenToAbort}. */

@@ -10,7 +10,7 @@ import { registerFence } from '../runtime/fence.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
 import { clockOf, onAbort, onEnd, sessionEndedError } from '../runtime/waits.ts';
-import { znodeWhen } from '../runtime/watches/watched-state.ts';
+import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { type OwnZnode, remove } from '../runtime/znodes/own-znode.ts';
 
 /** Something that a session holds until `release()`, the end of the session, or the deletion of its znode. */
@@ -51,46 +51,54 @@ export class ZnodeHold implements Hold {
   readonly #session: Session;
   readonly #path: string;
   readonly #leave: () => Promise<void>;
+  readonly #znode: HeldZnodes;
   readonly #stops: (() => void)[] = [];
 
   /**
    * The session must just have been `confirmed`. `leave` deletes the znode. `isReusable` says that a later holder might
-   * create the same path.
+   * create the same path. `own.forget` is called if another client deletes the znode.
    */
   constructor(
     session: Session,
-    { path, czxid }: OwnZnode,
-    leave: () => Promise<void> = () => remove(session, path),
+    own: OwnZnode & { forget?(): void },
+    leave: () => Promise<void> = () => remove(session, own.path),
     isReusable = false,
   ) {
+    const { path, czxid } = own;
     this.token = fencingToken(czxid);
     registerFence(this.token, {
       paths: [path],
-      isOver: () => this.#loss.aborted,
+      isOver: () => {
+        this.#znode.poll();
+        return this.#loss.aborted;
+      },
       ended: this.#loss.signal,
       session: isReusable ? session : undefined,
     });
     this.#session = session;
     this.#path = path;
     this.#leave = leave;
-    observerOf(clockOf(session))?.({ kind: 'hold', session, path, token: czxid, signal: this.signal, lost: this.lost });
+    this.#znode = new HeldZnodes(session, [{ path, czxid: isReusable ? czxid : undefined }], (_path, error) => {
+      if (error !== undefined) return;
+      own.forget?.();
+      this.#end(() => goneError(path, 'deleted'));
+    });
+    const observer = observerOf(clockOf(session));
+    observer?.({ kind: 'hold', session, path, token: czxid, signal: this.#doubt.native, lost: this.#loss.native });
     const shutdown = shutdownSignal(session);
     const unsubscribe = onAbort(shutdown, () => this.#doubt.abort(shutdown?.reason));
     this.#stops.push(delayShutdown(session), unsubscribe);
     this.#stops.push(onDoubt(session, path, (reason) => this.#doubt.abort(reason)));
     this.#stops.push(onEnd(session, () => this.#end(() => sessionEndedError(session))));
-    // This wait ends with the znode, which the hold always deletes eventually.
-    znodeWhen(session, path, (znode) => znode === null || (isReusable && !znode.stat.czxid.equals(czxid))).then(
-      () => this.#end(() => goneError(path, 'deleted')),
-      () => {},
-    );
   }
 
   get signal(): AbortSignal {
+    this.#znode.watch();
     return this.#doubt.native;
   }
 
   get lost(): AbortSignal {
+    this.#znode.watch();
     return this.#loss.native;
   }
 
@@ -114,6 +122,7 @@ export class ZnodeHold implements Hold {
   }
 
   #end(reasonOf: () => ZabError): void {
+    this.#znode.stop();
     for (const stop of this.#stops.splice(0)) stop();
     let reason: ZabError | undefined;
     for (const signal of [this.#doubt, this.#loss]) signal.abortWith(() => (reason ??= reasonOf()));

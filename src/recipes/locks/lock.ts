@@ -26,7 +26,7 @@ export class QueuedLock extends Acquirable {
     kinds?: readonly EntryKind[],
   ) {
     super(source, options.clock, path);
-    this.#queue = new WaitQueue(path, { ...options, clock: this.clock }, kind, kinds);
+    this.#queue = new WaitQueue(path, { label: options.label, layout: options.layout, clock: this.clock }, kind, kinds);
   }
 
   protected async enter(

@@ -1,5 +1,6 @@
 import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { TransientMap } from '../../base/util/transient-map.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import type { QueueEntry } from './entries.ts';
 import { Listing } from './listing.ts';
@@ -13,7 +14,7 @@ export interface Neighbour {
 
 /** The wait queues in which a session has tickets, and the number of its tickets in all of them. */
 export class JoinedQueues {
-  readonly byParent = new Map<string, SharedWaitQueue>();
+  readonly byParent = new TransientMap<string, SharedWaitQueue>();
   tickets = 0;
 }
 
@@ -24,8 +25,8 @@ export class JoinedQueues {
 export class SharedWaitQueue {
   /** The newest ticket, while it is in the queue. */
   tail: Neighbour | undefined;
-  /** The read with which the first ticket looks for the parent. Later ones wait for it, to keep their order. */
-  lookup: Promise<unknown> | undefined;
+  /** The creation of the first ticket. Later ones wait for it, to keep their order. */
+  opening: Promise<unknown> | undefined;
   readonly #session: Session;
   readonly #parent: string;
   #tickets = 0;
@@ -45,6 +46,10 @@ export class SharedWaitQueue {
     queue.#tickets++;
     joined.tickets++;
     return queue;
+  }
+
+  get isEmpty(): boolean {
+    return this.#tickets === 0;
   }
 
   get isShared(): boolean {

@@ -1,8 +1,10 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { internalsOf } from '../../client/session/internals.ts';
 import { until } from '../../io/async/waits.ts';
 import { awaitCleanup, cleanUpInBackground } from '../runtime/cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
+import { mayHoldNow } from '../runtime/lease.ts';
 import { synced } from '../runtime/retry.ts';
 import { DeletedError, Presence } from '../runtime/watches/presence.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
@@ -13,6 +15,7 @@ import { areAdjacent, compare, type EntryKind, entryOf, hasMark, isEntry, type Q
 import { handedOver, handingOver, handOver, wakeLocalWaiters } from './hand-over.ts';
 import type { Listing } from './listing.ts';
 import { type Neighbour, SharedWaitQueue } from './shared-wait-queue.ts';
+import { writeTicket } from './ticket-writes.ts';
 
 /**
  * Receives a function that describes what a call is waiting for, for its timeout error.
@@ -28,7 +31,7 @@ interface TicketWait {
   readonly kind: EntryKind;
   readonly family: readonly string[];
   readonly isBlocking: boolean;
-  readonly signal: AbortSignal;
+  readonly signal: AbortSignal | undefined;
   readonly report: Report | undefined;
 }
 
@@ -68,7 +71,7 @@ export class Ticket implements OwnZnode {
     this.czxid = czxid;
     this.#session = session;
     this.#parent = parent;
-    this.#entry = { ...entryOf(name)!, czxid };
+    this.#entry = Object.assign(entryOf(name)!, { czxid });
     this.#queue = queue;
     this.#since = since;
   }
@@ -86,6 +89,7 @@ export class Ticket implements OwnZnode {
     hasContainers = false,
   ): Promise<Ticket> {
     const queue = SharedWaitQueue.join(session, parent);
+    const isOpening = !queue.isShared;
     let [since, isFirstChild] = [0, false];
     const sent = (): void => {
       since = queue.now();
@@ -94,17 +98,19 @@ export class Ticket implements OwnZnode {
     };
     const create = (parents: readonly MultiOperation[] = []): Promise<OwnZnode> => {
       isFirstChild = parents.length > 0;
-      const options = { mode: 'ephemeralSequential', parents } as const;
+      const options = { mode: 'ephemeralSequential', parents, send: isOpening ? writeTicket : undefined } as const;
       return createOnce(session, childPath(parent, prefix), data, options, signal, sent);
     };
-    try {
-      let missing = hasContainers && !queue.isShared ? missingParents(session, parent) : [];
-      if (!Array.isArray(missing)) missing = await until(signal, (queue.lookup = missing));
-      else if (queue.lookup !== undefined) await until(signal, queue.lookup);
-      queue.lookup = undefined;
-      const own = await (hasContainers
+    const enqueue = (missing: readonly string[]): Promise<OwnZnode> =>
+      hasContainers
         ? inContainers(session, parent, create, 'data', missing)
-        : withParent(session, parent, create, signal));
+        : withParent(session, parent, create, signal);
+    try {
+      if (!isOpening) await until(signal, Promise.allSettled([queue.opening]));
+      const missing = hasContainers && isOpening ? missingParents(session, parent) : [];
+      const creating = Array.isArray(missing) ? enqueue(missing) : until(signal, missing).then(enqueue);
+      if (isOpening) queue.opening = creating;
+      const own = await creating;
       const ticket = new Ticket(session, own, queue, since);
       ticket.#isFirstChild = isFirstChild;
       return ticket;
@@ -133,12 +139,7 @@ export class Ticket implements OwnZnode {
   ): Promise<boolean> {
     this.#isExclusive = family.every((mark) => kind.waitsFor.includes(mark));
     const neighbour = this.#queue.tail;
-    const { presence } = this;
-    const hasTurn = presence.during(signal, async (limit) => {
-      if (!(await this.#advance({ kind, family, isBlocking, signal: limit, report }, neighbour))) return false;
-      await presence.confirm(limit);
-      return true;
-    });
+    const hasTurn = this.#reachTurn({ kind, family, isBlocking, signal, report }, neighbour);
     this.#queue.tail = this.#asNeighbour = { entry: this.#entry, hasTurn: hasTurn.catch(() => false) };
     try {
       if (await hasTurn) return true;
@@ -150,9 +151,21 @@ export class Ticket implements OwnZnode {
     return false;
   }
 
+  /** In the process of a replica, a ticket that waits for nothing needs no watch: the tree shows that it exists. */
+  async #reachTurn(turn: TicketWait, neighbour: Neighbour | undefined): Promise<boolean> {
+    const { hasZnode } = internalsOf(this.#session);
+    if (hasZnode === undefined) this.#presence = this.presence;
+    if (!this.#isFirstChild && !(await this.#advance(turn, neighbour))) return false;
+    if (this.#presence === undefined) {
+      if (!turn.signal?.aborted && mayHoldNow(this.#session) && hasZnode?.(this.path)) return true;
+      this.presence.recheck();
+    }
+    await this.presence.during(turn.signal, (limit) => this.presence.confirm(limit));
+    return true;
+  }
+
   /** Resolves to true when no blocking entry remains. */
   async #advance(turn: TicketWait, neighbour: Neighbour | undefined): Promise<boolean> {
-    if (this.#isFirstChild) return true;
     const floor = neighbour && turn.isBlocking && (await this.#follow(turn, neighbour)) ? neighbour.entry : undefined;
     if (floor !== undefined && areAdjacent(floor, this.#entry)) return true;
     for (let isFirst = neighbour === undefined || floor !== undefined; ; isFirst = false) {
@@ -176,7 +189,7 @@ export class Ticket implements OwnZnode {
     report?.(() => 'queued behind a writer');
     // If the other reader still exists, the parent was not recreated between the two tickets.
     return (
-      (await until(signal, hasTurn)) &&
+      (await this.presence.during(signal, (limit) => until(limit, hasTurn))) &&
       (await znodeWhen(this.#session, childPath(this.#parent, entry.name), () => true, signal)) !== null
     );
   }
@@ -189,7 +202,7 @@ export class Ticket implements OwnZnode {
       const label = watchedZnode(this.#session, path)?.text();
       return `queued behind ${label ? `${JSON.stringify(label.slice(0, 100))} (${name})` : name}`;
     });
-    if (await handedOver(this.#session, path, signal)) return true;
+    if (await this.presence.during(signal, (limit) => handedOver(this.#session, path, limit))) return true;
     this.presence.recheck();
     return false;
   }
@@ -251,7 +264,8 @@ export class Ticket implements OwnZnode {
   /** Leaves the queue without having had a turn. Resolves when the znode is gone. */
   leave(): Promise<void> {
     this.forget();
-    return remove(this.#session, this.path);
+    // The session's other tickets in the queue send their requests at once, and must not overtake this one.
+    return remove(this.#session, this.path, this.#queue.isEmpty ? writeTicket : undefined);
   }
 
   /** Passes the turn to the next waiter. Resolves when the znode is gone. */

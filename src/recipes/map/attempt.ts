@@ -8,13 +8,13 @@ import type { QueueStep } from '../queues/transacted.ts';
 import { queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import type { Answer } from '../runtime/writer/write-call.ts';
-import { Draft, type Journal, type MapParts } from './draft.ts';
+import { type Caller, Division, type Group } from './division.ts';
+import { Draft, type Journal, type KeyUse, type MapParts } from './draft.ts';
 import type { Footprint } from './footprint.ts';
 
 /** What the calls of one transaction have read and written, in all recipes. */
 export class Attempt implements Journal {
-  undo: (() => void)[] = [];
-  unread: (() => void)[] = [];
+  readonly touched: KeyUse[] = [];
   bytes = 0;
   isPremature = false;
   footprint: Footprint | undefined;
@@ -22,6 +22,8 @@ export class Attempt implements Journal {
   readonly drafts = new Map<MapParts<unknown, never>, Draft<unknown, never>>();
   /** The puts and completions in call order. A call's completion precedes its puts. */
   readonly steps: QueueStep[] = [];
+  /** The call of each step. */
+  readonly #stepCallers: Caller[] = [];
   /** The size of the attempt before the call that ran last. */
   #stepsBefore = 0;
   #bytesBefore = 0;
@@ -30,10 +32,8 @@ export class Attempt implements Journal {
     this.session = session;
   }
 
-  /** Runs one call. If it throws, it writes nothing, but its reads are still validated. */
+  /** Runs one call, which must then be kept or discarded. If it throws, only its reads remain. */
   run(body: (attempt: Attempt) => unknown, footprint: Footprint | undefined): Answer {
-    this.undo = [];
-    this.unread = [];
     this.isPremature = false;
     this.footprint = footprint;
     this.#stepsBefore = this.steps.length;
@@ -49,7 +49,25 @@ export class Attempt implements Journal {
   /** Removes all traces of the call that ran last. */
   discardCall(): void {
     this.#undoWrites();
-    for (const step of this.unread) step();
+    for (let use = this.touched.pop(); use !== undefined; use = this.touched.pop()) {
+      use.isTouched = false;
+      use.isRead = use.wasRead;
+    }
+  }
+
+  keepCall(call: Caller): void {
+    for (let use = this.touched.pop(); use !== undefined; use = this.touched.pop()) {
+      use.isTouched = false;
+      if (use.callers.at(-1)?.key !== call.key) use.callers.push(call);
+    }
+    while (this.#stepCallers.length < this.steps.length) this.#stepCallers.push(call);
+  }
+
+  /** Divides the calls that were kept. There is no group if none of them changes anything. */
+  finish<Call extends Caller>(calls: readonly Call[], sparesExpired?: boolean): Group<Call>[] {
+    const division = new Division(calls);
+    for (const draft of this.drafts.values()) draft.finish(division, sparesExpired);
+    return division.hasChanges || this.steps.length > 0 ? division.finish(this.steps, this.#stepCallers) : [];
   }
 
   draftOf<T, Input>(parts: MapParts<T, Input>): Draft<T, Input> {
@@ -76,7 +94,7 @@ export class Attempt implements Journal {
   }
 
   #undoWrites(): void {
-    for (const step of this.undo.splice(0).reverse()) step();
+    for (const use of this.touched) use.put = use.earlierPut;
     this.steps.length = this.#stepsBefore;
     this.bytes = this.#bytesBefore;
   }

@@ -1,15 +1,16 @@
 import type Long from 'long';
-import { ZabError } from '../../base/model/errors.ts';
+import type { ZabError } from '../../base/model/errors.ts';
 import type { Stat } from '../../base/model/records.ts';
 import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
-import { NamedHeap } from '../../io/async/named-heap.ts';
+import { detached, type Octets } from '../../base/util/bytes.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { ZnodeData } from '../../tree/znode-data.ts';
+import type { ZnodeWrite } from '../../tree/tree.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
 import type { Sighting, TimeEstimate } from '../runtime/time.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
-import { type Codec, decoded, isThenable } from '../values/codecs.ts';
+import { type Codec, isThenable, octetsDecoder, undecodable } from '../values/codecs.ts';
+import { Deadlines } from './deadlines.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
 import { deadlineIn, type Layout } from './layout.ts';
 
@@ -22,11 +23,14 @@ export interface MapChange<T> {
   readonly previous: T | undefined;
 }
 
+/** Identifies a transaction. */
+export type Stamp = Pick<Stat, 'mzxid' | 'mtime'>;
+
 /** Identifies the last write of a znode. */
-export type Revision = Pick<Stat, 'mzxid' | 'mtime' | 'version'>;
+export type Revision = Stamp & Pick<Stat, 'version'>;
 
 /** The znode that makes a key expire. It applies only if the same transaction wrote the entry. */
-export interface Expiry extends Revision, Sighting {
+export interface Expiry extends Stamp, Sighting {
   /** The stored deadline, by the ensemble's time. */
   readonly deadline: number;
 }
@@ -35,31 +39,42 @@ export interface ContentsListener<T> {
   wantsChanges(): boolean;
   changed(change: MapChange<T>): void;
   unreadable(error: ZabError, key: string): void;
-  /** The expiry znode of a key was written or deleted. */
-  expiryChanged(key: string, expiry: Expiry | undefined): void;
+  /** The next deadline might have changed. */
+  deadlinesChanged(): void;
 }
+
+const NO_STAMP: Stamp = { mzxid: ZXID_NONE, mtime: Number.NaN };
 
 /** A key whose znode exists. It is updated in place, because each lookup in a large map misses the processor's cache. */
 class Entry<T> implements Revision {
-  mzxid = ZXID_NONE;
-  mtime = Number.NaN;
+  stamp = NO_STAMP;
   version = 0;
   /** Undefined if it cannot be decoded. */
   stored: T | Binary<T> | undefined;
-  /** Infinity if it has none, or no value. */
-  deadline = Number.POSITIVE_INFINITY;
   /** What a read finds. The entry stands for a value that has a deadline, so that reads of all others need no clock. */
   slot: Slot<T>;
+  /** Its expiry znode, whether that applies or not. */
+  expiry: Expiry | undefined;
+  /** Its last write in the step that is being applied; null for a deletion. */
+  pending: ZnodeWrite | null | undefined;
 
   constructor(readonly key: string) {}
+
+  get mzxid(): Long {
+    return this.stamp.mzxid;
+  }
+
+  get mtime(): number {
+    return this.stamp.mtime;
+  }
 }
 
 type Slot<T> = T | Binary<T> | Entry<T> | undefined;
 
-/** Znodes that changed together. */
+/** The writes of one transaction, or the znodes that were read together. A path can occur several times. */
 interface Step {
   readonly zxid: Long;
-  readonly znodes: Map<string, ZnodeData | undefined>;
+  readonly changes: { readonly path: string; readonly write: ZnodeWrite | undefined }[];
 }
 
 /** Znodes that are loaded in one turn of the event loop. */
@@ -69,12 +84,13 @@ const LOAD_SLICE = 500;
 const isIndexed = (key: string): boolean => typeof key === 'string' && (key.length > 10 || key.charCodeAt(0) > 0x39);
 
 /** The time distinguishes the equal zxids of a history that a restore has replaced. */
-export const isSame = (a: Revision | undefined, b: Revision | undefined): boolean =>
+export const isSame = (a: Stamp | undefined, b: Stamp | undefined): boolean =>
   a === undefined || b === undefined ? a === b : a.mtime === b.mtime && zxidEquals(a.mzxid, b.mzxid);
 
 /**
- * The decoded state of a map. A mirror reports the changes of a transaction one by one, but without yielding. So they
- * are collected, and applied together in a microtask.
+ * The decoded state of a map. A node feeds it the writes of each committed transaction. Whatever else changes, as over
+ * the network or while a node catches up, is read from the mirror. Both report one znode at a time without yielding, so
+ * the changes are collected, and applied together in a microtask.
  */
 export class Contents<T> {
   readonly time: TimeEstimate;
@@ -82,11 +98,21 @@ export class Contents<T> {
   readonly #entries = new Map<string, Entry<T>>();
   /** How many of them have a value. */
   #valueCount = 0;
-  readonly #deadlines = new NamedHeap<{ readonly name: string; readonly time: number }>((a, b) => a.time - b.time);
+  /** Of all expiry znodes, including those that no longer apply. */
+  readonly deadlines = new Deadlines((key) => this.expiries.get(key)!.deadline);
   readonly unreadable = new Map<string, ZabError>();
   /** Of all entries, including those that cannot be decoded. A revision changes with its entry. */
   readonly revisions: ReadonlyMap<string, Revision> = this.#entries;
-  readonly expiries = new Map<string, Expiry>();
+  /** The expiry znodes that have no entry. */
+  readonly #orphans = new Map<string, Expiry>();
+  /** All expiry znodes, whether they apply or not. */
+  readonly expiries: Pick<ReadonlyMap<string, Expiry>, 'get' | 'has'> = {
+    get: (key) => this.#entries.get(key)?.expiry ?? this.#orphans.get(key),
+    has: (key) => this.expiries.get(key) !== undefined,
+  };
+  /** The keys of one transaction share these objects. */
+  #lastStamp = NO_STAMP;
+  #lastExpiry: (Expiry & Pick<ZnodeWrite, 'data'>) | undefined;
   /** The versions of the deletion counters, by path. */
   readonly counters = new Map<string, number>();
   /** The zxid that created the parent of the internal znodes. */
@@ -103,7 +129,7 @@ export class Contents<T> {
   readonly #index: Record<string, Slot<T>> = Object.create(null);
   readonly #mirror: TreeMirror;
   readonly #layout: Layout;
-  readonly #codec: Codec<T, never>;
+  readonly #decode: (data: Octets) => T;
   #steps: Step[] = [];
   #isApplying = false;
 
@@ -111,8 +137,8 @@ export class Contents<T> {
     this.time = time;
     this.#mirror = mirror;
     this.#layout = layout;
-    this.#codec = codec;
-    mirror.on('change', ({ path }) => this.#collect(path));
+    this.#decode = octetsDecoder(codec);
+    mirror.on('change', ({ path }) => this.#read(path));
     mirror.on('unreadable', (error) => {
       const key = layout.entryAt(error.path ?? '');
       if (key === undefined) return;
@@ -132,7 +158,9 @@ export class Contents<T> {
   }
 
   #isLive(slot: Slot<T>): boolean {
-    return slot instanceof Entry ? this.time.now < slot.deadline || !this.hasExpired(slot.key) : slot !== undefined;
+    return slot instanceof Entry
+      ? this.time.now < (slot.expiry?.deadline ?? 0) || !this.hasExpired(slot.key)
+      : slot !== undefined;
   }
 
   #valueOf(slot: Slot<T>): T | undefined {
@@ -146,9 +174,8 @@ export class Contents<T> {
   }
 
   get size(): number {
-    const { now } = this.time;
-    const due = this.#deadlines.first(Number.POSITIVE_INFINITY, ({ time }) => time <= now);
-    return this.#valueCount - due.filter(({ name }) => this.hasExpired(name)).length;
+    const isGone = (key: string): boolean => this.#entries.get(key)?.stored !== undefined && this.hasExpired(key);
+    return this.#valueCount - this.deadlines.passed(this.time.now).filter(isGone).length;
   }
 
   *keys(): Generator<string, undefined> {
@@ -175,8 +202,8 @@ export class Contents<T> {
 
   /** The expiry that applies to a key, if any. */
   expiryOf(key: string): Expiry | undefined {
-    const expiry = this.expiries.get(key);
-    return expiry !== undefined && isSame(expiry, this.revisions.get(key)) ? expiry : undefined;
+    const entry = this.#entries.get(key);
+    return isSame(entry?.expiry, entry?.stamp) ? entry?.expiry : undefined;
   }
 
   /** The value of `time.now` at which a key expires, if it does. It holds only in this process and must not be stored. */
@@ -194,7 +221,7 @@ export class Contents<T> {
       for (let at = 0; at < names.length; at += LOAD_SLICE) {
         if (at > 0) await new Promise<void>((resolve) => clock.defer(resolve));
         await until(signal, mirror.ready({ signal }));
-        for (const name of names.slice(at, at + LOAD_SLICE)) this.#collect(childPath(parent, name));
+        for (const name of names.slice(at, at + LOAD_SLICE)) this.#read(childPath(parent, name));
         this.apply();
       }
     }
@@ -211,51 +238,74 @@ export class Contents<T> {
     }
   };
 
-  #collect(path: string): void {
+  /** `write` is undefined for a deletion. */
+  collect(path: string, zxid: Long, write: ZnodeWrite | undefined): void {
     if (this.#layout.isTransient(path)) return;
-    const zxid = this.#mirror.lastZxid;
     let step = this.#steps.at(-1);
     if (step === undefined) void Promise.resolve().then(this.apply);
-    if (step === undefined || !zxidEquals(step.zxid, zxid)) this.#steps.push((step = { zxid, znodes: new Map() }));
-    step.znodes.set(path, this.#mirror.getData(path));
+    if (step === undefined || !zxidEquals(step.zxid, zxid)) this.#steps.push((step = { zxid, changes: [] }));
+    step.changes.push({ path, write });
   }
 
-  #applyStep({ zxid, znodes }: Step): void {
+  #read(path: string): void {
+    const znode = this.#mirror.getData(path);
+    if (znode === undefined) return this.collect(path, this.#mirror.lastZxid, undefined);
+    const { version, mzxid, mtime, czxid } = znode.stat;
+    this.collect(path, this.#mirror.lastZxid, { data: znode.octets, version, mzxid, mtime, czxid });
+  }
+
+  #applyStep({ zxid, changes }: Step): void {
     const layout = this.#layout;
     /** Listeners are called when the whole step is visible. */
     const notices: (() => void)[] = [];
     const changed: (Entry<T> | undefined)[] = [];
     this.zxid = zxid;
-    for (const [path, znode] of znodes) {
+    for (const { path, write } of changes) {
       const key = layout.entryAt(path);
-      if (key !== undefined) changed.push(this.#applyEntry(key, path, znode, notices));
-      else if (path === layout.internal) this.incarnation = znode?.stat.czxid;
-      else if (!layout.isCounter(path)) changed.push(this.#applyExpiry(layout.expiryAt(path), znode));
-      else if (znode === undefined) this.counters.delete(path);
-      else this.counters.set(path, znode.stat.version);
+      if (key !== undefined) changed.push(this.#stage(key, write));
+      else if (path === layout.internal) this.incarnation = write && (write.czxid ?? this.incarnation);
+      else if (!layout.isCounter(path)) changed.push(this.#applyExpiry(layout.expiryAt(path), write));
+      else if (write === undefined) this.counters.delete(path);
+      else this.counters.set(path, write.version);
     }
+    for (const entry of changed) if (entry?.pending !== undefined) this.#applyEntry(entry, entry.pending, notices);
     for (const entry of changed) if (entry !== undefined) this.#publish(entry);
     for (const notify of notices) notify();
   }
 
-  /** Returns the entry if it has changed. */
-  #applyEntry(key: string, path: string, znode: ZnodeData | undefined, notices: (() => void)[]): Entry<T> | undefined {
-    const { listener } = this;
+  /** Only the last write of a step counts. A transaction can create and delete a key, to check that it is missing. */
+  #stage(key: string, write: ZnodeWrite | undefined): Entry<T> {
     let entry = this.#entries.get(key);
-    if (isSame(entry, znode?.stat)) return undefined;
-    if (entry === undefined) this.#entries.set(key, (entry = new Entry(key)));
+    if (entry === undefined) {
+      entry = new Entry(detached(key));
+      entry.expiry = this.#orphans.get(key);
+      this.#entries.set(entry.key, entry);
+      this.#orphans.delete(key);
+    }
+    entry.pending = write ?? null;
+    return entry;
+  }
+
+  #applyEntry(entry: Entry<T>, write: ZnodeWrite | null, notices: (() => void)[]): void {
+    const { listener } = this;
+    const { key } = entry;
+    entry.pending = undefined;
+    if (write?.version === entry.version && isSame(entry.stamp, write)) return;
     const previous = entry.stored;
     entry.stored = undefined;
-    if (znode === undefined) {
+    if (write === null) {
       if (this.unreadable.get(key)?.code === 'MARSHALLING_ERROR') this.unreadable.delete(key);
       this.#entries.delete(key);
+      if (entry.expiry !== undefined) this.#orphans.set(key, entry.expiry);
     } else {
-      this.unreadable.delete(key);
-      ({ mzxid: entry.mzxid, mtime: entry.mtime, version: entry.version } = znode.stat);
+      if (this.unreadable.size > 0) this.unreadable.delete(key);
+      if (!isSame(this.#lastStamp, write)) this.#lastStamp = { mzxid: write.mzxid, mtime: write.mtime };
+      entry.stamp = this.#lastStamp;
+      entry.version = write.version;
       try {
-        entry.stored = decoded(this.#decoder, znode.data ?? new Uint8Array(), path);
-      } catch (error) {
-        if (!(error instanceof ZabError)) throw error;
+        entry.stored = this.#decoded(write.data);
+      } catch (cause) {
+        const error = undecodable(this.#layout.entryOf(key), cause);
         this.unreadable.set(key, error);
         if (listener !== undefined) notices.push(() => listener.unreadable(error, key));
       }
@@ -266,20 +316,13 @@ export class Contents<T> {
       const change = { key, value: readable<T | undefined>(stored), previous: readable<T | undefined>(previous) };
       notices.push(() => listener.changed(change));
     }
-    return entry;
   }
 
   /** Makes reads find the value and the deadline that an entry has now. */
   #publish(entry: Entry<T>): void {
-    const { key, stored } = entry;
-    const deadline = (stored === undefined ? undefined : this.expiryOf(key)?.deadline) ?? Number.POSITIVE_INFINITY;
-    const slot = deadline === Number.POSITIVE_INFINITY ? stored : entry;
-    if (deadline !== entry.deadline) {
-      entry.deadline = deadline;
-      if (slot === entry) this.#deadlines.add({ name: key, time: deadline });
-      else this.#deadlines.remove(key);
-    }
-    if (Object.is(slot, entry.slot)) return;
+    const { key, stored, expiry } = entry;
+    const slot = stored !== undefined && isSame(expiry, entry.stamp) ? entry : stored;
+    if (slot === entry && entry.slot === entry) return;
     entry.slot = slot;
     this.#hasWrappers ||= slot === entry;
     if (!isIndexed(key)) return;
@@ -287,29 +330,33 @@ export class Contents<T> {
     else this.#index[key] = slot;
   }
 
-  readonly #decoder: Pick<Codec<T | Binary<T>>, 'decode'> = {
-    decode: (data) => {
-      const value = this.#codec.decode(data);
-      if (isThenable(value)) {
-        value.then(undefined, () => {});
-        throw new TypeError('the codec is asynchronous, which a map does not support');
-      }
-      const stored = immutable(value);
-      this.#hasWrappers ||= !Object.is(stored, value);
-      return stored;
-    },
-  };
-
-  #applyExpiry(key: string | undefined, znode: ZnodeData | undefined): Entry<T> | undefined {
-    if (key === undefined) return undefined;
-    let expiry: Expiry | undefined;
-    if (znode === undefined) this.expiries.delete(key);
-    else {
-      const { mzxid, mtime, version } = znode.stat;
-      expiry = { mzxid, mtime, version, deadline: deadlineIn(znode), seenAt: this.time.saw(mtime) };
-      this.expiries.set(key, expiry);
+  #decoded(data: Octets | null): T | Binary<T> {
+    const value = this.#decode(data ?? ('' as Octets));
+    if (isThenable(value)) {
+      value.then(undefined, () => {});
+      throw new TypeError('the codec is asynchronous, which a map does not support');
     }
-    this.listener?.expiryChanged(key, expiry);
-    return this.#entries.get(key);
+    const stored = immutable(value);
+    this.#hasWrappers ||= !Object.is(stored, value);
+    return stored;
+  }
+
+  #applyExpiry(key: string | undefined, write: ZnodeWrite | undefined): Entry<T> | undefined {
+    if (key === undefined) return undefined;
+    const entry = this.#entries.get(key);
+    const before = entry === undefined ? this.#orphans.get(key) : entry.expiry;
+    const expiry = write && this.#expiryIn(write);
+    if (entry !== undefined) entry.expiry = expiry;
+    else if (expiry !== undefined) this.#orphans.set(key, expiry);
+    else this.#orphans.delete(key);
+    if (this.deadlines.change(entry?.key ?? key, before?.deadline, expiry?.deadline)) this.listener?.deadlinesChanged();
+    return entry;
+  }
+
+  #expiryIn(write: ZnodeWrite): Expiry {
+    const { mzxid, mtime, data } = write;
+    if (this.#lastExpiry?.data !== data || !isSame(this.#lastExpiry, write))
+      this.#lastExpiry = { mzxid, mtime, data, deadline: deadlineIn(data, mtime), seenAt: this.time.saw(mtime) };
+    return this.#lastExpiry;
   }
 }

@@ -1,22 +1,19 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkedOptions, refuseLookalikes } from '../runtime/options.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';
-import { type Contents, isSame, type Revision } from './contents.ts';
+import { type Contents, isSame, type Revision, type Stamp } from './contents.ts';
+import type { Caller, Division } from './division.ts';
+import { addExpiry, addPut, type Put } from './entry-writes.ts';
 import type { Footprint } from './footprint.ts';
 import { immutable, readable } from './immutable.ts';
 import { checkKey, counterIndexOf, type Layout } from './layout.ts';
-
-/** The data of an entry, and that of its expiry znode if it has one. */
-export interface Put {
-  readonly data: Uint8Array | string;
-  readonly expiry: string | undefined;
-}
 
 /** What the transactions of one map share. */
 export interface MapParts<T, Input> {
@@ -62,15 +59,46 @@ export function putOf<Input>(
 ): Put {
   checkKey(key, layout.path);
   const path = layout.entryOf(key);
-  return { expiry: expiryOf(options, path), data: encoded(codec, value, path) };
+  const expiry = expiryOf(options, path);
+  return { data: encoded(codec, value, path), expiry };
+}
+
+/** What the calls of an attempt have done with one key. */
+export class KeyUse {
+  readonly callers: Caller[] = [];
+  isRead = false;
+  /** Null deletes the key. */
+  put: Put | null | undefined;
+  /** Whether its expiry znode no longer applies. */
+  hasObsoleteExpiry = false;
+  /** Whether the running call has used it, and the state before that call. */
+  isTouched = false;
+  wasRead = false;
+  earlierPut: Put | null | undefined;
+  /** The entry's last write, which a sync can outdate. */
+  readonly stamp: Stamp | undefined;
+
+  /** `revision` is undefined if the entry is missing, and `isLive` is false if it has expired too. */
+  constructor(
+    readonly key: string,
+    readonly revision: Revision | undefined,
+    readonly isLive: boolean,
+  ) {
+    this.stamp = revision && { mzxid: revision.mzxid, mtime: revision.mtime };
+  }
+}
+
+/** What the calls of an attempt need of one deletion counter. */
+interface CounterUse {
+  readonly callers: Caller[];
+  isRead: boolean;
+  isIncremented: boolean;
 }
 
 /** What the drafts of one attempt share. */
 export interface Journal {
-  /** Each function takes back a write of the call that is running. */
-  undo: (() => void)[];
-  /** Each function forgets a read that only this call has made. */
-  unread: (() => void)[];
+  /** The keys that the running call has used. */
+  readonly touched: KeyUse[];
   /** Records the znodes that the call uses, if that is needed. */
   footprint: Footprint | undefined;
   /** The estimated size of all writes. */
@@ -89,13 +117,7 @@ export class Draft<T, Input> {
   /** Whether `finish` has deleted an expired entry that was only read. */
   deletesExpired = false;
   readonly #journal: Journal;
-  readonly #reads = new Map<string, Revision | undefined>();
-  /** Null deletes the key. */
-  readonly #writes = new Map<string, Put | null>();
-  /** The call that first wrote each key, by its list of undo steps. */
-  readonly #writers = new Map<string, Journal['undo']>();
-  /** Keys whose expiry znode no longer applies. */
-  readonly #obsolete: string[] = [];
+  readonly #uses = new Map<string, KeyUse>();
   /** The time at which all deadlines are judged. */
   readonly #now: number;
 
@@ -108,7 +130,11 @@ export class Draft<T, Input> {
 
   /** Whether the map still shows what was read. */
   get isValid(): boolean {
-    return [...this.#reads].every(([key, revision]) => isSame(this.parts.contents.revisions.get(key), revision));
+    return this.#reads.every(({ key, stamp }) => isSame(this.parts.contents.revisions.get(key), stamp));
+  }
+
+  get #reads(): KeyUse[] {
+    return [...this.#uses.values()].filter(({ isRead }) => isRead);
   }
 
   /**
@@ -117,7 +143,7 @@ export class Draft<T, Input> {
    */
   get incarnation(): Incarnation | undefined {
     const { incarnation, zxid } = this.parts.contents;
-    return this.#reads.size > 0 && incarnation !== undefined ? { czxid: incarnation, pzxid: zxid } : undefined;
+    return this.#reads.length > 0 && incarnation !== undefined ? { czxid: incarnation, pzxid: zxid } : undefined;
   }
 
   get(key: string): T | undefined {
@@ -138,45 +164,42 @@ export class Draft<T, Input> {
 
   /** The version of a key before the writes of the call that is running. */
   versionOf(key: string): string | undefined {
-    const journal = this.#journal;
     this.#noteRead(key);
-    journal.isPremature ||= (this.#writers.get(key) ?? journal.undo) !== journal.undo;
+    this.#journal.isPremature ||= this.#use(key).earlierPut !== undefined;
     return versionOf(this.#read(key));
   }
 
-  /** The data and the expiry of a key that exists. */
-  entry(key: string): Put | undefined {
-    if (!this.has(key)) return undefined;
-    const { contents } = this.parts;
-    const deadline = contents.expiryOf(key)?.deadline;
-    return (
-      this.#writes.get(key) ?? {
-        get data() {
-          return contents.dataOf(key);
-        },
-        expiry: deadline === Number.POSITIVE_INFINITY ? undefined : deadline?.toString(),
-      }
-    );
+  /** The data of a key that exists. */
+  dataOf(key: string): Put['data'] {
+    return this.#use(key).put?.data ?? this.parts.contents.dataOf(key);
+  }
+
+  /** What the expiry znode of an existing key must hold to keep its deadline. */
+  #expiryOf(key: string): string | undefined {
+    const { put } = this.#use(key);
+    if (put) return put.expiry;
+    const deadline = this.parts.contents.expiryOf(key)?.deadline;
+    return deadline === Number.POSITIVE_INFINITY ? undefined : deadline?.toString();
   }
 
   ttlOf(key: string): number | undefined {
-    const entry = this.entry(key);
-    if (entry?.expiry === undefined) return entry && Number.POSITIVE_INFINITY;
-    if (entry.expiry.startsWith('+')) return Number(entry.expiry);
-    return Math.ceil((this.parts.contents.deadlineOf(key) ?? Number(entry.expiry)) - this.#now);
+    if (!this.has(key)) return undefined;
+    const expiry = this.#expiryOf(key);
+    if (expiry === undefined) return Number.POSITIVE_INFINITY;
+    if (expiry.startsWith('+')) return Number(expiry);
+    return Math.ceil((this.parts.contents.deadlineOf(key) ?? Number(expiry)) - this.#now);
   }
 
   /** With `keepsExpiry`, an existing key keeps its expiry. Otherwise the key is written without being read. */
   set(key: string, put: Put, keepsExpiry = false): void {
-    const entry = keepsExpiry ? this.entry(key) : undefined;
-    this.#write(key, entry === undefined ? put : { data: put.data, expiry: entry.expiry });
+    this.#write(key, keepsExpiry && this.has(key) ? { data: put.data, expiry: this.#expiryOf(key) } : put);
   }
 
   /** An expiry applies only if its transaction has written the entry, so the same data is stored again. */
   expire(key: string, expiry: string | undefined): boolean {
-    const entry = this.entry(key);
-    if (entry !== undefined) this.#write(key, { data: entry.data, expiry });
-    return entry !== undefined;
+    const exists = this.has(key);
+    if (exists) this.#write(key, { data: this.dataOf(key), expiry });
+    return exists;
   }
 
   delete(key: string): boolean {
@@ -189,7 +212,7 @@ export class Draft<T, Input> {
 
   /** Like `delete`, but a concurrent write of the key is no conflict. */
   discard(key: string): boolean {
-    if (this.#writes.has(key) || this.#live(key) === undefined) return this.delete(key);
+    if (this.isWritten(key) || !this.#use(key).isLive) return this.delete(key);
     this.#write(key, null);
     return true;
   }
@@ -197,82 +220,79 @@ export class Draft<T, Input> {
   /** Deletes the expiry znode of a key, provided that its entry is unchanged. */
   dropExpiry(key: string): void {
     this.#read(key);
-    this.#obsolete.push(key);
+    this.#use(key).hasObsoleteExpiry = true;
   }
 
   isWritten(key: string): boolean {
-    return this.#writes.has(key);
+    return this.#use(key).put !== undefined;
   }
 
-  /** The operations that verify the reads, and those that make the changes. */
-  finish(sparesExpired = false): {
-    readonly checks: readonly MultiOperation[];
-    readonly changes: readonly MultiOperation[];
-  } {
+  /** Adds the operations that verify the reads, and those that make the changes. */
+  finish(division: Division<Caller>, sparesExpired = false): void {
     const { layout, contents } = this.parts;
-    const checks: MultiOperation[] = [];
-    const changes = this.#obsolete
-      .filter((key) => !this.#writes.has(key))
-      .flatMap((key) => this.#expiryOperations(key, undefined));
-    /** The counters that the transaction uses, and whether it increments them. */
-    const counters = new Map<string, boolean>();
-    const keys = this.#reads.size === 0 ? this.#writes : new Set([...this.#reads.keys(), ...this.#writes.keys()]);
-    for (const key of keys.keys()) {
-      const path = layout.entryOf(key);
-      const revision = contents.revisions.get(key);
-      const isDropped = !sparesExpired && !this.#writes.has(key) && revision !== this.#live(key);
-      const put = isDropped ? null : this.#writes.get(key);
+    const counters = new Map<string, CounterUse>();
+    for (const use of this.#uses.values()) {
+      const { key, callers, revision, isRead } = use;
+      if (!isRead && use.put === undefined) continue;
+      const isDropped = !sparesExpired && use.put === undefined && revision !== undefined && !use.isLive;
+      const put = isDropped ? null : use.put;
       this.deletesExpired ||= isDropped;
-      const version = this.#reads.has(key) ? revision?.version : undefined;
-      if (revision === undefined) {
-        if (put) changes.push({ type: 'create', path, data: put.data });
-        // ZooKeeper has no other way to check that a znode does not exist.
-        else checks.push({ type: 'create', path }, { type: 'delete', path });
-      } else {
-        if (put) changes.push({ type: 'setData', path, data: put.data, version });
-        else if (put === null) changes.push({ type: 'delete', path, version });
-        else checks.push({ type: 'check', path, version });
-        const counter = put === null || version !== undefined ? layout.counterOf(key) : undefined;
-        if (counter !== undefined) counters.set(counter, put === null || counters.get(counter) === true);
-      }
-      if (put !== undefined) changes.push(...this.#expiryOperations(key, put?.expiry));
+      this.#finishKey(division, use, put);
+      if (revision === undefined || (put !== null && !isRead)) continue;
+      const counter = getOrAdd(counters, layout.counterOf(key), () => ({ callers: [], isRead, isIncremented: false }));
+      counter.callers.push(...callers);
+      counter.isRead ||= isRead;
+      counter.isIncremented ||= put === null;
     }
-    for (const [path, isIncremented] of counters) {
+    for (const [path, { callers, isRead, isIncremented }] of counters) {
       const version = contents.counters.get(path);
-      if (version === undefined) checks.push({ type: 'create', path });
-      else if (this.#reads.size > 0) checks.push({ type: 'check', path, version });
-      if (isIncremented) changes.push({ type: 'setData', path, data: null });
+      if (version === undefined) {
+        division.unite(callers);
+        division.check(callers, [{ type: 'create', path }]);
+      } else if (isRead) division.check(callers, [{ type: 'check', path, version }]);
+      if (isIncremented) division.change(callers, [{ type: 'setData', path, data: null }]);
     }
-    return { checks, changes };
   }
 
-  #expiryOperations(key: string, data: string | undefined): MultiOperation[] {
-    const exists = this.parts.contents.expiries.has(key);
-    if (data === undefined && !exists) return [];
-    const path = this.parts.layout.expiryOf(key);
-    return [data === undefined ? { type: 'delete', path } : { type: exists ? 'setData' : 'create', path, data }];
+  #finishKey(division: Division<Caller>, use: KeyUse, put: Put | null | undefined): void {
+    const { key, callers, revision } = use;
+    const version = use.isRead ? revision?.version : undefined;
+    const changes: MultiOperation[] = [];
+    // A call can have read a write that a later one has undone, so that no operation is left of either.
+    if (put !== undefined) division.unite(callers);
+    if (put) addPut(changes, this.parts, key, put, version);
+    else {
+      const path = this.parts.layout.entryOf(key);
+      // ZooKeeper has no other way to check that a znode does not exist.
+      if (revision === undefined)
+        division.check(callers, [
+          { type: 'create', path },
+          { type: 'delete', path },
+        ]);
+      else if (put === null) changes.push({ type: 'delete', path, version });
+      else division.check(callers, [{ type: 'check', path, version }]);
+      if (put === null || use.hasObsoleteExpiry) addExpiry(changes, this.parts, key);
+    }
+    division.change(callers, changes);
   }
 
   #write(key: string, put: Put | null): void {
     const journal = this.#journal;
-    const before = this.#writes.get(key);
-    if (before === undefined) this.#writers.set(key, journal.undo);
+    const use = this.#use(key);
+    const before = use.put;
     journal.bytes +=
       (put?.data.length ?? 0) -
       (before?.data.length ?? 0) +
       (before === undefined ? OPERATION_BYTES + 2 * key.length : 0);
-    this.#writes.set(key, put);
+    use.put = put;
     journal.footprint?.write(this.parts.layout.entryOf(key));
     if (put === null) journal.footprint?.write(this.parts.layout.counterOf(key));
-    journal.undo.push(() =>
-      before === undefined ? this.#writes.delete(key) && this.#writers.delete(key) : this.#writes.set(key, before),
-    );
   }
 
   /** Begins a read: what this attempt has written to the key, if anything. */
   #written(key: string): Put | null | undefined {
     this.#noteRead(key);
-    return this.#writes.get(key);
+    return this.#use(key).put;
   }
 
   #noteRead(key: string): void {
@@ -284,17 +304,24 @@ export class Draft<T, Input> {
   }
 
   #read(key: string): Revision | undefined {
-    if (this.#reads.has(key)) return this.#live(key);
-    this.#journal.unread.push(() => this.#reads.delete(key));
-    const now = this.parts.contents.revisions.get(key);
-    this.#reads.set(key, now && { mzxid: now.mzxid, mtime: now.mtime, version: now.version });
-    return this.#live(key);
+    const use = this.#use(key);
+    use.isRead = true;
+    return use.isLive ? use.revision : undefined;
   }
 
-  #live(key: string): Revision | undefined {
-    const { contents } = this.parts;
-    return (contents.deadlineOf(key) ?? Number.POSITIVE_INFINITY) <= this.#now
-      ? undefined
-      : contents.revisions.get(key);
+  #use(key: string): KeyUse {
+    let use = this.#uses.get(key);
+    if (use === undefined) {
+      const { contents } = this.parts;
+      const revision = contents.revisions.get(key);
+      const hasExpired = (contents.deadlineOf(key) ?? Number.POSITIVE_INFINITY) <= this.#now;
+      this.#uses.set(key, (use = new KeyUse(key, revision, revision !== undefined && !hasExpired)));
+    }
+    if (use.isTouched) return use;
+    use.isTouched = true;
+    use.wasRead = use.isRead;
+    use.earlierPut = use.put;
+    this.#journal.touched.push(use);
+    return use;
   }
 }

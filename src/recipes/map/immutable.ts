@@ -28,9 +28,17 @@ function isData(value: object): boolean {
   return MUTATORS.some(([type]) => prototype === type.prototype);
 }
 
+/** Whether a value is a plain object that refers to no other, and so has neither cycles nor binary data. */
+function isFlat(value: object): boolean {
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+  for (const name in value) if (typeof (value as Record<string, unknown>)[name] === 'object') return false;
+  return true;
+}
+
 /** Freezes the data in a value deeply. Instances of classes, and all that they refer to, stay untouched. */
 export function immutable<T>(value: T): T | Binary<T> {
   if (typeof value !== 'object' || value === null) return value;
+  if (isFlat(value)) return Object.freeze(value);
   const copier = freeze(value, new Map());
   return copier === undefined ? value : new Binary(copier as () => T);
 }

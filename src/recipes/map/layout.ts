@@ -1,7 +1,5 @@
-import { detached } from '../../base/util/bytes.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import type { ZnodeData } from '../../tree/znode-data.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 
 /* The znodes of a map (docs/guides/recipes/map.md#znodes). All clients must agree on everything here. */
@@ -60,9 +58,9 @@ function hashOf(key: string): number {
 export const counterIndexOf = (key: string): number => hashOf(key) % COUNTERS;
 
 /** An expiry znode has `+` and a duration from its write, or an absolute time, in ms. Other data never expires. */
-export function deadlineIn(expiry: ZnodeData): number {
-  const [, plus, digits = 'Infinity'] = /^(\+?)(\d+)$/.exec(expiry.text()) ?? [];
-  return Number(digits) + (plus ? expiry.stat.mtime : 0);
+export function deadlineIn(data: string | null, mtime: number): number {
+  if (data === null || !/^\+?\d+$/.test(data)) return Number.POSITIVE_INFINITY;
+  return Number(data) + (data[0] === '+' ? mtime : 0);
 }
 
 export class Layout {
@@ -72,6 +70,8 @@ export class Layout {
   readonly #entries: string;
   readonly #expiries: string;
   readonly #counters: string;
+  /** The paths of the counters that were used. V8 hashes a new string each time it is looked up. */
+  readonly #counterPaths: string[] = new Array(COUNTERS);
   readonly #markers: string;
 
   constructor(path: string) {
@@ -96,7 +96,8 @@ export class Layout {
    * is recreated, so it cannot prove alone that the entry is unchanged.
    */
   counterOf(key: string): string {
-    return this.#counters + counterIndexOf(key);
+    const index = counterIndexOf(key);
+    return (this.#counterPaths[index] ??= this.#counters + index);
   }
 
   /** The queue of the sessions that contend for one key or deletion counter, or else for the whole map. */
@@ -107,7 +108,7 @@ export class Layout {
   /** The key, if `path` is an entry. */
   entryAt(path: string): string | undefined {
     const at = this.#entries.length;
-    return path.length > at && !path.includes('/', at) ? keyOf(detached(path.slice(at))) : undefined;
+    return path.length > at && !path.includes('/', at) ? keyOf(path.slice(at)) : undefined;
   }
 
   /** The key, if `path` is the expiry of one. */

@@ -1,15 +1,25 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import type { ZabError } from '../../base/model/errors.ts';
+import { ZabError } from '../../base/model/errors.ts';
+import { TransientMap } from '../../base/util/transient-map.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { planSteps } from '../queues/transacted.ts';
+import { type PlannedSteps, planSteps } from '../queues/transacted.ts';
+import type { Fence } from '../runtime/fence.ts';
 import { hasCode, retried, synced } from '../runtime/retry.ts';
 import { CONFLICT } from '../runtime/writer/compare-and-set.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import type { Key, Lane } from '../runtime/writer/lane.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
-import { type Next, type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
+import {
+  type Next,
+  OPERATION_BYTES,
+  operationsOf,
+  type Plan,
+  type Refusal,
+  type Section,
+  SHARED_BYTES,
+} from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
 import type { CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
 import { WriteTurn } from '../runtime/writer/write-turn.ts';
@@ -17,14 +27,17 @@ import type { Writer } from '../runtime/writer/writer.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
 import { unlessMissing } from '../runtime/znodes/reads.ts';
 import { Attempt } from './attempt.ts';
+import type { Group } from './division.ts';
 import type { MapParts } from './draft.ts';
+import { addPut, type Put } from './entry-writes.ts';
 import { explained } from './errors.ts';
 import { Footprint } from './footprint.ts';
 
 /*
  * Plans the writes of a map. Each call's function runs on the local copy of the map. A *draft* for each map involved
  * records the reads and writes, and yields the changes together with checks that fail if a read was outdated. The calls
- * settle once the local copies show the transaction, so a caller reads its own write.
+ * settle once the local copies show the transaction, so a caller reads its own write. A `set` reads nothing, and so
+ * needs no draft.
  *
  * The keys of a `transaction` are unknown until its function has run. So it starts in the lane without a key, the
  * *intake*, and its first run moves it behind the pending transactions that write what it uses, or else to a lane of
@@ -40,6 +53,8 @@ const MAX_CONFLICTS = 5;
 /** One call that changes a map. A transaction has no key. */
 export interface MapWrite<Result = unknown> extends CallTerms {
   readonly body: (attempt: Attempt) => Result;
+  /** What a blind call stores. Its `body` runs only behind a call that reads the key. */
+  readonly put?: Put;
   /** What the first run of a transaction has used. */
   footprint?: Footprint;
   conflicts?: number;
@@ -51,12 +66,18 @@ export interface MapWrite<Result = unknown> extends CallTerms {
 
 export type MapCall = WriteCall<MapWrite>;
 
-/** The calls of an attempt, and the operations on its maps. */
+/** The calls of an attempt, and what they do. */
 interface Prepared {
   readonly attempt: Attempt;
   readonly calls: readonly MapCall[];
-  readonly operations: readonly MultiOperation[];
+  /** Empty if the calls change nothing. */
+  readonly groups: readonly Group<MapCall>[];
   readonly incarnation: Incarnation | undefined;
+}
+
+interface MapSection extends Section<MapCall> {
+  readonly group?: Group<MapCall>;
+  readonly queues?: PlannedSteps;
 }
 
 interface MapPlan extends Plan<MapCall> {
@@ -66,15 +87,17 @@ interface MapPlan extends Plan<MapCall> {
 export class MapPlanner implements Planner<MapCall, void> {
   readonly mixesKeys = true;
   readonly path: string;
+  readonly clock: Clock;
   readonly markers: MarkerLocation;
   readonly source: () => Session | KeptSession;
   readonly #writer: Writer<MapCall>;
   readonly #parts: MapParts<unknown, never>;
   /** By path: the last pending transaction that writes the znode. */
-  readonly #lastWriters = new Map<string, MapCall>();
+  readonly #lastWriters = new TransientMap<string, MapCall>();
 
   constructor(writer: Writer<MapCall>, parts: MapParts<unknown, never>, clock: Clock) {
     this.path = parts.layout.path;
+    this.clock = clock;
     this.markers = { parent: parts.layout.internal, data: '', clock };
     this.source = parts.source;
     this.#writer = writer;
@@ -93,8 +116,36 @@ export class MapPlanner implements Planner<MapCall, void> {
     await this.#parts.catchUp(session, signal);
   }
 
-  async plan(round: Round<MapCall>, _state: unknown, beforeSync?: MapPlan): Promise<Next<MapCall>> {
-    if (beforeSync !== undefined) return this.#planAfterSync(round, beforeSync.prepared);
+  plan(round: Round<MapCall>, _state: unknown, beforeSync?: MapPlan): Plan<MapCall> | Promise<Next<MapCall>> {
+    if (round.isBlind) return this.#planBlind(round);
+    return beforeSync === undefined ? this.#planReading(round) : this.#planAfterSync(round, beforeSync.prepared);
+  }
+
+  /** Stores the last value of each key, in a section of its own. */
+  #planBlind(round: Round<MapCall>): Plan<MapCall> {
+    const parts = this.#parts;
+    const sections: Section<MapCall>[] = [];
+    const all = round.calls;
+    let [from, bytes] = [0, 0];
+    parts.contents.apply();
+    for (let i = 0; i < all.length && bytes <= 2 * SHARED_BYTES; i++) {
+      const key = all[i].key as string;
+      if (all[i + 1]?.key === key) continue;
+      const operations: MultiOperation[] = [];
+      addPut(operations, parts, key, all[i].write.put!);
+      sections.push({ calls: all.slice(from, (from = i + 1)), operations });
+      bytes += all[i].bytes + OPERATION_BYTES + 2 * key.length;
+    }
+    return {
+      calls: all.slice(0, from),
+      sections,
+      operations: operationsOf(sections),
+      applied: () => parts.catchUp(round.session, round.signal),
+      refused: (error, failed) => requireConflict(round, error, failed),
+    };
+  }
+
+  async #planReading(round: Round<MapCall>): Promise<Next<MapCall>> {
     const intake = this.#writer.lanes.get(undefined);
     const prepared = this.#prepare(round);
     if (intake?.round === round) {
@@ -128,7 +179,7 @@ export class MapPlanner implements Planner<MapCall, void> {
     const [first = this.#parts, second] = prepared.attempt.drafts.keys();
     // The copies of several maps need not be at the same zxid, and only those that were read before have caught up.
     const isSnapshot = second === undefined && (first === this.#parts || drafts.has(first));
-    return prepared.operations.length > 0 || isSnapshot
+    return prepared.groups.some(({ operations }) => operations.length > 0) || isSnapshot
       ? this.#planOf(round, prepared, true)
       : this.#conflict(prepared.calls);
   }
@@ -146,17 +197,17 @@ export class MapPlanner implements Planner<MapCall, void> {
       const hasFenceEnded = call.fence !== undefined && attempt.steps.some((step) => step === call.fence);
       call.answer = attempt.run(call.write.body, footprint);
       const isNext = !call.isOver && (footprint === undefined || this.#assignLane(round, call, footprint, included));
-      if (isNext && !hasFenceEnded && !attempt.isPremature) included.add(call);
-      else {
+      if (isNext && !hasFenceEnded && !attempt.isPremature) {
+        attempt.keepCall(call);
+        included.add(call);
+      } else {
         attempt.discardCall();
         stalled.add(call.key);
       }
     }
     const calls = (round.calls = [...included]);
-    const finished = [...attempt.drafts.values()].map((draft) => draft.finish(calls[0]?.write.sparesExpired));
-    const hasChanges = attempt.steps.length > 0 || finished.some(({ changes }) => changes.length > 0);
-    const operations = hasChanges ? finished.flatMap(({ checks, changes }) => [...checks, ...changes]) : [];
-    return { attempt, calls, operations, incarnation: attempt.drafts.get(this.#parts)?.incarnation };
+    const groups = attempt.finish(calls, calls[0]?.write.sparesExpired);
+    return { attempt, calls, groups, incarnation: attempt.drafts.get(this.#parts)?.incarnation };
   }
 
   /** Moves a transaction out of the intake. Returns whether all that it now follows are `included` in this attempt. */
@@ -177,32 +228,68 @@ export class MapPlanner implements Planner<MapCall, void> {
   /** Adds the operations on queues. */
   async #planOf(round: Round<MapCall>, prepared: Prepared, isSynced: boolean): Promise<MapPlan | typeof CONFLICT> {
     const { session, signal } = round;
-    const { attempt, calls, operations, incarnation } = prepared;
-    const queues = attempt.steps.length === 0 ? undefined : await planSteps(attempt.steps, session, signal);
-    if (queues === CONFLICT) return this.#conflict(calls);
-    if (queues?.full !== undefined && isSynced) throw queues.full;
-    if (queues?.full !== undefined) return { prepared, calls, operations: [] };
+    const { attempt, calls, groups, incarnation } = prepared;
+    const sections: MapSection[] = [];
+    const fences: Fence[] = [];
+    for (const group of groups) {
+      const queues = group.steps.length === 0 ? undefined : await planSteps(group.steps, session, signal);
+      if (queues === CONFLICT) return this.#conflict(calls);
+      if (queues?.full !== undefined && isSynced) throw queues.full;
+      if (queues?.full !== undefined) return { prepared, calls, operations: [] };
+      const operations = queues === undefined ? group.operations : operationsOf([group, queues]);
+      const sent = queues?.fences.length ? queues.sent : undefined;
+      sections.push({ calls: group.calls, operations, sent, group, queues });
+      if (queues !== undefined) fences.push(...queues.fences);
+    }
     // Create the `.map` znode of each other map that lacks one. This map gets its own with its marker.
     for (const { layout, contents } of attempt.drafts.keys())
-      if (operations.length > 0 && contents.incarnation === undefined && layout !== this.#parts.layout)
+      if (groups.length > 0 && contents.incarnation === undefined && layout !== this.#parts.layout)
         await createParent(session, layout.internal, signal);
     return {
       prepared,
       calls,
       incarnation,
-      operations: queues === undefined ? operations : [...operations, ...queues.operations],
-      fences: queues?.fences,
-      sent: queues?.sent,
+      sections,
+      operations: operationsOf(sections),
+      fences,
       // Another map that has been closed shows nothing any more, which must not fail the calls.
       applied: () => this.#catchUp(round, attempt, true),
-      refused: async (error, failed) => {
-        if (failed === undefined || !queues?.operations.includes(failed))
-          return this.#refused(round, prepared, error, failed);
-        // A queue that was missing is no conflict. Functions that ran again could name another one each time.
-        const isOutdated = (await queues.repair(error, failed)) === CONFLICT;
-        return isOutdated ? this.#conflict(calls, error.path) : this.#planOf(round, prepared, true);
+      refused: (error, failed) => {
+        const queues = sections.find((section) => isOnQueue(section, failed))?.queues;
+        if (queues === undefined) return this.#refused(round, prepared, error, failed);
+        return this.#repair(round, prepared, queues, error, failed!);
       },
+      partlyRefused: (refusals) => this.#partlyRefused(round, prepared, refusals),
     };
+  }
+
+  #partlyRefused(
+    round: Round<MapCall>,
+    prepared: Prepared,
+    refusals: readonly Refusal<MapCall>[],
+  ): Promise<Next<MapCall>> | undefined {
+    const ofQueues = refusals.filter(({ section, failed }) => isOnQueue(section, failed));
+    if (ofQueues.length === 0) return undefined;
+    const sections: MapSection[] = ofQueues.map(({ section }) => section);
+    const [{ err, failed }] = ofQueues;
+    const rest = {
+      ...prepared,
+      calls: sections.flatMap(({ calls }) => calls),
+      groups: sections.map(({ group }) => group!),
+    };
+    return this.#repair(round, rest, sections[0].queues!, ZabError.fromNumber(err, failed.path), failed);
+  }
+
+  /** A queue that was missing is no conflict. Functions that ran again could name another one each time. */
+  async #repair(
+    round: Round<MapCall>,
+    prepared: Prepared,
+    queues: PlannedSteps,
+    error: ZabError,
+    failed: MultiOperation,
+  ): Promise<Next<MapCall>> {
+    const isOutdated = (await queues.repair(error, failed)) === CONFLICT;
+    return isOutdated ? this.#conflict(prepared.calls, error.path) : this.#planOf(round, prepared, true);
   }
 
   /** Chooses where the transactions that have read the znode at `path` take their turns. */
@@ -212,7 +299,10 @@ export class MapPlanner implements Planner<MapCall, void> {
     for (const lane of new Set(
       calls.flatMap(({ key, write }) => (write.footprint && this.#writer.lanes.get(key)) ?? []),
     )) {
-      const turn = [...lane.calls].map(({ write }) => write.footprint?.used.get(path)).find(Boolean);
+      const turn = lane
+        .items()
+        .map(({ write }) => write.footprint?.used.get(path))
+        .find(Boolean);
       const isStarving = (lane.first?.write.conflicts ?? 0) > MAX_CONFLICTS && turn !== lane.turn;
       lane.turn = isStarving ? layout.queueOf() : (turn ?? lane.turn);
     }
@@ -236,11 +326,7 @@ export class MapPlanner implements Planner<MapCall, void> {
       calls[0].isAlone = calls[0].write.sparesExpired = true;
       return undefined;
     }
-    if (error.code !== 'BAD_VERSION' && !(failed !== undefined && hasCode(error, 'NO_NODE', 'NODE_EXISTS')))
-      throw error;
-    // The map omits a znode that the session may not read, so that conflict would recur forever.
-    if (error.code === 'NODE_EXISTS')
-      await unlessMissing(retried(session, signal, () => session.getData(error.path!, { signal })));
+    await requireConflict(round, error, failed);
     // The round brings only this map up to date.
     if (drafts.some(({ parts }) => parts !== this.#parts))
       await synced(session, this.path, signal).then(() => this.#catchUp(round, attempt));
@@ -255,4 +341,20 @@ export class MapPlanner implements Planner<MapCall, void> {
           if (!skipsClosed || !parts.closing.aborted) throw error;
         });
   }
+}
+
+const isOnQueue = ({ queues }: MapSection, operation: MultiOperation | undefined): boolean =>
+  operation !== undefined && queues?.operations.includes(operation) === true;
+
+/** Rejects unless the refusal of a transaction shows that the map was outdated. */
+async function requireConflict(
+  { session, signal }: Round<MapCall>,
+  error: ZabError,
+  failed: MultiOperation | undefined,
+): Promise<typeof CONFLICT> {
+  if (error.code !== 'BAD_VERSION' && !(failed !== undefined && hasCode(error, 'NO_NODE', 'NODE_EXISTS'))) throw error;
+  // The map omits a znode that the session may not read, so that conflict would recur forever.
+  if (error.code === 'NODE_EXISTS')
+    await unlessMissing(retried(session, signal, () => session.getData(error.path!, { signal })));
+  return CONFLICT;
 }

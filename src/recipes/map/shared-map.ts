@@ -115,9 +115,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const layout = new Layout(this.path);
     const omits = (at: string): boolean => layout.isTransient(at);
     const mirror = isNode
-      ? new NodeMirror(from, this.path, clock)
+      ? new NodeMirror(from, this.path, clock, (at, zxid, write) => contents.collect(at, zxid, write))
       : new CopiedMirror(from, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits });
-    const contents = new Contents(mirror, layout, codec, timeOf({ session: source(), clock }));
+    const contents: Contents<T> = new Contents(mirror, layout, codec, timeOf({ session: source(), clock }));
     const catchUp = (session: Session, signal: AbortSignal): Promise<void> | undefined => {
       if (!isNode) return mirror.reached(session.lastZxid, { signal }).then(contents.apply);
       // A node reports a change before its session does, but only while it serves and is not stopped.
@@ -191,7 +191,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
         if (!this.emit('unreadable', error, key))
           warnOfUnheard(this.#source(), this.path, 'unreadable', `the map omits the key ${show(key)}`, error);
       },
-      expiryChanged: (key, expiry) => sweeper.track(key, expiry),
+      deadlinesChanged: () => sweeper.review(),
     };
     this.#mirror.on('current', (isCurrent) => {
       contents.apply();
@@ -292,14 +292,14 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     warnOfUnknown('SharedMap.set', options, SET_OPTIONS, SET_ADVICE);
     const keepsExpiry = options?.keepTtl === true;
     const body = (attempt: Attempt): void => attempt.draftOf(this.#parts).set(key, put, keepsExpiry);
-    await this.#submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, body }, options);
+    await this.#submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, put, body }, options);
   }
 
   /** Deletes an entry, and resolves to whether it existed. Rejects with NOT_EMPTY if its znode has children. */
   async delete(key: string, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
     warnOfUnknown('SharedMap.delete', options, WRITE_OPTIONS);
-    return this.#submit({ key, isBlind: true, body: (attempt) => attempt.draftOf(this.#parts).discard(key) }, options);
+    return this.#submit({ key, body: (attempt) => attempt.draftOf(this.#parts).discard(key) }, options);
   }
 
   /** Makes a key expire `ttl` ms from now, or never with `Infinity`. Resolves to false if it does not exist. */
@@ -359,7 +359,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       const value = this.#synchronous(repeatably(this.path, () => inContext(seen)));
       if (value === undefined) return void draft.delete(key);
       const stored = roundTrip(parts.codec, value, parts.layout.entryOf(key));
-      const data = withUnknownFields(parts.codec, () => bytesOf(draft.entry(key)?.data ?? ''), seen, stored);
+      const data = withUnknownFields(parts.codec, () => bytesOf(draft.dataOf(key)), seen, stored);
       draft.set(key, { data, expiry }, keepsExpiry);
       return stored.value;
     };

@@ -3,14 +3,14 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { NamedHeap } from '../../io/async/named-heap.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { hasCode, isUnknown } from '../runtime/retry.ts';
 import { READING_LIFETIME } from '../runtime/time.ts';
 import { randomOf } from '../runtime/waits.ts';
 import type { Attempt } from './attempt.ts';
-import type { Expiry, Revision } from './contents.ts';
+import type { Expiry, Stamp } from './contents.ts';
+import type { Deadlines } from './deadlines.ts';
 import type { MapParts } from './draft.ts';
 import { hasChildrenError } from './errors.ts';
 import { counterIndexOf } from './layout.ts';
@@ -25,14 +25,8 @@ const LONGEST_WAIT = 1000;
 /** The pause after a failure, in ms. */
 const RETRY_PAUSE = 10_000;
 
-interface Due {
-  /** The key. */
-  readonly name: string;
-  readonly time: number;
-}
-
 /** The leader's time, as a write has revealed it. */
-type Now = Pick<Revision, 'mtime' | 'mzxid'>;
+type Now = Stamp;
 
 /** A later write can have a deadline before `now`, if its leader has a slower clock. */
 const isDue = (expiry: Expiry | undefined, now: Now): boolean =>
@@ -64,7 +58,7 @@ export interface SweeperHost<T, Input> {
  */
 export class Sweeper<T, Input> {
   readonly #host: SweeperHost<T, Input>;
-  readonly #due = new NamedHeap<Due>((a, b) => a.time - b.time);
+  readonly #deadlines: Deadlines;
   #timer: TimerHandle | null = null;
   /** The first deadline when the timer was set. */
   #planned: number | undefined;
@@ -74,19 +68,17 @@ export class Sweeper<T, Input> {
 
   constructor(host: SweeperHost<T, Input>) {
     this.#host = host;
+    this.#deadlines = host.parts.contents.deadlines;
   }
 
   /** Learns the leader's time, and deletes the keys that expired while no map was open. Never rejects. */
-  async start(): Promise<void> {
-    this.#isSweeping = true;
-    for (const [key, expiry] of this.#host.parts.contents.expiries) this.track(key, expiry);
-    await this.#sweep(Number.POSITIVE_INFINITY);
+  start(): Promise<void> {
+    return this.#sweep(Number.POSITIVE_INFINITY);
   }
 
-  track(key: string, expiry: Expiry | undefined): void {
-    if (expiry === undefined || expiry.deadline === Number.POSITIVE_INFINITY) this.#due.remove(key);
-    else this.#due.add({ name: key, time: expiry.deadline });
-    if (this.#due.top?.time !== this.#planned) this.plan();
+  /** Sets the timer again if the next deadline has changed. */
+  review(): void {
+    if (this.#deadlines.next !== this.#planned) this.plan();
   }
 
   /** Sets the timer. It runs only while the map is current, so it never keeps a process alive on its own. */
@@ -94,7 +86,7 @@ export class Sweeper<T, Input> {
     const { clock, source, closing, parts } = this.#host;
     if (this.#timer !== null) clock.clearTimer(this.#timer);
     this.#timer = null;
-    this.#planned = this.#due.top?.time;
+    this.#planned = this.#deadlines.next;
     if (this.#planned === undefined || this.#isSweeping || closing.aborted || !this.#host.isCurrent()) return;
     const wait = this.#planned + randomOf(source()).below(SPREAD) - parts.contents.time.now;
     const pause = this.#pausedUntil - clock.now();
@@ -108,7 +100,9 @@ export class Sweeper<T, Input> {
   async #sweep(estimate: number): Promise<void> {
     const { source, parts, clock, closing } = this.#host;
     const { time } = parts.contents;
-    const first = this.#due.top?.time;
+    // The keys that were renewed move to their new deadlines, so that they cause no reading.
+    this.#deadlines.due(time.now, 1);
+    const first = this.#deadlines.next;
     const isNear = first !== undefined && first <= Math.max(estimate, clock.wall()) + READING_LIFETIME;
     let hasWork = first !== undefined && first <= estimate;
     this.#isSweeping = true;
@@ -135,8 +129,7 @@ export class Sweeper<T, Input> {
 
   #dueAt(now: Now): string[] {
     const { expiries } = this.#host.parts.contents;
-    const accept = ({ name, time }: Due): boolean => time <= now.mtime && isDue(expiries.get(name), now);
-    return this.#due.first(BATCH, accept).map(({ name }) => name);
+    return this.#deadlines.due(now.mtime, BATCH).filter((key) => isDue(expiries.get(key), now));
   }
 
   /** Postpones an entry with children, which would fail the transaction that deletes the others. */
@@ -148,8 +141,7 @@ export class Sweeper<T, Input> {
   }
 
   #postpone(key: string, now: Now, error: ZabError): void {
-    if (isDue(this.#host.parts.contents.expiries.get(key), now))
-      this.#due.add({ name: key, time: now.mtime + RETRY_PAUSE });
+    if (isDue(this.#host.parts.contents.expiries.get(key), now)) this.#deadlines.postpone(key, now.mtime + RETRY_PAUSE);
     this.#host.failed(error);
   }
 

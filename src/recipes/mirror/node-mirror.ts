@@ -3,6 +3,7 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { TreeReader } from '../../api/tree.ts';
 import type { WatchEvent } from '../../api/watches.ts';
 import { internalsOf } from '../../client/session/internals.ts';
+import type { Feed } from '../../client/session/watches.ts';
 import { Waiters } from '../../io/async/waiters.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { isCutOff, onContact, withWaitOptions } from '../runtime/waits.ts';
@@ -20,12 +21,15 @@ export class NodeMirror extends MirrorView {
   /** What the last event said. */
   #wasCurrent: boolean;
 
-  constructor(node: EnsembleNode, path: string, clock: Clock) {
+  /** The changes that `feed` gets are not emitted. A node of an earlier release gives it none. */
+  constructor(node: EnsembleNode, path: string, clock: Clock, feed?: Feed) {
     super(node, path);
     this.tree = node.tree;
     this.#node = node;
     this.#clock = clock;
-    this.#stopWatch = node.watch(this.path, this.#changed, { recursive: true });
+    this.#stopWatch =
+      internalsOf(node).follow?.(this.path, this.#changed, feed) ??
+      node.watch(this.path, this.#changed, { recursive: true });
     this.#wasCurrent = this.isCurrent;
     this.#stopContact = onContact(node, this.#report);
     node.on('serving', this.#report);

@@ -7,16 +7,17 @@ import { goneError } from '../locks/hold.ts';
 import { cleanUpInBackground } from '../runtime/cleanup.ts';
 import { hasCode, retried, synced } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
-import { isUnusable, onEnd, sessionEndedError } from '../runtime/waits.ts';
-import { onZnode } from '../runtime/watches/watched-state.ts';
+import { isUnusable, onAbort, onEnd, sessionEndedError } from '../runtime/waits.ts';
+import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
+import { attemptsIn, refund } from './attempt-count.ts';
 import type { QueueContext } from './context.ts';
 import { learnTime } from './delays.ts';
 import type { Holder } from './element-writes.ts';
 import { writeElement } from './element-writes.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
-import { createQueueParent, endGenerations, generationPath } from './generation.ts';
+import { createQueueParent, endGenerations } from './generation.ts';
 import { type Link, link, linkAt, ownLink, unlink } from './ids.ts';
 import { deadLetterName, delayedPrefix, type ElementName, entryPrefix, isMissing } from './layout.ts';
 import { arrival } from './moves.ts';
@@ -34,8 +35,10 @@ interface Claimed {
   readonly token: Long;
   /** Among the claims with that czxid. */
   readonly position: number;
-  /** The czxid of `entries`. */
-  readonly generation: Long;
+  /** The znode of the element's generation. */
+  readonly generation: string;
+  /** Whether the claim has counted an attempt. */
+  readonly isCounted: boolean;
   readonly link: Link | undefined;
 }
 
@@ -47,13 +50,16 @@ export class Claim implements Holder {
   /** Of the element. */
   readonly czxid: Long;
   readonly data: Uint8Array | null;
-  /** The attempts before this claim: those in the name, and one for each version of the znode. */
+  /** The attempts before this claim. */
   readonly attempts: number;
   readonly path: string;
   readonly takenPath: string;
   /** The id that the element was put with. */
   readonly callerId: string | undefined;
   readonly generation: string;
+  /** Whether an attempt is counted and has not started, so that a release refunds it. */
+  isPrepaid: boolean;
+  readonly #znodes: HeldZnodes;
   #link: Link | undefined;
   readonly #position: number;
   readonly #loss = new LightSignal();
@@ -61,24 +67,30 @@ export class Claim implements Holder {
   /** The deletion of the znode in `taken`, once it has begun. */
   #deletion: Promise<void> | undefined;
 
-  constructor(context: QueueContext, { entry, element, token, position, generation, link }: Claimed) {
+  constructor(context: QueueContext, { entry, element, token, position, generation, isCounted, link }: Claimed) {
     this.#position = position;
     this.context = context;
     this.entry = entry;
     this.token = token;
     this.data = element.data;
-    this.attempts = entry.attempts + element.stat.version;
+    this.attempts = entry.attempts + attemptsIn(element.stat) - Number(isCounted);
+    this.isPrepaid = isCounted;
     this.path = childPath(context.parents.entries, entry.name);
     this.takenPath = childPath(context.parents.taken, entry.name);
     this.callerId = link?.id;
     this.#link = link;
     this.czxid = element.stat.czxid;
-    this.generation = generationPath(context.parents, generation);
-    this.#watch(this.takenPath, token);
-    this.#watch(this.path, this.czxid);
+    this.generation = generation;
+    const held = [
+      { path: this.takenPath, czxid: token },
+      { path: this.path, czxid: this.czxid },
+    ];
+    this.#znodes = new HeldZnodes(context.session, held, (path, error) => this.#gone(path, error));
     const stop = onEnd(context.session, () => this.#loss.abort(sessionEndedError(context.session)));
-    if (this.lost.aborted) stop();
-    else this.lost.addEventListener('abort', stop, { once: true });
+    onAbort(this.lost, () => {
+      stop();
+      this.#znodes.stop();
+    });
   }
 
   /** Aborted when the claim has ended: it was released, its session ended, or it or its element was deleted. */
@@ -91,10 +103,26 @@ export class Claim implements Holder {
     return this.#loss.native;
   }
 
+  /** Brings {@link lost} up to date, which otherwise reports a deletion with some delay. */
+  get isLost(): boolean {
+    this.#znodes.poll();
+    return this.#loss.aborted;
+  }
+
+  /** Makes {@link lost} report a deletion at once. */
+  watch(): void {
+    this.#znodes.watch();
+  }
+
   /** Releases the claim, leaving the element in its position for other consumers. Idempotent. */
   giveBack(): Promise<void> {
     this.#lose(this.takenPath, 'released');
-    this.#deletion ??= deleteClaim(this.context.session, this.takenPath, this.token);
+    this.#deletion ??= deleteClaim(
+      this.context.session,
+      this.takenPath,
+      this.token,
+      this.isPrepaid ? refund(this.path) : undefined,
+    );
     return this.#deletion;
   }
 
@@ -103,13 +131,14 @@ export class Claim implements Holder {
     cleanUpInBackground(this.context.session, this.giveBack());
   }
 
-  /** Counts an attempt before it starts, so that it also counts if the process crashes. */
-  countAttempt(signal: AbortSignal): Promise<unknown> {
+  /** Counts an attempt, unless the claim has. */
+  async countAttempt(signal: AbortSignal): Promise<void> {
     const plan = (): MultiOperation[] => [
       { type: 'check', path: this.takenPath },
       { type: 'setData', path: this.path, data: this.data },
     ];
-    return writeElement(this.context, { claim: this, plan, bytes: this.#bytes + (this.data?.length ?? 0) }, signal);
+    const bytes = this.#bytes + (this.data?.length ?? 0);
+    this.isPrepaid ||= await writeElement(this.context, { claim: this, plan, bytes }, signal);
   }
 
   /** Removes the element from the queue, together with the `extra` operations. */
@@ -235,21 +264,15 @@ export class Claim implements Holder {
     }
   }
 
-  #watch(path: string, czxid: Long): void {
+  #gone(path: string, error: unknown): void {
     const { session } = this.context;
-    const ended = (error?: unknown): void => {
-      if (this.lost.aborted) return;
-      // A session that is being closed sees the deletion of its claims before its own end.
-      if (isUnusable(session)) this.#loss.abort(sessionEndedError(session));
-      else if (error === undefined) this.#lose(path, 'deleted');
-      else this.#loss.abort(error);
-      // A claim without its element would block a later element of the same name.
-      if (!this.#isRemoving) this.abandon();
-    };
-    const changed = (znode: ZnodeData | null): void => {
-      if (!znode?.stat.czxid.equals(czxid)) void Promise.resolve().then(() => ended());
-    };
-    this.#loss.listen(onZnode(session, path, changed, ended));
+    if (this.lost.aborted) return;
+    // A session that is being closed sees the deletion of its claims before its own end.
+    if (isUnusable(session)) this.#loss.abort(sessionEndedError(session));
+    else if (error === undefined) this.#lose(path, 'deleted');
+    else this.#loss.abort(error);
+    // A claim without its element would block a later element of the same name.
+    if (!this.#isRemoving) this.abandon();
   }
 
   #lose(path: string, how: 'deleted' | 'released'): void {

@@ -4,6 +4,7 @@ import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { abortable } from '../../io/async/waits.ts';
+import { awaitCleanup } from '../runtime/cleanup.ts';
 import { synced } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
@@ -50,10 +51,15 @@ const MAX_WIDTH = 64;
 /** The result of a search: empty if there are no elements, undefined if a retry might find some. */
 type Found = Claim[] | undefined;
 
-/** A call that wants elements. */
-interface TakeRequest {
-  readonly context: QueueContext;
+export interface Demand {
   readonly count: number;
+  /** A worker's limit of attempts. Other calls count none. */
+  readonly attempts?: number;
+}
+
+/** A call that wants elements. */
+interface TakeRequest extends Demand {
+  readonly context: QueueContext;
   /**
    * Whether the search must see every put that was complete before the call. A claim proves that its element was free,
    * but not that it was the first, or that there is none.
@@ -71,6 +77,8 @@ export class Consumer {
   #backlog: ElementBacklog | undefined;
   /** The requests that the search in progress still serves. It stops when there are none. */
   #search: { readonly requests: Set<TakeRequest>; readonly stop: LightSignal } | undefined;
+  /** Settles when the claims of the last search have been distributed. */
+  #claiming: Promise<void> | undefined;
   #isRunning = false;
   #waiting = 0;
   /** The upper bound of skipped elements: zero while there is no contention. */
@@ -91,15 +99,15 @@ export class Consumer {
   }
 
   /** Waits until there is an element, and claims at most `count`. */
-  async take(context: QueueContext, count: number, signal: AbortSignal, syncs = false): Promise<Claim[]> {
+  async take(context: QueueContext, demand: Demand, signal: AbortSignal, syncs = false): Promise<Claim[]> {
     for (let i = 0; i < MAX_TRIES; i++) {
-      const found = await this.tryTake(context, count, signal, syncs && i === 0);
+      const found = await this.tryTake(context, demand, signal, syncs && i === 0);
       if (found === undefined) continue;
       if (found.length > 0) return found;
       break;
     }
     const attempt = async (): Promise<Found> => {
-      const found = await this.tryTake(context, count, signal);
+      const found = await this.tryTake(context, demand, signal);
       return found?.length === 0 ? undefined : found;
     };
     const { consumers, entries, taken, delayed } = context.parents;
@@ -117,13 +125,24 @@ export class Consumer {
   }
 
   /** Claims at most `count` elements without waiting for one. */
-  async tryTake(context: QueueContext, count: number, signal: AbortSignal, syncs = false): Promise<Found> {
+  async tryTake(
+    context: QueueContext,
+    { count, attempts }: Demand,
+    signal: AbortSignal,
+    syncs = false,
+  ): Promise<Found> {
     // The runtime has the consumers that are searching.
     const all = runtimeOf(context.session).all(Consumer);
     const key = JSON.stringify([context.parents.entries, String(this.#label)]);
     const searcher = getOrAdd(all, key, () => this);
     try {
-      return await searcher.#request({ context, count, syncs, rejections: this.#rejections }, signal);
+      return await searcher.#request({ context, count, attempts, syncs, rejections: this.#rejections }, signal);
+    } catch (error) {
+      // A worker's session can be closed as soon as it has stopped, which must not precede the refunds.
+      const refunded = (): Promise<unknown> => releasesIn(context);
+      if (attempts !== undefined && signal.aborted && searcher.#claiming !== undefined)
+        await awaitCleanup(context.session, searcher.#claiming.then(refunded, refunded), signal);
+      throw error;
     } finally {
       this.#backlog = searcher.#backlog;
       if (searcher.#requests.size === 0 && all.get(key) === searcher) all.delete(key);
@@ -149,9 +168,10 @@ export class Consumer {
     // Batch the calls made in the same tick.
     await Promise.resolve();
     while (this.#requests.size > 0) {
-      const [{ context, rejections }] = this.#requests;
+      const [{ context, attempts, rejections }] = this.#requests;
       const isAlike = (other: TakeRequest): boolean =>
         other.context.session === context.session &&
+        other.attempts === attempts &&
         (other.rejections === rejections || (other.rejections.isEmpty && rejections.isEmpty));
       const requests = new Set([...this.#requests].filter(isAlike));
       const stop = new LightSignal();
@@ -160,7 +180,8 @@ export class Consumer {
         if ([...requests].some(({ syncs }) => syncs))
           await synced(context.session, context.parents.entries, stop.signal);
         const wanted = [...requests].reduce((sum, { count }) => sum + count, 0);
-        share(requests, await this.#claim(context, wanted, rejections, stop.signal));
+        const finding = this.#claim(context, { count: wanted, attempts }, rejections, stop.signal);
+        await (this.#claiming = finding.then((found) => share(requests, found)));
       } catch (error) {
         for (const { reject } of requests) reject(error);
       }
@@ -169,7 +190,12 @@ export class Consumer {
     this.#isRunning = false;
   }
 
-  async #claim(context: QueueContext, count: number, rejections: Rejections, signal: AbortSignal): Promise<Found> {
+  async #claim(
+    context: QueueContext,
+    { count, attempts }: Demand,
+    rejections: Rejections,
+    signal: AbortSignal,
+  ): Promise<Found> {
     const { session, parents } = context;
     // An element whose release is in flight still looks claimed, and would be passed over.
     await releasesIn(context);
@@ -186,10 +212,10 @@ export class Consumer {
     const results = await Promise.allSettled(
       entries.slice(from, from + count).map((entry, i) => {
         if (i % MAX_WIDTH === 0) key = Symbol('claims');
-        return claimElement(context, entry, label, key);
+        return claimElement(context, { key, entry, label, attempts });
       }),
     );
-    const answers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+    const answers = results.filter((result) => result.status === 'fulfilled').map(({ value }) => value);
     const found = answers.filter((answer) => typeof answer === 'object');
     const held = found.filter(({ lost }) => !lost.aborted);
     this.#held += held.length;

@@ -94,7 +94,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       claim,
       paths: [takenPath],
       session: context.session,
-      isOver: () => this.#isOver || lost.aborted,
+      isOver: () => this.#isOver || claim.isLost,
       ended: lost,
       // The transaction reports its own error. It can still meet a conflict, so the delivery lasts until its outcome.
       sent: (outcome) => void this.#follow(claim.removing(outcome)).catch(() => {}),
@@ -113,7 +113,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       path: takenPath,
       value,
       signal: this.#doubt.native,
-      lost: this.lost,
+      lost: claim.nativeLost,
     });
     const stopListening = onDoubt(context.session, takenPath, (reason) => this.#doubt.abort(reason));
     // A shutdown waits without aborting the signal, which would cost the element an attempt.
@@ -137,10 +137,12 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   get signal(): AbortSignal {
     this.#hasSharedSignal = true;
+    this.#claim.watch();
     return this.#doubt.native;
   }
 
   get lost(): AbortSignal {
+    this.#claim.watch();
     return this.#claim.nativeLost;
   }
 
@@ -152,7 +154,7 @@ export class ElementDelivery<T> implements Delivery<T> {
   /** Calls `action` unless the delivery has ended. Work that is still running can end it, or fail to, at any time. */
   async ifHeld(action: () => Promise<void>): Promise<void> {
     while (this.#ending !== undefined) await this.#ending.catch(() => {});
-    if (!this.#isOver && !this.#claim.lost.aborted) await action();
+    if (!this.#isOver && !this.#claim.isLost) await action();
   }
 
   /**
@@ -183,7 +185,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       USAGES.release,
     );
     const pause = checkedDelay(delay);
-    if (this.#isOver || this.#claim.lost.aborted) return;
+    if (this.#isOver || this.#claim.isLost) return;
     try {
       await this.handOn(() => (pause === 0 ? claim.giveBack() : claim.delay(pause, claim.attempts)));
     } catch (error) {

@@ -15,6 +15,7 @@ import { repairQueue } from './repair.ts';
 /** What a write needs of the claim on its element. */
 export interface Holder {
   readonly lost: AbortSignal;
+  readonly isLost: boolean;
   /** The znode that the transaction must check (generation.ts). */
   readonly generation: string;
   /** Resolves to true if the refusal concerned this claim, and the write must be planned again. */
@@ -47,6 +48,7 @@ export function submitInQueue<Write extends CallTerms, Result>(
   const call = new WriteCall({ isBlind: true, isBackground: true, ...write }, { clock, path }, { signal, fence });
   return Writer.of<WriteCall<Write>>(session, `${kind.name} ${path}`, () => ({
     path,
+    clock,
     markers: markersOf(context),
     source: () => session,
     plan: (round) => kind.plan(context, round),
@@ -72,18 +74,19 @@ async function plan(context: QueueContext, round: Round<Call>): Promise<Next<Cal
     if (call.isOver) continue;
     bytes += call.bytes;
     if (calls.length > 0 && bytes > SHARED_BYTES) break;
-    const own = await call.write.plan(signal);
+    const planned = call.write.plan(signal);
+    const own = 'then' in planned ? await planned : planned;
     call.answer = { value: own.length > 0 };
     calls.push(call);
     operations.push(...own);
   }
-  const claims = calls.flatMap(({ write }) => write.claim ?? []);
+  const claims = calls.map(({ write }) => write.claim).filter((claim) => claim !== undefined);
   const extra = calls[0]?.write.extra ?? [];
   return {
     calls,
     operations: [...generationChecks(claims), ...operations, ...extra],
     verify: () => {
-      for (const { lost } of claims) lost.throwIfAborted();
+      for (const { isLost, lost } of claims) if (isLost) throw lost.reason;
     },
     refused: async (error, failed) => {
       // The caller knows only its own operations.

@@ -1,10 +1,11 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { synced } from '../runtime/retry.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
-import { type Next, type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
+import { type Next, operationsOf, type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import type { Planner, Round } from '../runtime/writer/round.ts';
 import type { CallTerms } from '../runtime/writer/write-call.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
@@ -48,6 +49,7 @@ export function submitPut(queue: QueuePart, batch: Batch, waits: boolean, option
 /** Plans the puts of a session. They have one lane, so they keep their order and never compete for capacity. */
 class Producer implements Planner<Put, Capacity> {
   readonly path: string;
+  readonly clock: Clock;
   readonly markers: MarkerLocation;
   /** Whether the last plan found no room, for the error of a timeout. */
   isFull = false;
@@ -60,6 +62,7 @@ class Producer implements Planner<Put, Capacity> {
 
   constructor(queue: QueuePart, waits: boolean) {
     this.path = queue.path;
+    this.clock = queue.clock;
     this.markers = markersOf(queue);
     this.#queue = queue;
     this.#waits = waits;
@@ -126,7 +129,7 @@ class Producer implements Planner<Put, Capacity> {
     for (const { call, result } of puts) call.answer = { value: result };
     return {
       calls: puts.filter(({ result }) => isFinal[result]).map(({ call }) => call),
-      operations: stored.length === 0 ? [] : [...planned.guard, ...stored.flatMap(({ operations }) => operations)],
+      operations: stored.length === 0 ? [] : [...planned.guard, ...operationsOf(stored)],
       refused: (error, failed) => repairQueue(context, error, failed, signal),
     };
   }

@@ -250,7 +250,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   async tryTake(options?: WaitOptions): Promise<Delivery<T> | undefined> {
     const take = async (context: QueueContext, signal: AbortSignal): Promise<Delivery<T> | undefined> => {
       for (let syncs = true; ; syncs = false) {
-        const claims = await this.#consumer.tryTake(context, 1, signal, syncs);
+        const claims = await this.#consumer.tryTake(context, { count: 1 }, signal, syncs);
         if (claims?.length === 0) return undefined;
         const [delivery] = claims === undefined ? [] : await this.#deliver(claims, signal);
         if (delivery !== undefined) return delivery;
@@ -286,10 +286,10 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     const host: WorkerHost<T> = {
       path: this.#path,
       shutdown: shutdownSignal(this.#source),
-      claim: (count, stop) =>
+      claim: (count, attempts, stop) =>
         this.#work(
           { signal: stop },
-          (context, signal) => this.#consumer.take(context, Math.min(count, MAX_TAKE), signal),
+          (context, signal) => this.#consumer.take(context, { count: Math.min(count, MAX_TAKE), attempts }, signal),
           { isIdempotent: true },
         ),
       decode: (claim) => this.#decode(claim),
@@ -384,7 +384,11 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   #take(most: number, options: WaitOptions | undefined, stop?: AbortSignal): Promise<ElementDelivery<T>[]> {
     const take = async (context: QueueContext, signal: AbortSignal): Promise<ElementDelivery<T>[]> => {
       for (;;) {
-        const deliveries = await this.#deliver(await this.#consumer.take(context, most, signal, true), signal, stop);
+        const deliveries = await this.#deliver(
+          await this.#consumer.take(context, { count: most }, signal, true),
+          signal,
+          stop,
+        );
         if (deliveries.length > 0) return deliveries;
       }
     };
@@ -403,7 +407,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     const deliveries: ElementDelivery<T>[] = [];
     const leaving: Promise<void>[] = [];
     for (const claim of claims) {
-      if (claim.lost.aborted) continue;
+      if (claim.isLost) continue;
       const element = this.#decode(claim);
       if ('leaving' in element) leaving.push(element.leaving);
       else deliveries.push(new ElementDelivery(claim, element.value, this.#setAside, stop));

@@ -1,5 +1,7 @@
 import type Long from 'long';
+import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { MultiError } from '../../client/session/results.ts';
 import { retried, sentOnce } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import { isOver } from '../runtime/waits.ts';
@@ -20,14 +22,23 @@ export function releasesIn({ session, parents }: QueueContext): Promise<unknown>
 
 /**
  * Deletes a znode in `taken` if it belongs to the session and, given `token`, has that czxid. Another session can reuse
- * the name as soon as it is gone, so each attempt checks first.
+ * the name as soon as it is gone, so each attempt checks first. `refund` is applied with the deletion, if it can be.
  */
-export async function deleteClaim(session: Session, path: string, token?: Long): Promise<void> {
+export async function deleteClaim(
+  session: Session,
+  path: string,
+  token?: Long,
+  refund?: readonly MultiOperation[],
+): Promise<void> {
   const { pending } = runtimeOf(session).one(Releases);
   const deletion = retried(session, undefined, async () => {
     const [, stat] = await Promise.all([session.sync(path), session.exists(path)]);
-    if (stat?.ephemeralOwner.equals(session.id) && stat.czxid.equals(token ?? stat.czxid))
-      await sentOnce(session, undefined, () => session.delete(path));
+    if (!stat?.ephemeralOwner.equals(session.id) || !stat.czxid.equals(token ?? stat.czxid)) return;
+    const deleteAlone = (): Promise<void> => sentOnce(session, undefined, () => session.delete(path));
+    if (refund === undefined) return deleteAlone();
+    await sentOnce(session, undefined, () => session.multi([{ type: 'delete', path }, ...refund])).catch(
+      (error: unknown) => (error instanceof MultiError && error.path !== path ? deleteAlone() : Promise.reject(error)),
+    );
   });
   pending.set(deletion, split(path)[0]);
   try {

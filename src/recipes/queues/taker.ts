@@ -1,85 +1,144 @@
-import type Long from 'long';
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
+import { Err } from '../../base/model/codes.ts';
+import { internalsOf } from '../../client/session/internals.ts';
+import type { ZnodeData } from '../../tree/znode-data.ts';
 import { cleanUpInBackground } from '../runtime/cleanup.ts';
 import { hasCode, isRefusal } from '../runtime/retry.ts';
 import { isOver, sessionEndedError } from '../runtime/waits.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
-import type { Key } from '../runtime/writer/lane.ts';
-import type { Plan } from '../runtime/writer/plan.ts';
+import { operationsOf, type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import type { Round } from '../runtime/writer/round.ts';
 import type { CallTerms, WriteCall } from '../runtime/writer/write-call.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
+import { dataAt } from '../runtime/znodes/reads.ts';
 import { Claim } from './claim.ts';
 import type { QueueContext } from './context.ts';
 import { submitInQueue } from './element-writes.ts';
-import { createQueueParent } from './generation.ts';
+import { createQueueParent, generationPath } from './generation.ts';
 import { linkAt, ownLink, statOf } from './ids.ts';
 import { type ElementName, tagsOf } from './layout.ts';
 import { deleteClaim } from './releases.ts';
 
-/** A claim has lost a race if one element of its transaction was `taken` by another consumer, or was `gone`. */
-export type ClaimResult = Claim | 'taken' | 'gone';
+/** A claim has lost a race if the element was `taken` by another consumer, or was `gone`. */
+export type ClaimResult = Claim | Loss;
+type Loss = 'taken' | 'gone';
 
-interface ClaimWrite extends CallTerms {
-  readonly name: string;
+/** The claims with the same key share a transaction. */
+export interface ClaimWrite extends CallTerms {
+  readonly entry: ElementName;
   readonly label: DataInput;
+  /** A worker's limit of attempts. */
+  readonly attempts: number | undefined;
 }
+
+type Call = WriteCall<ClaimWrite>;
 
 /** The answer to a claim that was applied. */
 interface Won {
   /** Among the claims of its transaction. */
   readonly position: number;
+  readonly isCounted: boolean;
   readonly parents: () => Promise<Parents>;
 }
 
-/** Claims an element for the session. The claims with the same `key` share a transaction. */
-export async function claimElement(
-  context: QueueContext,
-  entry: ElementName,
-  label: DataInput,
-  key: Key,
-): Promise<ClaimResult> {
+/** Claims an element for the session. */
+export async function claimElement(context: QueueContext, write: ClaimWrite): Promise<ClaimResult> {
   const { session, parents } = context;
-  let won: Won | undefined;
+  let answer: Won | Loss | undefined;
   try {
-    won = await submitInQueue<ClaimWrite, Won>(context, { name: 'claims', plan }, { key, name: entry.name, label });
-    return (await readClaim(context, entry, won.position, won.parents())) ?? 'gone';
+    answer = await submitInQueue<ClaimWrite, Won | Loss>(context, { name: 'claims', plan }, write);
+    return typeof answer === 'string' ? answer : await readClaim(context, write.entry, answer);
   } catch (error) {
     // Everything claimed in a session that has ended is back in the queue.
     if (isOver(session)) throw sessionEndedError(session);
-    if (won !== undefined || !isRefusal(error))
-      cleanUpInBackground(session, deleteClaim(session, childPath(parents.taken, entry.name)));
-    if (!isLostRace(error)) throw error;
-    return hasCode(error, 'NODE_EXISTS') ? 'taken' : 'gone';
+    if (answer !== undefined || !isRefusal(error))
+      cleanUpInBackground(session, deleteClaim(session, childPath(parents.taken, write.entry.name)));
+    if (!hasCode(error, 'NO_NODE')) throw error;
+    return 'gone';
   }
 }
 
-const isLostRace = (error: unknown): boolean => hasCode(error, 'NO_NODE', 'NODE_EXISTS');
-
-function plan(context: QueueContext, { calls, signal }: Round<WriteCall<ClaimWrite>>): Plan<WriteCall<ClaimWrite>> {
+async function plan(context: QueueContext, { calls, signal }: Round<Call>): Promise<Plan<Call>> {
   const { entries, taken } = context.parents;
+  const { guard, counts } = await planCounts(context, calls, signal);
   let read: Promise<Parents> | undefined;
   const parents = (): Promise<Parents> => (read ??= readParents(context));
-  for (const [position, call] of calls.entries()) call.answer = { value: { position, parents } satisfies Won };
+  const sections = calls.map((call, position) => {
+    const { entry, label } = call.write;
+    call.answer = { value: { position, isCounted: counts[position] !== undefined, parents } satisfies Won };
+    const operations: MultiOperation[] = [
+      { type: 'create', path: childPath(taken, entry.name), data: label, mode: 'ephemeral' },
+      // An element that was completed in the meantime must not be claimed again.
+      counts[position] ?? { type: 'check', path: childPath(entries, entry.name) },
+    ];
+    return { calls: [call], operations };
+  });
+  const lose = (losers: readonly Call[], err: number | undefined): void => {
+    for (const call of losers) call.settle({ value: err === Err.nodeExists ? 'taken' : 'gone' });
+  };
+  const lacksParent = (err?: number, failed?: MultiOperation): boolean =>
+    err === Err.noNode && failed?.type === 'create';
   return {
     calls,
-    operations: calls.flatMap(({ write: { name, label } }): MultiOperation[] => [
-      // An element that was completed in the meantime must not be claimed again.
-      { type: 'check', path: childPath(entries, name) },
-      { type: 'create', path: childPath(taken, name), data: label, mode: 'ephemeral' },
-    ]),
-    refused: async (error, failed) => {
-      if (!isLostRace(error)) throw error;
-      if (error.code === 'NO_NODE' && failed?.type === 'create') await createQueueParent(context, taken, signal);
-      else for (const call of calls) call.fail(error);
-      return undefined;
+    sections,
+    operations: [...guard, ...operationsOf(sections)],
+    partlyRefused: async (refusals): Promise<undefined> => {
+      if (refusals.some(({ err, failed }) => lacksParent(err, failed))) await createQueueParent(context, taken, signal);
+      else for (const { section, err } of refusals) lose(section.calls, err);
+    },
+    refused: async (error, failed): Promise<undefined> => {
+      if (!hasCode(error, 'NO_NODE', 'NODE_EXISTS', 'BAD_VERSION')) throw error;
+      if (lacksParent(error.number, failed)) await createQueueParent(context, taken, signal);
+      else lose(calls, error.number);
     },
   };
 }
 
+/** The operation that counts the attempt of each call, if it has one, and the check on which all depend. */
+interface Counts {
+  readonly guard: readonly MultiOperation[];
+  readonly counts: readonly (MultiOperation | undefined)[];
+}
+
+const NO_COUNTS: Counts = { guard: [], counts: [] };
+
+/** A count writes the data that was read, so it needs the element's generation. The worker counts what this omits. */
+async function planCounts(context: QueueContext, calls: readonly Call[], signal: AbortSignal): Promise<Counts> {
+  const { session, parents } = context;
+  // A call is alone after a refusal, which the count might have caused.
+  const [
+    {
+      isAlone,
+      write: { attempts },
+    },
+  ] = calls;
+  if (attempts === undefined || isAlone) return NO_COUNTS;
+  const { peek } = internalsOf(session);
+  const read = async (paths: readonly string[]): Promise<(ZnodeData | undefined)[]> =>
+    peek ? paths.map(peek) : Promise.all(paths.map((path) => dataAt(session, path, signal).catch(() => undefined)));
+  const [parent] = await read([parents.entries]);
+  if (parent === undefined) return NO_COUNTS;
+  const guard = generationPath(parents, parent.stat.czxid);
+  const paths = calls.map(({ write }) => childPath(parents.entries, write.entry.name));
+  const [generation, ...elements] = await read([guard, ...paths]);
+  if (generation === undefined) return NO_COUNTS;
+  let bytes = 0;
+  const counts = elements.map((element, i): MultiOperation | undefined => {
+    if (element === undefined) return undefined;
+    const { version, cversion, dataLength } = element.stat;
+    // A crash before the handler starts must not cost the last attempt.
+    if (calls[i].write.entry.attempts + version + 1 >= attempts) return undefined;
+    // Release 0.5.0 ignores refunds, so an element that has had one must not need another.
+    if (cversion > 0) return undefined;
+    bytes += dataLength;
+    return bytes > SHARED_BYTES ? undefined : { type: 'setData', path: paths[i], data: element.data, version };
+  });
+  return { guard: [{ type: 'check', path: guard }], counts };
+}
+
 interface Parents {
-  /** The czxid of `entries`. */
-  readonly generation: Long | undefined;
+  /** Undefined if `entries` is missing. */
+  readonly generation: string | undefined;
   /** Whether any element has an id. */
   readonly hasIds: boolean;
 }
@@ -87,28 +146,25 @@ interface Parents {
 async function readParents(context: QueueContext): Promise<Parents> {
   const { parents } = context;
   const [entries, tags] = await Promise.all([statOf(context, parents.entries), statOf(context, tagsOf(parents))]);
-  return { generation: entries?.czxid, hasIds: Boolean(tags?.numChildren) };
+  return {
+    generation: entries ? generationPath(parents, entries.czxid) : undefined,
+    hasIds: Boolean(tags?.numChildren),
+  };
 }
 
-/** Reads after the claim, because names repeat. The Claim continues with the watches of these reads. */
-async function readClaim(
-  context: QueueContext,
-  entry: ElementName,
-  position: number,
-  parentStats: Promise<Parents>,
-): Promise<Claim | undefined> {
+/** Reads after the claim, because names repeat. Over the network the Claim continues with the watches of these reads. */
+async function readClaim(context: QueueContext, entry: ElementName, won: Won): Promise<ClaimResult> {
   const { session, parents } = context;
+  const { position, isCounted } = won;
+  const { peek } = internalsOf(session);
   const path = childPath(parents.entries, entry.name);
   const claimPath = childPath(parents.taken, entry.name);
-  const [{ generation, hasIds }, element, claim] = await Promise.all([
-    parentStats,
-    znodeWhen(session, path, () => true),
-    znodeWhen(session, claimPath, () => true),
-  ]);
+  const read = (at: string): ZnodeData | Promise<ZnodeData | null> => peek?.(at) ?? znodeWhen(session, at, () => true);
+  const [{ generation, hasIds }, element, claim] = await Promise.all([won.parents(), read(path), read(claimPath)]);
   if (generation !== undefined && element !== null && claim?.stat.ephemeralOwner.equals(session.id)) {
     const link = hasIds ? ownLink(await linkAt(context, path), element.stat.czxid) : undefined;
-    return new Claim(context, { entry, element, token: claim.stat.czxid, position, generation, link });
+    return new Claim(context, { entry, element, token: claim.stat.czxid, position, generation, isCounted, link });
   }
   await deleteClaim(session, claimPath);
-  return undefined;
+  return 'gone';
 }

@@ -1,10 +1,11 @@
 import PQueue from 'p-queue';
+import { TransientMap } from '../../base/util/transient-map.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries, checkedTimeout, timeLimit } from '../runtime/attempts.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
-import { mayHold } from '../runtime/lease.ts';
+import { mayHold, mayHoldNow } from '../runtime/lease.ts';
 import { refuseLookalikes } from '../runtime/options.ts';
 import { isEnding, isTransient, isUnknown } from '../runtime/retry.ts';
 import { checkedWait } from '../runtime/waits.ts';
@@ -19,8 +20,9 @@ import { USAGES } from './usages.ts';
  * completed. If it throws or times out, the element returns to the queue after a backoff, or becomes a *dead letter*
  * after its last attempt.
  *
- * An attempt is counted in the ensemble before the handler starts (`#process`). If only failures were counted, an
- * element whose handler crashes the process would never use up its attempts, and would crash one worker after another.
+ * An attempt is counted in the ensemble before the handler starts, normally by the claim (taker.ts). If only failures
+ * were counted, an element whose handler crashes the process would never use up its attempts, and would crash one worker
+ * after another.
  *
  * Two kinds of element get special treatment. A *suspect* has one attempt left, and its previous one ended without a
  * result, so it might have caused a crash (`#schedule`). A *parked* element has failed but is too large to move, and
@@ -60,8 +62,8 @@ export interface WorkerHost<T> {
   readonly path: string;
   /** Stops the worker like its own signal. */
   readonly shutdown: AbortSignal | undefined;
-  /** Waits for an element, and claims at most `count`. */
-  claim(count: number, signal: AbortSignal): Promise<Claim[]>;
+  /** Waits for an element, and claims at most `count`. `attempts` is the worker's limit. */
+  claim(count: number, attempts: number, signal: AbortSignal): Promise<Claim[]>;
   decode(claim: Claim): Decoding<T>;
   failed(error: unknown, claim: Claim, attempt: number): void;
   /** Moves the element to the dead letters, and reports it. */
@@ -83,9 +85,9 @@ export class Worker<T> {
   /** Failed elements that are too large to move. They stay claimed, so that they do not starve the others. */
   readonly #parked = new Set<Claim>();
   /** The elements whose handler has not returned. The next ones are claimed while the others are being completed. */
-  readonly #busy = new Set<Claim>();
-  /** The busy elements whose handler is about to be called. */
-  readonly #starting = new Set<Claim>();
+  readonly #busy = new TransientMap<Claim, true>();
+  /** The busy elements whose handler is about to be called, or was called in this turn of the event loop. */
+  readonly #starting = new TransientMap<Claim, true>();
   #wake = (): void => {};
   /**
    * Limits the elements in progress. One that was claimed early starts only when an earlier one has left the worker.
@@ -117,30 +119,30 @@ export class Worker<T> {
   async run(): Promise<void> {
     const fatal = new AbortController();
     const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, this.#host.shutdown, fatal.signal]);
-    const running = new Set<Promise<void>>();
     const start = (claim: Claim): void => {
-      this.#busy.add(claim);
-      if (!this.#isSuspect(claim)) this.#starting.add(claim);
-      const task = this.#slots
-        .add(() => this.#schedule(claim, stop))
-        .catch((error: unknown) => fatal.abort(error))
-        .finally(() => {
-          running.delete(task);
-          this.#vacate(claim);
-        });
-      running.add(task);
+      this.#busy.set(claim, true);
+      if (!this.#isSuspect(claim)) this.#starting.set(claim, true);
+      void this.#slots.add(async () => {
+        try {
+          await this.#schedule(claim, stop);
+        } catch (error) {
+          fatal.abort(error);
+        }
+        this.#vacate(claim);
+      });
     };
     try {
       while (!stop.aborted) {
         const free = this.#concurrency - this.#busy.size;
         // Short jobs that are about to start will free their slots together, so waiting keeps the batches large.
-        if (free > 0 && this.#starting.size === 0) for (const claim of await this.#host.claim(free, stop)) start(claim);
+        if (free > 0 && this.#starting.size === 0)
+          for (const claim of await this.#host.claim(free, this.#attempts, stop)) start(claim);
         else await new Promise<void>((resolve) => (this.#wake = resolve));
       }
     } catch (error) {
       if (!stop.aborted) fatal.abort(error);
     }
-    await Promise.all(running);
+    await this.#slots.onIdle();
     await Promise.allSettled(
       [...this.#parked].map((claim) => awaitCleanup(claim.context.session, claim.giveBack(), stop)),
     );
@@ -181,15 +183,10 @@ export class Worker<T> {
         await awaitCleanup(claim.context.session, moving, stop);
         return void moving.catch(() => claim.abandon());
       }
-      await awaitOutcome(claim, stop, async (signal) => {
-        await claim.countAttempt(signal).catch((error: unknown) => {
-          // Go on uncounted if the request is too large: it has the element's data, and is slightly larger than the
-          // put.
-          if (!isTooLarge(error)) throw error;
-        });
-        await mayHold(claim.context.session, signal);
-      });
-      claim.lost.throwIfAborted();
+      if (!claim.isPrepaid || !mayHoldNow(claim.context.session))
+        await awaitOutcome(claim, stop, (signal) => prepare(claim, signal));
+      if (claim.isLost) throw claim.lost.reason;
+      claim.isPrepaid = false;
       await this.#attempt(claim, new ElementDelivery(claim, decoded.value, this.#host.setAside, stop));
     } catch (error) {
       if (isTooLarge(error)) return this.#park(claim, error);
@@ -201,10 +198,9 @@ export class Worker<T> {
 
   async #attempt(claim: Claim, delivery: ElementDelivery<T>): Promise<void> {
     const attempt = claim.attempts + 1;
-    this.#starting.delete(claim);
-    // Wake the claiming loop only after this turn of the event loop. Handlers that return at once have then freed their
-    // slots, and one claim refills them all.
-    if (this.#starting.size === 0) claim.context.clock.defer(() => this.#wake());
+    // The claiming loop waits for the end of this turn of the event loop. Handlers that return at once have then freed
+    // their slots, and one claim refills them all.
+    claim.context.clock.defer(() => this.#starting.delete(claim) && this.#wake());
     try {
       await this.#call(claim, delivery, attempt);
       this.#vacate(claim);
@@ -244,6 +240,15 @@ export class Worker<T> {
     claim.lost.addEventListener('abort', () => this.#parked.delete(claim), { once: true });
     this.#host.failed(error, claim, claim.attempts + 1);
   }
+}
+
+/** Resolves when the attempt is counted and can start. */
+async function prepare(claim: Claim, signal: AbortSignal): Promise<void> {
+  await claim.countAttempt(signal).catch((error: unknown) => {
+    // Go on uncounted if the request is too large: it has the element's data, and is slightly larger than the put.
+    if (!isTooLarge(error)) throw error;
+  });
+  await mayHold(claim.context.session, signal);
 }
 
 /** Whether an error means only that this consumer has lost the element or its connection. */

@@ -32,11 +32,14 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?:
     const check = (): void => {
       clear();
       if (session.state !== 'suspended') return;
+      // The signals matter only during a suspension, and most cleanups see none.
+      for (const signal of unheard.splice(0)) if (!signal?.aborted) subscriptions.push(onAbort(signal, check));
       const since = internalsOf(session).suspendedAt?.() ?? clock.now();
       const limit = stop?.aborted || shutdown?.aborted ? Math.min(AFTER_ABORT, session.timeout) : session.timeout;
       timer = clock.setTimer(since + limit - clock.now(), () => resolve());
     };
-    const subscriptions = [onState(session, check), onAbort(stop, check), onAbort(shutdown, check)];
+    const unheard = [stop, shutdown];
+    const subscriptions = [onState(session, check)];
     check();
     cleanup.then(() => resolve(), reject);
     return () => {
@@ -60,7 +63,8 @@ export function awaitCleanupBriefly(
   clock: Clock,
   signal: AbortSignal | undefined,
   cleanup: Promise<unknown>,
-): Promise<void> {
+): Promise<unknown> {
+  if (signal === undefined) return cleanup;
   return abortable<void>(undefined, (resolve, reject) => {
     let timer: TimerHandle | null = null;
     const unsubscribe = onAbort(signal, () => {

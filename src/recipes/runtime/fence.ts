@@ -61,8 +61,9 @@ export function checkFence(fence: Fence, session: Session): void {
 }
 
 /** The operations that fail once one of the holds has ended. */
-export function guardsOf(fences: Iterable<Fence>): MultiOperation[] {
-  return [...new Set([...fences].flatMap(({ paths }) => paths))].map((path) => ({ type: 'check', path }));
+export function guardsOf(fences: readonly Fence[]): MultiOperation[] {
+  if (fences.length === 0) return [];
+  return [...new Set(fences.flatMap(({ paths }) => paths))].map((path) => ({ type: 'check', path }));
 }
 
 /** Sends a transaction with the checks of a fence, if there is one. For writes that need no marker. */

@@ -17,7 +17,7 @@ import { awaitCleanup } from './cleanup.ts';
 import { refusal } from './errors.ts';
 import { checkedOptions } from './options.ts';
 import { SessionClock } from './session-clock.ts';
-import { isUnusable, onAbort, onEnd, withWaitOptions } from './waits.ts';
+import { checkedWait, isUnusable, onAbort, onEnd, PLAIN_WAIT, withWaitOptions } from './waits.ts';
 import { listenerErrorsOf } from './warnings.ts';
 
 /** An attempt that fails after this many ms has waited itself. A longer pause after it would only prolong an outage. */
@@ -113,12 +113,20 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     return this.#closing.signal.aborted;
   }
 
-  ready(options?: WaitOptions): Promise<Session> {
+  get #usable(): Session | undefined {
+    return this.isClosed || this.current === undefined || isUnusable(this.current) ? undefined : this.current;
+  }
+
+  async ready(options?: WaitOptions): Promise<Session> {
+    const { signal } = checkedWait(options, undefined, PLAIN_WAIT);
+    return (!signal?.aborted && this.#usable) || this.#next(options);
+  }
+
+  #next(options: WaitOptions | undefined): Promise<Session> {
     return withWaitOptions({ clock: this.#clock, source: this }, options, ({ signal }) =>
       abortable<Session>(signal, (resolve, reject) => {
         this.on('session', resolve);
         const unsubscribe = onAbort(this.#closing.signal, () => reject(this.#closing.signal.reason));
-        if (!this.isClosed && this.current !== undefined && !isUnusable(this.current)) resolve(this.current);
         return () => {
           this.off('session', resolve);
           unsubscribe();

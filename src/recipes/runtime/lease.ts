@@ -1,5 +1,6 @@
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
+import { Listeners } from '../../base/util/chain.ts';
 import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../../client/session/internals.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
@@ -43,7 +44,7 @@ const timeoutOf = (session: Session): number => internalsOf(session).assuredTime
 class Lease {
   readonly #session: Session;
   readonly #clock: Clock;
-  readonly #users = new Set<(why: string) => void>();
+  #users = new Listeners<string>();
   /** The send time of the latest request that the leader answered. */
   #confirmedAt = Number.NEGATIVE_INFINITY;
   #graceUntil = Number.NEGATIVE_INFINITY;
@@ -87,10 +88,10 @@ class Lease {
 
   /** Renews the lease until the returned function is called. `lapsed` is called if that fails. */
   use(lapsed: (why: string) => void): () => void {
-    this.#users.add(lapsed);
+    const remove = this.#users.add(lapsed);
     if (this.#timer === null) this.#check();
     return () => {
-      if (this.#users.delete(lapsed) && this.#users.size === 0) this.#clearTimer();
+      if (remove() && this.#users.size === 0) this.#clearTimer();
     };
   }
 
@@ -126,9 +127,9 @@ class Lease {
   }
 
   #lapse(silence: number): void {
-    const users = [...this.#users];
-    this.#users.clear();
-    for (const lapsed of users) lapsed(`the leader has not confirmed the session for ${Math.round(silence)} ms`);
+    const users = this.#users;
+    this.#users = new Listeners();
+    users.notify(`the leader has not confirmed the session for ${Math.round(silence)} ms`);
   }
 }
 
@@ -138,6 +139,12 @@ const leaseOf = (session: Session): Lease => runtimeOf(session).one(Lease);
 export function confirming<T>(session: Session, write: Promise<T>): Promise<T> {
   leaseOf(session).renewBy(write);
   return write;
+}
+
+/** Whether {@link mayHold} would not wait. A network session has to ask for the embargo. */
+export function mayHoldNow(session: Session): boolean {
+  const { hasZnode, isEmbargoed } = internalsOf(session);
+  return hasZnode !== undefined && session.state === 'connected' && !isEmbargoed!() && leaseOf(session).age < FRESH;
 }
 
 /** Resolves when a hold can start: there is no embargo, and the session is {@link confirmed}. */

@@ -83,10 +83,11 @@ function unlessAbandoned<T>(session: Session, signal: AbortSignal | undefined, c
     const stopState = onState(session, check);
     const stopAbort = signal ? onAbort(signal, check) : undefined;
     check();
-    void call.then(resolve, reject).finally(() => {
+    const stop = (): void => {
       stopState();
       stopAbort?.();
-    });
+    };
+    call.then(resolve, reject).then(stop);
   });
 }
 

@@ -1,4 +1,5 @@
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { TransientMap } from '../../base/util/transient-map.ts';
 
 /*
  * The runtime holds all that the recipes of one session share (docs/internals/recipes.md): its lease, its time, its
@@ -11,7 +12,7 @@ import { getOrAdd } from '../../base/util/get-or-add.ts';
 export class Runtime<Source extends object> {
   readonly #source: Source;
   readonly #parts = new Map<object, unknown>();
-  readonly #tables = new Map<object, Map<string, unknown>>();
+  readonly #tables = new Map<object, TransientMap<string, unknown>>();
 
   constructor(source: Source) {
     this.#source = source;
@@ -24,8 +25,8 @@ export class Runtime<Source extends object> {
   }
 
   /** The session's instances of a class, usually by path. Whoever adds one must delete it when it is unused. */
-  all<Part>(kind: { readonly prototype: Part }): Map<string, Part> {
-    return getOrAdd(this.#tables, kind, () => new Map()) as Map<string, Part>;
+  all<Part>(kind: { readonly prototype: Part }): TransientMap<string, Part> {
+    return getOrAdd(this.#tables, kind, () => new TransientMap()) as TransientMap<string, Part>;
   }
 }
 

@@ -1,6 +1,7 @@
 import type { WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { Listeners } from '../../base/util/chain.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { isSignal, show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
@@ -40,7 +41,7 @@ export interface Usage {
 
 export const WAIT_OPTIONS: readonly string[] = Object.freeze(['signal', 'timeout']);
 export const WRITE_OPTIONS: readonly string[] = Object.freeze([...WAIT_OPTIONS, 'fence']);
-const PLAIN_WAIT: Usage = { call: 'A call of a recipe', takes: WAIT_OPTIONS };
+export const PLAIN_WAIT: Usage = { call: 'A call of a recipe', takes: WAIT_OPTIONS };
 
 /** Other libraries' names for the options of a wait. */
 const LOOKALIKES = Object.freeze({ timeoutMs: 'timeout', timeoutMillis: 'timeout', abortSignal: 'signal' } as const);
@@ -147,13 +148,10 @@ export function sessionEndedError(session: Session): ZabError {
 }
 
 /** These listeners share one registration on the session, because removing one of thousands from its emitter is slow. */
-class StateListeners {
-  readonly all = new Set<() => void>();
-
+class StateListeners extends Listeners {
   constructor(session: Session) {
-    const changed = (): void => {
-      for (const notify of [...this.all]) if (this.all.has(notify)) notify();
-    };
+    super();
+    const changed = (): void => this.notify();
     session.on('state', changed);
     listenToAbort(internalsOf(session).closing, { aborted: changed });
     internalsOf(session).lease?.listeners.add(changed);
@@ -165,9 +163,7 @@ class StateListeners {
  * function that removes the listener.
  */
 export function onState(session: Session, listener: () => void): () => void {
-  const listeners = runtimeOf(session).one(StateListeners).all;
-  listeners.add(listener);
-  return () => listeners.delete(listener);
+  return runtimeOf(session).one(StateListeners).add(listener);
 }
 
 /** Calls `listener` when the session has ended. Returns a function that removes the listener. */

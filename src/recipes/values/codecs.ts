@@ -1,4 +1,5 @@
 import { ZabError } from '../../base/model/errors.ts';
+import { isAscii, type Octets, octetsToBytes } from '../../base/util/bytes.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
@@ -165,15 +166,20 @@ function checkedNumber(value: number): number {
   return value;
 }
 
+/** Integers pass through this memory, because a view of a small array makes V8 move that array out of its heap. */
+const scratch = new Uint8Array(8);
+const scratchView = new DataView(scratch.buffer);
+
 function filled(size: number, fill: (view: DataView) => void): Uint8Array {
-  const data = new Uint8Array(size);
-  fill(new DataView(data.buffer));
-  return data;
+  fill(scratchView);
+  return scratch.slice(0, size);
 }
 
+/** The view is valid until the next call. */
 function viewOf(data: Uint8Array, size: number): DataView {
   if (data.length !== size) throw new RangeError(`it has ${data.length} bytes instead of ${size}`);
-  return new DataView(data.buffer, data.byteOffset, size);
+  scratch.set(data);
+  return scratchView;
 }
 
 const BARE_SCHEMA = 'option codec is a schema: pass json(schema)';
@@ -297,9 +303,18 @@ export function decoded<T>(codec: Pick<Codec<T>, 'decode'>, data: Uint8Array, pa
   try {
     return codec.decode(data);
   } catch (cause) {
-    const what = `MARSHALLING_ERROR ${path}: the data cannot be read: ${reasonOf(cause, codec)}`;
-    throw new ZabError('MARSHALLING_ERROR', what, 'not-done', path, { cause });
+    throw undecodable(path, cause, codec);
   }
+}
+
+export function undecodable(path: string, cause: unknown, codec: object = {}): ZabError {
+  const what = `MARSHALLING_ERROR ${path}: the data cannot be read: ${reasonOf(cause, codec)}`;
+  return new ZabError('MARSHALLING_ERROR', what, 'not-done', path, { cause });
+}
+
+/** `decode` for data as the tree stores it. ASCII is its own text, so JSON rarely needs a detour through bytes. */
+export function octetsDecoder<T>(codec: Codec<T, never>): (data: Octets) => T {
+  return (data) => (codec.decode === parse && isAscii(data) ? JSON.parse(data) : codec.decode(octetsToBytes(data)));
 }
 
 function reasonOf(cause: unknown, codec: object): string {

@@ -63,6 +63,7 @@ export class IdAllocator {
     this.#subject = { clock, source, path };
     const planner: Planner<WriteCall, Reading<number>> = {
       path: this.#znode.path,
+      clock: this.#znode.clock,
       markers: this.#znode.markers,
       source: () => source,
       turnsOf: () => [queueUnder(this.#znode.path)],

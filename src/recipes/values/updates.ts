@@ -1,6 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { abortable } from '../../io/async/waits.ts';
+import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { type Usage, WRITE_OPTIONS } from '../runtime/waits.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
@@ -47,6 +48,7 @@ export function submitChange<T, Input, Result>(
  */
 class Updates implements Planner<Call, Snapshot> {
   readonly path: string;
+  readonly clock: Clock;
   /** What the batch is waiting for, for the error of a timeout. */
   cause: string | undefined;
 
@@ -56,6 +58,7 @@ class Updates implements Planner<Call, Snapshot> {
     readonly markers: MarkerLocation,
   ) {
     this.path = markers.parent;
+    this.clock = markers.clock;
   }
 
   turnsOf(): string[] {
@@ -69,7 +72,7 @@ class Updates implements Planner<Call, Snapshot> {
   async plan(round: Round<Call>, found: Snapshot | undefined): Promise<Next<Call>> {
     const { calls, data } = await this.#applyAll(round.calls, found);
     // The time that these async functions took says nothing about the next calls.
-    round.startedAt = this.markers.clock.now();
+    round.startedAt = this.clock.now();
     if (data === undefined) return { calls, operations: [] };
     // The first update was computed from its own initial value, if the znode is missing.
     const [first] = calls;
@@ -88,7 +91,7 @@ class Updates implements Planner<Call, Snapshot> {
 
   /** Answers the calls, except those that are slow. `data` is the value after them, if any has changed it. */
   async #applyAll(all: readonly Call[], found: Snapshot | undefined): Promise<{ calls: Call[]; data?: Data }> {
-    const { clock } = this.markers;
+    const { clock } = this;
     const steps: { readonly call: Call; readonly data?: Data }[] = [];
     let firstWait: number | undefined;
     for (const call of all) {
@@ -111,7 +114,7 @@ class Updates implements Planner<Call, Snapshot> {
 
   /** The result of an async function, or undefined if the batch proceeds without it. */
   #inTime(call: Call, later: Promise<UpdateResult>): Promise<UpdateResult | undefined> {
-    const { clock } = this.markers;
+    const { clock } = this;
     return abortable<UpdateResult | undefined>(undefined, (resolve) => {
       let isWaiting = true;
       const proceed = (): void => {

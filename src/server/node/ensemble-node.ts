@@ -184,7 +184,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#watches = new Watches(this.#events);
     this.#nodeWatches = new WatchOwner(this.#watches, this.listenerFailed);
     this.#engine = engine(this.#hooks());
-    this[INTERNALS] = { contact: this.#engine.contact };
+    this[INTERNALS] = { contact: this.#engine.contact, follow: this.#follow };
     this.#changes = new ChangeStreams({
       node: this,
       replica: this.#engine,
@@ -589,8 +589,15 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     listener?: ((event: WatchEvent) => void) | WatchOptions,
     options?: WatchOptions,
   ): (() => void) | AsyncIterableIterator<WatchEvent> {
+    return watchOf(this.#watchOwner(path), path, listener, options);
+  }
+
+  readonly #follow: SessionInternals['follow'] = (path, listener, feed) =>
+    this.#watchOwner(path).listen(path, listener, { recursive: true }, feed);
+
+  #watchOwner(path: string): WatchOwner {
     if (this.#life.hasEnded) throw stoppedError('not-done', this.#life.cause, path);
-    return watchOf(this.#nodeWatches, path, listener, options);
+    return this.#nodeWatches;
   }
 
   changes(path: string, options?: ChangesOptions): AsyncIterableIterator<ChangeSet> {

@@ -75,3 +75,49 @@ test.for([
     );
   },
 );
+
+test('a fleet with instances of 0.5.0 keeps exact counters under a leader of either version', async ({
+  onTestFinished,
+}) => {
+  const folder = temporaryDirectory('counters');
+  const current = { createEnsembleNode, ...recipes };
+  const released = await buildRelease<typeof current>(folder, '37cbb266', ['src/index.ts', 'src/recipes/index.ts']);
+  const ports = await freePortRanges(3, 3);
+  const fleet = { discover: ports.map((port) => `127.0.0.1:${port}`), secret: randomBytes(32).toString('hex') };
+  const start = async (i: number, version: typeof current) => {
+    const node = await version.createEnsembleNode({ dataDir: join(folder, `${i}`), port: ports[i], ...fleet });
+    onTestFinished(() => node.stop());
+    return { version, node, map: await version.SharedMap.open(node, '/map', { codec: version.int }) };
+  };
+  const instances = await Promise.all([0, 1, 2].map((i) => start(i, released)));
+  const leader = (): number => instances.findIndex(({ node }) => node.role === 'leading');
+  const replace = async (i: number, version: typeof current): Promise<void> => {
+    await instances[i].node.stop();
+    await eventually('another instance leads', () => ![-1, i].includes(leader()));
+    instances[i] = await start(i, version);
+  };
+  const results = Array.from({ length: 20 }, (): number[] => []);
+  const contendUnder = async (version: typeof current): Promise<void> => {
+    expect(instances[leader()].version).toBe(version);
+    const loop = async (map: recipes.SharedMap<number>, first: number): Promise<void> => {
+      for (let i = first; i < first + 10; i++) results[i % 20].push(await map.update(`${i % 20}`, (n = 0) => n + 1));
+    };
+    await Promise.all(instances.flatMap(({ map }) => results.map((_, first) => loop(map, first))));
+    for (const { map } of instances) await map.sync();
+    for (const [key, counts] of results.entries()) {
+      expect(counts.toSorted((a, b) => a - b)).toEqual(counts.map((_, i) => i + 1));
+      for (const { map } of instances) expect(map.get(`${key}`)).toBe(counts.length);
+    }
+  };
+
+  const votes = ({ role }: { role?: string }): boolean => role !== 'observer';
+  await eventually('all vote', () => instances.every(({ node }) => node.members.servers.filter(votes).length === 3));
+  const first = leader();
+  for (const i of instances.keys()) if (i !== first) await replace(i, current);
+  await contendUnder(released);
+  await replace(first, released);
+  await contendUnder(current);
+  // The release replays the refused sections from its own log.
+  await replace(first, released);
+  await contendUnder(current);
+});

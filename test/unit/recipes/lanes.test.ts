@@ -93,6 +93,26 @@ describe('the transactions of a map', () => {
 });
 
 it.each([
+  ['is pending', () => {}],
+  ['was cancelled', (stop) => stop.abort()],
+])('a second set of a key waits for the transaction of the first, which %s', async (_name, meanwhile) => {
+  const session = await sim.openSession(1);
+  let resume!: () => void;
+  const delays = [new Promise<void>((resolve) => (resume = resolve))];
+  const multi = async (operations) => Promise.resolve(delays.pop()).then(() => session.multi(operations));
+  await sim.run((await open(session)).set('key', 0));
+  const [map, stop] = [await open(replaced(session, { multi })), new AbortController()];
+  const first = Promise.allSettled([map.set('key', 1, { signal: stop.signal }), map.set('neighbour', 1)]);
+  await sim.until(() => delays.length === 0);
+  meanwhile(stop);
+  const second = map.set('key', 2);
+  await sim.run(map.set('other', 1));
+  resume();
+  await sim.run(Promise.all([first, second]));
+  expect(Object.fromEntries(map)).toEqual({ key: 2, neighbour: 1, other: 1 });
+});
+
+it.each([
   ['keeps its place if its result is ready after a pause of the process', 300, 'ab'],
   ['is passed by a later one if its function is still pending after such a pause', 900, 'ba'],
 ])('an async update %s', async (_name, ms, expected) => {

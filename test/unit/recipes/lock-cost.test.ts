@@ -75,7 +75,8 @@ it('fails once for each call when the list is over the reply limit, and leaves t
   const reason = { code: 'MARSHALLING_ERROR', path: '/orders', message: expect.stringContaining('maxReplyBytes') };
   expect(results).toMatchObject(Array(5).fill({ reason }));
   await sim.until(() => sim.node(1).tree.getChildren('/orders')?.length === 50);
-  expect(lists).toHaveBeenCalledTimes(1);
+  // The other tickets are created after the first, and share a list.
+  expect(lists).toHaveBeenCalledTimes(2);
 });
 
 it.each([

@@ -17,7 +17,10 @@ export async function mapAt(path: string, count: number, text: string, reader: R
   const { total, items } = await reader.least(path, count, wanted, (a, b) => (a < b ? -1 : 1));
   const entryOf = (key: string): EntryView => {
     const [znode, expiry] = [reader.data(layout.entryOf(key)), reader.data(layout.expiryOf(key))];
-    const deadline = expiry && isSame(expiry.stat, znode?.stat) ? deadlineIn(expiry) : Number.POSITIVE_INFINITY;
+    const deadline =
+      expiry && isSame(expiry.stat, znode?.stat)
+        ? deadlineIn(expiry.octets, expiry.stat.mtime)
+        : Number.POSITIVE_INFINITY;
     return {
       path: layout.entryOf(key),
       key,

@@ -1,3 +1,4 @@
+import { attemptsIn } from '../../../recipes/queues/attempt-count.ts';
 import { parseFailure } from '../../../recipes/queues/failures.ts';
 import { tagPath } from '../../../recipes/queues/ids.ts';
 import { type ElementName, entryOf, failuresOf, parentsOf, type QueueParents } from '../../../recipes/queues/layout.ts';
@@ -72,7 +73,7 @@ function elementAt(path: string, parents: QueueParents, reader: Reader): Element
     id,
     callerId: typeof callerId === 'string' ? callerId.slice(0, MAX_TEXT) : null,
     data: excerptOf(znode),
-    attempts: znode === undefined ? null : (entryOf(id)?.attempts ?? 0) + znode.stat.version,
+    attempts: znode === undefined ? null : (entryOf(id)?.attempts ?? 0) + attemptsIn(znode.stat),
     since: znode?.stat.ctime ?? null,
   };
 }

@@ -17,7 +17,8 @@ export interface CompareAndSet<Found, Result> {
   readonly signal?: AbortSignal;
   /** Reads the current state. The result can be discarded without a write. */
   read(): Promise<Found>;
-  write(found: Found): Promise<Result | typeof CONFLICT>;
+  /** Can call `sending` as it hands its request to the session. */
+  write(found: Found, sending: () => void): Promise<Result | typeof CONFLICT>;
 }
 
 /** The duration of a turn, in ms, apart from the time that the session's attempts were seen to need. */
@@ -65,7 +66,7 @@ async function repeat<Found, Result>(
   let [found, isContended] = await Promise.all([read(), !turn.hasTicket && turn.isContended(signal)]);
   for (let duration = SHORTEST_TURN; ; isContended = false) {
     if (!isContended) {
-      const result = await write(found);
+      const result = await write(found, () => turn.sending());
       if (result !== CONFLICT) return result;
       // A slow link or update function needs a longer turn.
       duration = Math.min(SHORTEST_TURN + 2 * Math.round(clock.now() - begun), LONGEST_TURN);

@@ -1,45 +1,46 @@
-import type { MultiOperation } from '../../../api/operations.ts';
+import type { MultiOperation, MultiResult } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import type { Stat } from '../../../base/model/records.ts';
 import { compareZxid } from '../../../base/model/zxid.ts';
 import { MultiError } from '../../../client/session/results.ts';
+import { manifestOf, refusalsIn, type SectionRefusal } from '../../../tree/sections.ts';
 import { checkFence, type Fence, guardError, guardsOf } from '../fence.ts';
 import { confirming } from '../lease.ts';
-import { isRefusal, isTransient, retried, sentOnce } from '../retry.ts';
+import { isRefusal, isTransient, readNow, retried, sentOnce } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
+import type { SendOptions } from './at-most-once.ts';
 import { type Marker, type MarkerLocation, Markers } from './markers.ts';
 
 /** Identifies the parent of the markers at the time of a read. */
 export type Incarnation = Pick<Stat, 'czxid' | 'pzxid'>;
 
-export interface Conditions {
-  readonly signal?: AbortSignal;
+export interface Conditions extends SendOptions {
   /** Fails the transaction with BAD_VERSION if the parent was deleted and recreated, which versions cannot detect. */
   readonly incarnation?: Incarnation;
   readonly fences?: readonly Fence[];
-  /** Throws if the operations must not be sent any more. */
-  verify?(): void;
-  /** Called each time the transaction is handed to the session. */
-  sending?(): void;
+  /** The lengths of the sections that the last operations form. */
+  readonly sections?: readonly number[];
 }
 
 const LAST_VERSION = 2 ** 31 - 1;
+/** The data of a marker that was written without its operations. The reply to that write can be lost too. */
+const WITHDRAWN = 'withdrawn';
 
 /**
  * Executes a transaction exactly once, even if replies are lost. It also updates a marker znode at its expected
  * version. After a lost reply the same transaction is sent again, and fails on the marker if the first attempt was
  * applied.
  *
- * Rejects like `Session.multi`. The outcome is `unknown` only if a reply was lost and then the signal was aborted, the
- * session ended or the marker was deleted.
+ * Resolves to the sections that the leader has refused, and rejects like `Session.multi`. The outcome is `unknown` only
+ * if the signal was aborted, the session ended or the marker was deleted before the result was known.
  */
 export async function exactlyOnce(
   session: Session,
   location: MarkerLocation,
   operations: readonly MultiOperation[],
   conditions: Conditions = {},
-): Promise<void> {
+): Promise<SectionRefusal[]> {
   const { signal, incarnation } = conditions;
   const markers = runtimeOf(session).one(Markers);
   for (;;) {
@@ -76,14 +77,17 @@ async function execute(
   session: Session,
   mark: Marker,
   operations: readonly MultiOperation[],
-  { signal, fences = [], verify, sending }: Conditions,
-): Promise<void> {
+  { signal, fences = [], sections = [], verify, sending }: Conditions,
+): Promise<SectionRefusal[]> {
   const guards = guardsOf(fences);
-  const count: MultiOperation = { type: 'setData', path: mark.path, data: null, version: mark.version };
+  const manifest = sections.length > 1 ? manifestOf(sections) : null;
+  const count: MultiOperation = { type: 'setData', path: mark.path, data: manifest, version: mark.version };
+  /** The result of `count`, unless its reply was lost. */
+  let counted: MultiResult | undefined;
   let isLost = false;
   /** Why the operations must not be sent again. */
   let objection: unknown;
-  const write = (): Promise<unknown> => {
+  const write = (): Promise<MultiResult[]> => {
     try {
       for (const fence of fences) checkFence(fence, session);
       verify?.();
@@ -93,12 +97,12 @@ async function execute(
     }
     if (!signal?.aborted) sending?.();
     // The next holder can have the same znode, so after a hold has ended only the marker is asked what happened.
-    const all = objection === undefined ? [count, ...guards, ...operations] : [count];
+    const all = objection === undefined ? [count, ...guards, ...operations] : [{ ...count, data: WITHDRAWN }];
     return confirming(session, session.multi(all, { signal }));
   };
   for (;;) {
     try {
-      await sentOnce(session, signal, write);
+      [counted] = await sentOnce(session, signal, write);
       break;
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
@@ -107,12 +111,25 @@ async function execute(
       if (!(error instanceof MultiError)) throw isLost ? lost(error) : error;
       const [ofMark, ...results] = error.results;
       if (ofMark === null) throw guardError(results.slice(0, guards.length)) ?? refused(results.slice(guards.length));
-      if (ofMark.code === 'BAD_VERSION' && isLost) return void mark.version++;
+      if (ofMark.code === 'BAD_VERSION' && isLost) break;
       throw isLost ? lost(ofMark) : ofMark;
     }
   }
   mark.version++;
-  if (objection !== undefined) throw objection;
+  if (objection !== undefined && counted !== undefined) throw objection;
+  const isWhole = manifest === null || (counted?.type === 'setData' && counted.stat.dataLength === manifest.length);
+  if (isWhole && objection === undefined) return [];
+  const data = await dataOf(session, mark, signal);
+  if (data === WITHDRAWN) throw objection;
+  return refusalsIn(data);
+}
+
+async function dataOf(session: Session, { path }: Marker, signal: AbortSignal | undefined): Promise<string> {
+  try {
+    return (await readNow(session, signal, () => session.getData(path, { signal }))).text();
+  } catch (error) {
+    throw error instanceof ZabError ? lost(error) : error;
+  }
 }
 
 /** The error for a multi in which one operation failed. */

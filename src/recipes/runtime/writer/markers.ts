@@ -7,6 +7,7 @@ import { Fifo } from '../../../base/util/fifo.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { abortable } from '../../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
+import { MARKER_PREFIX } from '../../../tree/sections.ts';
 import { retried } from '../retry.ts';
 import { clockOf, onState } from '../waits.ts';
 import { childPath, remove, uniqueId } from '../znodes/own-znode.ts';
@@ -84,8 +85,6 @@ const MIN_WEIGHT = 128;
 const NAME_BYTES = 48;
 /** How long an idle marker is retained, in ms. */
 const IDLE = 4000;
-
-export const MARKER_PREFIX = 'mark-';
 
 /**
  * A bounded pool of a session's markers. When it is full, the parents are served round-robin. Calls for one parent are

@@ -1,4 +1,4 @@
-import type { MultiOperation } from '../../../api/operations.ts';
+import type { MultiOperation, MultiResult } from '../../../api/operations.ts';
 import type { ZabError } from '../../../base/model/errors.ts';
 import type { CONFLICT } from './compare-and-set.ts';
 import type { Conditions, Incarnation } from './exactly-once.ts';
@@ -12,15 +12,38 @@ export interface Plan<Call extends WriteCall> extends Pick<Conditions, 'fences' 
   readonly calls: readonly Call[];
   readonly operations: readonly MultiOperation[];
   readonly incarnation?: Incarnation;
-  /** Called when the transaction is first sent. `outcome` resolves when it is applied. */
-  sent?(outcome: Promise<unknown>): void;
-  /** The calls settle after this, which is for a recipe that shows its own writes. */
-  applied?(): Promise<void>;
+  /** A division of the calls and the last operations. The leader can refuse some sections, and apply the others. */
+  readonly sections?: readonly Section<Call>[];
+  /** The calls settle after this, which is for a recipe that shows its own writes. A marker leaves no `results`. */
+  applied?(results: readonly MultiResult[]): Promise<void> | void;
+  /** These sections have met conflicts, and the others are settled. By default the calls get a new round. */
+  partlyRefused?(refusals: readonly Refusal<Call>[]): Next<Call> | Promise<Next<Call>>;
   /**
    * The transaction was certainly not applied. `failed` is the operation that the leader refused, if it is one of
    * these. Throws if the error is that of a call.
    */
   refused?(error: ZabError, failed: MultiOperation | undefined): Next<Call> | Promise<Next<Call>>;
+}
+
+/** Calls whose answers hold if these operations are applied, whatever becomes of the other sections. */
+export interface Section<Call> {
+  readonly calls: readonly Call[];
+  readonly operations: readonly MultiOperation[];
+  /** Called when the transaction is first sent. `outcome` resolves when the section is applied. */
+  sent?(outcome: Promise<unknown>): void;
+}
+
+/** It has a number instead of an error, whose stack trace would cost more than the retry. */
+export interface Refusal<Call> {
+  readonly section: Section<Call>;
+  readonly failed: MultiOperation;
+  readonly err: number;
+}
+
+export function operationsOf(sections: readonly Pick<Section<never>, 'operations'>[]): MultiOperation[] {
+  const all: MultiOperation[] = [];
+  for (const { operations } of sections) for (const operation of operations) all.push(operation);
+  return all;
 }
 
 /**

@@ -1,20 +1,19 @@
 import type { KeptSession } from '../../../api/kept-session.ts';
 import type { Session } from '../../../api/session.ts';
+import { Err } from '../../../base/model/codes.ts';
 import { MultiError } from '../../../client/session/results.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import { checkFence } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { isRefusal, synced } from '../retry.ts';
-import { runtimeOf } from '../runtime.ts';
 import { isUnusable } from '../waits.ts';
 import { CONFLICT, compareAndSet } from './compare-and-set.ts';
-import type { Key, Lane } from './lane.ts';
+import type { Lane } from './lane.ts';
 import type { Latency } from './latency.ts';
-import type { MarkerLocation } from './markers.ts';
-import type { Next, Plan } from './plan.ts';
-import { Transaction } from './transaction.ts';
+import type { Next, Plan, Refusal } from './plan.ts';
+import { Transaction, type TransactionTerms } from './transaction.ts';
 import type { WriteCall } from './write-call.ts';
-import { occupiedQueues, WriteTurn } from './write-turn.ts';
+import { occupiedQueues } from './write-turn.ts';
 
 /*
  * A round applies the first calls of some lanes. Each *attempt* reads, lets the recipe plan, validates the plan and
@@ -28,10 +27,12 @@ import { occupiedQueues, WriteTurn } from './write-turn.ts';
 /** The most calls in one transaction. Their functions run without yielding. */
 const MAX_CALLS = 4096;
 
+/** The errors of an outdated read. After any other, the calls of a section are tried alone to find the one at fault. */
+const CONFLICTS: readonly number[] = [Err.badVersion, Err.noNode, Err.nodeExists];
+
 /** The part of a recipe that plans its writes. `State` is what it reads first. */
-export interface Planner<Call extends WriteCall, State = unknown> {
+export interface Planner<Call extends WriteCall, State = unknown> extends TransactionTerms {
   readonly path: string;
-  readonly markers: MarkerLocation;
   /** Whether the calls of different keys can share a transaction. */
   readonly mixesKeys?: boolean;
   source(): Session | KeptSession;
@@ -80,6 +81,8 @@ export class Round<Call extends WriteCall> {
   readonly #host: RoundHost<Call>;
   readonly #planner: Planner<Call>;
   readonly #abort = new LightSignal();
+  /** Tells the round's turn, if it takes one, of each transaction. */
+  #sending: (() => void) | undefined;
 
   constructor(host: RoundHost<Call>, lanes: readonly Lane<Call>[], isOptimistic: boolean) {
     this.isBlind = lanes[0].first?.write.isBlind === true;
@@ -100,7 +103,7 @@ export class Round<Call extends WriteCall> {
   }
 
   cancelled(): void {
-    for (const { calls } of this.lanes) if (calls.size > 0) return;
+    for (const { size } of this.lanes) if (size > 0) return;
     if (this.calls.every(({ isOver }) => isOver)) this.abort();
   }
 
@@ -119,7 +122,7 @@ export class Round<Call extends WriteCall> {
       if (this.calls.length > 0 && isUnusable(this.session)) this.calls = [];
       // The refusal of several calls is no fault of all, so each is then tried alone.
       if (isRefusal(error) && this.calls.length > 1) for (const call of this.calls) call.isAlone = true;
-      else this.#fail(this.calls.length > 0 ? this.calls : [...this.lanes].flatMap(({ calls }) => [...calls]), error);
+      else this.#fail(this.calls.length > 0 ? this.calls : [...this.lanes].flatMap((lane) => lane.items()), error);
     }
   }
 
@@ -131,7 +134,8 @@ export class Round<Call extends WriteCall> {
     this.calls = [];
     const queue = this.isBlind || this.isOptimistic ? undefined : (lane.turn ??= this.#turnsOf(lane.first)[0]);
     if (queue !== undefined) {
-      const write = async (state: unknown): Promise<Retry> => {
+      const write = async (state: unknown, sending: () => void): Promise<Retry> => {
+        this.#sending = sending;
         const retry = await this.#try(state);
         // If the conflict has shown another queue to be the right one, a new round takes its turn there.
         lane.isContended = lane.turn !== queue;
@@ -139,7 +143,8 @@ export class Round<Call extends WriteCall> {
       };
       return compareAndSet(session, { queue, signal, read, write });
     }
-    if (this.isOptimistic && !this.isBlind) await this.giveWay([...this.lanes].flatMap(({ first }) => first ?? []));
+    if (this.isOptimistic && !this.isBlind)
+      await this.giveWay([...this.lanes].map(({ first }) => first).filter((call) => call !== undefined));
     if (this.lanes.size === 0) return;
     for (let state = this.isBlind ? undefined : await read(); (await this.#try(state)) === CONFLICT; ) {
       state = await this.#syncAndRead();
@@ -155,7 +160,7 @@ export class Round<Call extends WriteCall> {
    */
   async giveWay(calls: readonly Call[]): Promise<boolean> {
     const turns = calls.map((call) => this.#turnsOf(call));
-    const occupied = await occupiedQueues(this.session, turns.flat(), this.signal);
+    const occupied = await occupiedQueues(this.session, ([] as string[]).concat(...turns), this.signal);
     if (occupied.size === 0) return false;
     const contended = new Map<unknown, string>();
     for (const [i, { key }] of calls.entries())
@@ -167,13 +172,6 @@ export class Round<Call extends WriteCall> {
       this.release(lane);
     }
     return true;
-  }
-
-  /** Whether the session still has the turn that this round took for `key`. */
-  hasTurnFor(key: Key): boolean {
-    const [lane] = this.lanes;
-    if (this.session === undefined || lane?.turn === undefined || lane.key !== key) return false;
-    return runtimeOf(this.session).all(WriteTurn).get(lane.turn)?.hasTicket === true;
   }
 
   /** Lets a lane go on without this round, which must not send any of its calls. */
@@ -191,7 +189,8 @@ export class Round<Call extends WriteCall> {
   }
 
   async #try(state: unknown): Promise<Retry> {
-    const predecessors = [...this.lanes].flatMap((lane) => lane.predecessors);
+    const predecessors: Promise<unknown>[] = [];
+    for (const lane of this.lanes) for (const attempt of lane.predecessors) predecessors.push(attempt);
     if (predecessors.length > 0) {
       await Promise.allSettled(predecessors);
       for (const lane of this.lanes) lane.predecessors = lane.predecessors.filter((one) => !predecessors.includes(one));
@@ -205,7 +204,7 @@ export class Round<Call extends WriteCall> {
   }
 
   async #attempt(state: unknown): Promise<Retry> {
-    const { clock } = this.#planner.markers;
+    const { clock } = this.#planner;
     this.startedAt = clock.now();
     let next = await this.#planner.plan(this, state);
     const planned = this.calls;
@@ -228,12 +227,16 @@ export class Round<Call extends WriteCall> {
     // The other answers can depend on a call that was cancelled during the planning.
     if (calls.some(({ isOver }) => isOver)) return undefined;
     if (operations.length > 0 || calls.some(({ fence }) => fence !== undefined)) {
-      const transaction = new Transaction(this.session, this.#planner.markers, plan);
+      const transaction = new Transaction(this.session, this.#planner, plan, this.#sending);
       try {
         await transaction.outcome;
-        await plan.applied?.();
+        await plan.applied?.(transaction.results);
       } catch (error) {
-        if (transaction.state !== 'refused') return void this.#fail(calls, error);
+        if (transaction.state !== 'refused')
+          return void this.#fail(
+            calls.filter(({ mayBeApplied }) => mayBeApplied),
+            error,
+          );
         if (transaction.isAborted) return undefined;
         if (!isRefusal(error) || plan.refused === undefined) throw error;
         return plan.refused(
@@ -241,17 +244,32 @@ export class Round<Call extends WriteCall> {
           error instanceof MultiError ? operations[error.results.findIndex(Boolean)] : undefined,
         );
       }
+      if (transaction.refusals.length > 0) return this.#settlePartly(plan, transaction.refusals);
     }
     for (const call of calls) call.settle();
     return undefined;
   }
 
+  /** The retry needs no sync, because the write that caused a conflict precedes the transaction. */
+  #settlePartly(plan: Plan<Call>, refusals: readonly Refusal<Call>[]): Next<Call> | Promise<Next<Call>> {
+    for (const call of plan.calls) if (call.mayBeApplied) call.settle();
+    this.calls = plan.calls.filter(({ mayBeApplied }) => !mayBeApplied);
+    for (const { section, err } of refusals) {
+      for (const call of section.calls) {
+        call.losses++;
+        call.isAlone ||= !CONFLICTS.includes(err);
+      }
+    }
+    return plan.partlyRefused?.(refusals.filter(({ err }) => CONFLICTS.includes(err)));
+  }
+
   #select(): Call[] {
-    const now = this.#planner.markers.clock.now();
+    const now = this.#planner.clock.now();
     const calls: Call[] = [];
     for (const lane of this.lanes) {
-      const limit = calls.length + MAX_CALLS / this.lanes.size;
-      for (const call of lane.calls) {
+      const limit = calls.length + Math.max(lane.width, MAX_CALLS / this.lanes.size);
+      for (let call = lane.first, next = call; call !== undefined; call = next) {
+        next = call.next;
         if (calls[0]?.isAlone) return calls;
         if (calls.length >= limit || (this.isBlind && !call.write.isBlind) || (call.isAlone && calls.length > 0)) break;
         if (this.#host.latency.isTooLate(call.wait, now)) this.#host.withdraw(call);

@@ -1,12 +1,15 @@
+import type { MultiResult } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
+import { ZabError } from '../../../base/model/errors.ts';
 import { assert } from '../../../base/util/assert.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
-import type { TimerHandle } from '../../../seams/clock.ts';
+import type { Clock, TimerHandle } from '../../../seams/clock.ts';
 import { isRefusal } from '../retry.ts';
 import { isLive } from '../waits.ts';
+import { atMostOnce } from './at-most-once.ts';
 import { exactlyOnce } from './exactly-once.ts';
 import type { MarkerLocation } from './markers.ts';
-import type { Plan } from './plan.ts';
+import type { Plan, Refusal, Section } from './plan.ts';
 import type { TransactionState, WriteCall } from './write-call.ts';
 
 /*
@@ -17,8 +20,8 @@ import type { TransactionState, WriteCall } from './write-call.ts';
  *      └─────────┴─────> refused   It is certainly not applied.
  *
  * Only a reply makes a sent transaction `refused`; an abort makes it `lost`. A call can join another transaction only
- * if its last one was refused, so it is applied at most once. A retry is a new transaction with a signal and a timer of
- * its own, so nothing that was meant for the old one can abort it.
+ * if its last one or its section was refused, so it is applied at most once. A retry is a new transaction with a signal
+ * and a timer of its own, so nothing that was meant for the old one can abort it.
  */
 
 const SUCCESSORS: Readonly<Record<TransactionState, readonly TransactionState[]>> = {
@@ -29,25 +32,33 @@ const SUCCESSORS: Readonly<Record<TransactionState, readonly TransactionState[]>
   lost: [],
 };
 
-export class Transaction {
-  /** Resolves when the transaction is applied. */
+export interface TransactionTerms {
+  readonly clock: Clock;
+  /** Without markers a lost reply fails the calls, and a plan can have neither fences nor sections. */
+  readonly markers?: MarkerLocation;
+}
+
+export class Transaction<Call extends WriteCall> {
+  /** Resolves when the transaction is applied, apart from {@link refusals}. */
   readonly outcome: Promise<void>;
+  refusals: readonly Refusal<Call>[] = [];
+  results: readonly MultiResult[] = [];
   #state: TransactionState = 'planned';
   readonly #session: Session;
-  readonly #markers: MarkerLocation;
+  readonly #terms: TransactionTerms;
   readonly #abort = new LightSignal();
   #pendingCalls: number;
   #grace: TimerHandle | undefined;
 
-  constructor(session: Session, markers: MarkerLocation, plan: Plan<WriteCall>) {
+  constructor(session: Session, terms: TransactionTerms, plan: Plan<Call>, sent?: () => void) {
     for (const call of plan.calls) {
       assert(!call.isOver && !call.mayBeApplied, 'a call that might be applied cannot be sent again');
       call.transaction = this;
     }
     this.#session = session;
-    this.#markers = markers;
+    this.#terms = terms;
     this.#pendingCalls = plan.calls.length;
-    this.outcome = this.#send(plan);
+    this.outcome = this.#send(plan, sent);
   }
 
   get state(): TransactionState {
@@ -68,20 +79,36 @@ export class Transaction {
     if (this.#state === 'planned') return abort();
     if (this.#state !== 'sent' || --this.#pendingCalls > 0) return;
     if (wait === undefined || wait.spent < 1 || !isLive(this.#session)) abort();
-    else this.#grace = this.#markers.clock.setTimer(wait.deadline - wait.startedAt, abort);
+    else this.#grace = this.#terms.clock.setTimer(wait.deadline - wait.startedAt, abort);
   }
 
-  async #send({ calls, operations, incarnation, verify, sent, fences: own = [] }: Plan<WriteCall>): Promise<void> {
-    const { clock } = this.#markers;
+  async #send(
+    { calls, operations, incarnation, verify, sections = [], fences: own = [] }: Plan<Call>,
+    sent?: () => void,
+  ): Promise<void> {
+    const { clock, markers } = this.#terms;
     const { signal } = this.#abort;
-    const fences = [...calls.flatMap(({ fence }) => fence ?? []), ...own];
+    const fences = [...own];
+    for (const { fence } of calls) if (fence !== undefined) fences.push(fence);
     const sending = (): void => {
       if (this.#state === 'sent') return;
       this.#enter('sent');
-      sent?.(this.outcome);
+      sent?.();
+      for (const section of sections) section.sent?.(this.#outcomeOf(section));
     };
+    const lengths = sections.map((section) => section.operations.length);
+    const conditions = { signal, incarnation, fences, sections: lengths, verify, sending };
     try {
-      await exactlyOnce(this.#session, this.#markers, operations, { signal, incarnation, fences, verify, sending });
+      if (markers === undefined) this.results = await atMostOnce(this.#session, operations, conditions);
+      else
+        this.refusals = (await exactlyOnce(this.#session, markers, operations, conditions)).map(
+          ({ section, operation, err }) => ({
+            section: sections[section],
+            failed: sections[section].operations[operation],
+            err,
+          }),
+        );
+      for (const { section } of this.refusals) for (const call of section.calls) call.transaction = undefined;
       this.#enter('applied');
     } catch (error) {
       this.#enter(this.#state === 'planned' || isRefusal(error) ? 'refused' : 'lost');
@@ -89,6 +116,12 @@ export class Transaction {
     } finally {
       if (this.#grace !== undefined) clock.clearTimer(this.#grace);
     }
+  }
+
+  async #outcomeOf(section: Section<Call>): Promise<void> {
+    await this.outcome;
+    const refusal = this.refusals.find((one) => one.section === section);
+    if (refusal !== undefined) throw ZabError.fromNumber(refusal.err, refusal.failed.path);
   }
 
   #enter(state: TransactionState): void {

@@ -8,6 +8,8 @@ import type { Key } from './lane.ts';
 /** What a call returns or throws. */
 export type Answer = { readonly value: unknown } | { readonly error: unknown };
 
+const NOTHING: Answer = { value: undefined };
+
 /** The states of a transaction, which transaction.ts describes. */
 export type TransactionState = 'planned' | 'sent' | 'applied' | 'refused' | 'lost';
 
@@ -32,8 +34,13 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   key: Key;
   isAlone: boolean;
   isOver = false;
+  /** How often the leader has refused its section. */
+  losses = 0;
+  previous: this | undefined;
+  next: this | undefined;
+  chain: object | undefined;
   /** The answer in the current plan. The caller gets it only when that plan is validated. */
-  answer: Answer = { value: undefined };
+  answer: Answer = NOTHING;
   /** The last transaction that included the call. Its state alone decides the outcome of the call's errors. */
   transaction: { readonly state: TransactionState; cancelled(call: WriteCall): void } | undefined;
   /** Undefined without a timeout. */

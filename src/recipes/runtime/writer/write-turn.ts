@@ -34,11 +34,13 @@ export async function occupiedQueues(
   queues: readonly string[],
   signal: AbortSignal,
 ): Promise<Set<string>> {
-  const { hasZnode = () => true } = internalsOf(session);
-  const candidates = [...new Set(queues)].filter((queue) => hasZnode(queue));
-  const stats = await Promise.all(
-    candidates.map((queue) => readNow(session, signal, () => session.exists(queue, { signal })).catch(() => null)),
-  );
+  const { hasZnode = () => true, peek } = internalsOf(session);
+  const candidates = [...new Set(queues.filter((queue) => hasZnode(queue)))];
+  const stats = peek
+    ? candidates.map((queue) => peek(queue)?.stat)
+    : await Promise.all(
+        candidates.map((queue) => readNow(session, signal, () => session.exists(queue, { signal })).catch(() => null)),
+      );
   return new Set(candidates.filter((_, i) => stats[i]?.numChildren));
 }
 
@@ -62,6 +64,7 @@ export class WriteTurn {
   /** Whether the container existed when it was last read. */
   #hasContainer = false;
   #ticket: string | undefined;
+  #leaving: Promise<void> | undefined;
   #begunAt = 0;
   #duration = 0;
   #calls = 0;
@@ -90,7 +93,10 @@ export class WriteTurn {
   async isCurrent(signal?: AbortSignal): Promise<boolean> {
     const ticket = this.#ticket;
     if (ticket === undefined || this.#elapsed >= this.#duration) return false;
-    return (await this.#send(signal, () => this.#session.exists(ticket, { signal })).catch(() => null)) !== null;
+    return (
+      internalsOf(this.#session).hasZnode?.(ticket) ??
+      (await this.#send(signal, () => this.#session.exists(ticket, { signal })).catch(() => null)) !== null
+    );
   }
 
   /** Moves to the end of the queue and waits for a turn of `duration` ms. */
@@ -125,11 +131,19 @@ export class WriteTurn {
     return this.hasTicket && ++this.#calls < CALLS_PER_TURN && this.#elapsed < EXTENSION;
   }
 
+  /** The deletion of the ticket follows the last write of a turn at once, so that passing the turn takes no round trip. */
+  sending(): void {
+    if (this.#calls === CALLS_PER_TURN - 1) void this.leave();
+  }
+
   /** Deletes the ticket, if there is one. Never rejects. */
-  async leave(): Promise<void> {
-    const ticket = this.#ticket;
-    if (ticket === undefined) return;
+  leave(): Promise<void> | undefined {
+    if (this.#ticket !== undefined) this.#leaving = this.#delete(this.#ticket);
     this.#ticket = undefined;
+    return this.#leaving;
+  }
+
+  async #delete(ticket: string): Promise<void> {
     try {
       await remove(this.#session, ticket);
       this.#removeContainer().catch(() => {});

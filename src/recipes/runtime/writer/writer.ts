@@ -1,25 +1,28 @@
 import { ZabError } from '../../../base/model/errors.ts';
+import { Chain } from '../../../base/util/chain.ts';
 import { detached } from '../../../base/util/detached.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { TransientMap } from '../../../base/util/transient-map.ts';
 import { runtimeOf } from '../runtime.ts';
 import { acceptWrite } from '../shutdown.ts';
-import { type Key, Lane } from './lane.ts';
+import { CommonLane, type Key, Lane } from './lane.ts';
 import { Latency } from './latency.ts';
 import { SHARED_BYTES } from './plan.ts';
 import { type Planner, Round, type RoundHost } from './round.ts';
 import type { WriteCall } from './write-call.ts';
 
 /*
- * Every write of a map, a value or a queue goes through a writer (docs/internals/recipes.md). It bounds the pending
+ * The writes of maps, values, queues and locks go through a writer (docs/internals/recipes.md). It bounds the pending
  * calls, and decides which of them share a transaction and when that starts. The recipe's `Planner` supplies the
  * operations.
  *
- * - A *lane* holds the pending calls of one key, in order.
+ * - A *lane* holds the pending calls of one key, in order. Keys with a single blind call use a *common* lane instead.
  * - A *round* takes some lanes, and tries to apply their first calls in one transaction (round.ts). Calls that arrive
  *   during that transaction share the next.
  * - A call is *blind* if it depends on no read, like a plain `set`. Blind lanes and *reading* lanes get separate
- *   rounds, so that an outdated read does not fail the blind calls of other keys.
- * - An *optimistic* round can have many lanes. It makes one attempt, without waiting for other sessions.
+ *   rounds, so that blind calls wait for no read.
+ * - An *optimistic* round can have many lanes. It makes one attempt, without waiting for other sessions. Calls that do
+ *   not depend on each other get separate *sections*, and those of a refused section join the next round.
  * - A lane is *apart* if it needs a round of its own, which retries after a conflict and, if it reads, takes turns with
  *   other sessions. That applies to a contended lane, so that it delays no other, to the lanes of a planner that does
  *   not mix keys, and to a lane whose first call is alone.
@@ -39,23 +42,26 @@ const MAX_ROUNDS = 128;
 const MAX_OPTIMISTIC = 32;
 /** With this many optimistic rounds in flight, further calls wait until they fill one. */
 const PIPELINE = 4;
-/** The most lanes with which a round starts. */
+/** The most keys with which a round starts. */
 const MAX_WIDTH = 128;
+/** A call whose section was refused this often takes turns, so that a session near the leader cannot starve it. */
+const MAX_LOSSES = 8;
 
 export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planner<Call>> implements RoundHost<Call> {
   readonly planner: Plans;
   readonly latency = new Latency();
-  /** The lanes that have calls or a round. */
-  readonly lanes = new Map<Key, Lane<Call>>();
-  readonly #pending = new Set<Call>();
+  /** The lane of each key that has calls or a round. */
+  readonly lanes = new TransientMap<Key, Lane<Call>>();
+  /** The pending calls that are in no lane. */
+  readonly #withdrawn = new Chain<Call>();
   /** The lanes that have calls and no round: those that need their own, the blind ones, and the rest. */
-  readonly #ready = { apart: new Set<Lane<Call>>(), blind: new Set<Lane<Call>>(), reading: new Set<Lane<Call>>() };
+  readonly #ready = {
+    apart: new Chain<Lane<Call>>(),
+    blind: new Chain<Lane<Call>>(),
+    reading: new Chain<Lane<Call>>(),
+  };
   readonly #idle: (() => void) | undefined;
-  /**
-   * The last round that could queue for a turn. While that turn lasts, its key skips the optimistic round, which would
-   * only give way. Without this, the row "update of 1 key" of the `everyday` benchmark loses 11%.
-   */
-  #lastInTurn: Round<Call> | undefined;
+  #pending = 0;
   #bytes = 0;
   #rounds = 0;
   #optimisticRounds = 0;
@@ -79,17 +85,17 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
 
   /** Returns the call's result. Throws OVERLOADED, or NODE_STOPPED. */
   submit<Result>(call: Call): Promise<Result> {
-    if (this.#pending.size >= MAX_CALLS) throw this.#overloaded(`${MAX_CALLS} writes`);
-    if (this.#pending.size > 0 && this.#bytes + call.bytes > MAX_BYTES)
+    if (this.#pending >= MAX_CALLS) throw this.#overloaded(`${MAX_CALLS} writes`);
+    if (this.#pending > 0 && this.#bytes + call.bytes > MAX_BYTES)
       throw this.#overloaded(`${MAX_BYTES} bytes of writes`);
     const finished = call.write.isBackground ? undefined : acceptWrite(this.planner.source());
-    this.#pending.add(call);
+    this.#pending++;
     this.#bytes += call.bytes;
     this.#append(call);
     call.start((wasCancelled) => {
-      this.#pending.delete(call);
+      this.#pending--;
       this.#bytes -= call.bytes;
-      const lane = this.withdraw(call);
+      const lane = this.#remove(call);
       if (wasCancelled) lane?.round?.cancelled();
       this.planner.ended?.(call);
       finished?.();
@@ -99,7 +105,8 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
   }
 
   cancelAll(reason: unknown): void {
-    for (const call of this.#pending) call.cancel(reason);
+    for (const calls of [...new Set(this.lanes.values()), this.#withdrawn])
+      for (const call of calls.items()) call.cancel(reason);
   }
 
   /** Lets later calls pass a pending one, which returns to the end of its lane when `until` resolves. */
@@ -113,51 +120,93 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
    * gets a new lane in that round.
    */
   join(round: Round<Call>, call: Call, lanes: readonly Lane<Call>[]): void {
-    const [longest = new Lane<Call>(Symbol('lane')), ...others] = lanes.toSorted((a, b) => b.calls.size - a.calls.size);
+    const [longest = new Lane<Call>(Symbol('lane')), ...others] = lanes.toSorted((a, b) => b.size - a.size);
     if (lanes.length === 0) {
       this.lanes.set(longest.key, longest);
       round.lanes.add(longest);
       longest.round = round;
     }
     for (const other of others) {
-      longest.predecessors.push(...other.predecessors);
       const { round: owner } = other;
       // The attempt of `round` has its promise only when the planner has returned.
-      if (owner !== undefined) longest.predecessors.push(Promise.resolve().then(() => owner.attempt?.catch(() => {})));
+      const attempt = owner && Promise.resolve().then(() => owner.attempt?.catch(() => {}));
+      longest.predecessors = longest.predecessors.concat(other.predecessors, attempt ?? []);
     }
-    for (const moved of [...others.flatMap(({ calls }) => [...calls]), call]) {
+    for (const moved of [...others.flatMap((lane) => lane.items()), call]) {
       this.withdraw(moved);
       moved.key = longest.key;
       this.#append(moved);
     }
   }
 
-  /** Takes a call out of its lane, and returns that lane. */
-  withdraw(call: Call): Lane<Call> | undefined {
-    const lane = this.lanes.get(call.key);
-    if (!lane?.calls.delete(call)) return undefined;
-    if (lane.calls.size > 0 || lane.round !== undefined) return lane;
-    const { apart, blind, reading } = this.#ready;
-    apart.delete(lane) || blind.delete(lane) || reading.delete(lane);
-    this.lanes.delete(lane.key);
+  /** Takes a pending call out of its lane. */
+  withdraw(call: Call): void {
+    this.#remove(call);
+    if (!call.isOver) this.#withdrawn.add(call);
+  }
+
+  /** Returns the lane that the call was in. */
+  #remove(call: Call): Lane<Call> | undefined {
+    if (this.#withdrawn.delete(call)) return undefined;
+    const lane = call.chain as Lane<Call> | undefined;
+    if (!lane?.delete(call) || lane.size > 0 || lane.round !== undefined) return lane;
+    lane.chain?.delete(lane);
+    this.release(lane);
     return lane;
   }
 
   release(lane: Lane<Call>): void {
     const { first } = lane;
     lane.round = undefined;
+    if (lane instanceof CommonLane) return this.#dissolve(lane);
     if (first === undefined) return void this.lanes.delete(lane.key);
-    const isApart =
-      first.isAlone || lane.isContended || !this.planner.mixesKeys || this.#lastInTurn?.hasTurnFor(lane.key);
+    const isApart = first.isAlone || lane.isContended || !this.planner.mixesKeys || first.losses >= MAX_LOSSES;
     this.#ready[isApart ? 'apart' : first.write.isBlind ? 'blind' : 'reading'].add(lane);
     this.#schedule();
   }
 
   #append(call: Call): void {
-    const lane = getOrAdd(this.lanes, call.key, () => new Lane<Call>(call.key));
-    lane.calls.add(call);
-    lane.last = call;
-    if (lane.calls.size === 1 && lane.round === undefined) this.release(lane);
+    const { key } = call;
+    const known = this.lanes.get(key);
+    this.#withdrawn.delete(call);
+    if (known === undefined && call.write.isBlind && !call.isAlone && this.planner.mixesKeys) return this.#share(call);
+    const lane = known === undefined || known instanceof CommonLane ? this.#separate(key, known) : known;
+    lane.add(call);
+    if (lane.chain === undefined && lane.round === undefined) this.release(lane);
+  }
+
+  #share(call: Call): void {
+    const { blind } = this.#ready;
+    let lane = blind.last;
+    if (!(lane instanceof CommonLane) || lane.width === MAX_WIDTH || lane.bytes + call.bytes > SHARED_BYTES)
+      blind.add((lane = new CommonLane()));
+    lane.add(call);
+    this.lanes.set(call.key, lane);
+    this.#schedule();
+  }
+
+  /** Gives a key a lane of its own, which takes over its call and its round from a common lane. */
+  #separate(key: Key, common: Lane<Call> | undefined): Lane<Call> {
+    const lane = new Lane<Call>(key);
+    const call = common?.items().find((one) => one.key === key);
+    this.lanes.set(key, lane);
+    lane.round = common?.round;
+    lane.round?.lanes.add(lane);
+    if (call === undefined) return lane;
+    this.#remove(call);
+    lane.add(call);
+    return lane;
+  }
+
+  /** The calls that are left, as after a refusal, continue in lanes of their own. */
+  #dissolve(common: CommonLane<Call>): void {
+    for (const key of common.keys) if (this.lanes.get(key) === common) this.lanes.delete(key);
+    for (const call of common.items()) {
+      const lane = this.#separate(call.key, undefined);
+      common.delete(call);
+      lane.add(call);
+      this.release(lane);
+    }
   }
 
   /**
@@ -181,21 +230,25 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     }
   }
 
-  #begin(ready: Set<Lane<Call>>, width: number, isOptimistic: boolean): void {
+  #begin(ready: Chain<Lane<Call>>, width: number, isOptimistic: boolean): void {
     if (ready.size === 0 || (isOptimistic ? this.#optimisticRounds >= MAX_OPTIMISTIC : this.#rounds >= MAX_ROUNDS))
       return;
     const lanes: Lane<Call>[] = [];
-    const now = this.planner.markers.clock.now();
-    let bytes = 0;
-    for (const lane of ready) {
+    const now = this.planner.clock.now();
+    let [keys, bytes] = [0, 0];
+    for (let lane = ready.first, next = lane; lane !== undefined; lane = next) {
+      next = lane.next;
       // Withdraw a lane's only call if it is about to time out. The round would skip the call, and waste its place.
-      if (lane.calls.size === 1 && this.latency.isTooLate(lane.first!.wait, now) && this.withdraw(lane.first!))
+      if (lane.size === 1 && this.latency.isTooLate(lane.first!.wait, now)) {
+        this.withdraw(lane.first!);
         continue;
-      bytes += lane.first!.bytes;
-      if (lanes.length === width || (lanes.length > 0 && bytes > SHARED_BYTES)) break;
+      }
+      keys += lane.width;
+      bytes += lane.bytes;
+      if (lanes.length > 0 && (keys > width || bytes > SHARED_BYTES)) break;
       lanes.push(lane);
     }
-    const isFull = lanes.length === width || bytes > SHARED_BYTES;
+    const isFull = keys >= width || bytes > SHARED_BYTES;
     if (lanes.length === 0 || (!isFull && this.#optimisticRounds >= PIPELINE)) return;
     const round = new Round(this, lanes, isOptimistic);
     for (const lane of lanes) {
@@ -209,7 +262,6 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
   async #run(round: Round<Call>): Promise<void> {
     this.#rounds++;
     if (round.isOptimistic) this.#optimisticRounds++;
-    if (!round.isOptimistic) this.#lastInTurn = round;
     await round.run();
     this.#rounds--;
     if (round.isOptimistic) this.#optimisticRounds--;
@@ -219,7 +271,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
   }
 
   #checkIdle(): void {
-    if (this.#pending.size === 0 && this.#rounds === 0) this.#idle?.();
+    if (this.#pending === 0 && this.#rounds === 0) this.#idle?.();
   }
 
   #overloaded(limit: string): ZabError {

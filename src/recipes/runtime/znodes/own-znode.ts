@@ -2,13 +2,13 @@ import type Long from 'long';
 import type { CreateMode, CreateOptions, DataInput, MultiOperation } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
-import type { Stat } from '../../../base/model/records.ts';
 import { acrossCopies } from '../../../base/util/across-copies.ts';
+import { internalsOf } from '../../../client/session/internals.ts';
 import { until } from '../../../io/async/waits.ts';
 import { cleanUpInBackground } from '../cleanup.ts';
-import { confirming } from '../lease.ts';
-import { hasCode, isTransient, isUnknown, retried, sentOnce, synced } from '../retry.ts';
+import { hasCode, isTransient, isUnknown, readNow, retried, synced } from '../retry.ts';
 import { isOver } from '../waits.ts';
+import { atMostOnce } from '../writer/at-most-once.ts';
 import { statAt } from './reads.ts';
 import { syncedChildren } from './synced-children.ts';
 
@@ -41,12 +41,14 @@ export const childPath = (parent: string, name: string): string => (parent === '
 export interface CreateOnceOptions extends CreateOptions {
   /** Operations that create its parents in the same transaction. */
   readonly parents?: readonly MultiOperation[];
+  /** @default a transaction of its own */
+  readonly send?: typeof atMostOnce;
 }
 
 /**
  * Creates a znode exactly once. `path` must end in a name unique to this call. If the reply is lost, the znode is
  * looked up by that name instead of being created twice. An orphan would block the whole queue until the session ends.
- * `sent` is called right after each request, so that reads can be pipelined after it.
+ * `sending` is called with each request, so that a read in a microtask can be pipelined after it.
  */
 export async function createOnce(
   session: Session,
@@ -54,18 +56,22 @@ export async function createOnce(
   data: DataInput,
   options: CreateOnceOptions,
   signal?: AbortSignal,
-  sent?: () => void,
+  sending?: () => void,
 ): Promise<OwnZnode> {
+  const { parents = [], send = atMostOnce, mode, acl, ttl } = options;
+  const operations: MultiOperation[] = [...parents, { type: 'create', path, data, mode, acl, ttl }];
   for (;;) {
     try {
-      const { path: createdPath, stat } = await sentOnce(session, signal, () => {
-        const creating = confirming(session, create(session, path, data, options, signal));
-        sent?.();
-        return creating;
-      });
+      const created = (await send(session, operations, { signal, sending })).filter((one) => one.type === 'create');
+      const createdPath = created[parents.length].path;
+      // In a multi only the creation of a container returns a Stat.
+      const stat =
+        created[0].stat ??
+        internalsOf(session).peek?.(createdPath)?.stat ??
+        (await readNow(session, signal, () => session.exists(createdPath, { signal })).catch(() => null));
       if (stat !== null) return { path: createdPath, czxid: stat.czxid };
     } catch (error) {
-      if (hasCode(error, 'ABORTED') && isUnknown(error)) removeLater(session, path, options);
+      if (!isTransient(error) && signal?.aborted && isUnknown(error)) removeLater(session, path, options);
       if (!isTransient(error)) throw error;
     }
     const found = await find(session, path, options, signal).catch((reason: unknown) => {
@@ -74,22 +80,6 @@ export async function createOnce(
     });
     if (found !== undefined) return found;
   }
-}
-
-/** Resolves to the znode's path and to a Stat with the zxid of the transaction, if the server sent one. */
-function create(
-  session: Session,
-  path: string,
-  data: DataInput,
-  { parents = [], ...options }: CreateOnceOptions,
-  signal: AbortSignal | undefined,
-): Promise<{ readonly path: string; readonly stat: Stat | null }> {
-  if (parents.length === 0) return session.create(path, data, { signal, ...options });
-  return session.multi([...parents, { type: 'create', path, data, ...options }], { signal }).then((results) => {
-    const created = results.filter((result) => result.type === 'create');
-    // In a multi only the creation of a container returns a Stat.
-    return { path: created[parents.length].path, stat: created[0].stat };
-  });
 }
 
 /** Finds the znode of a create whose reply was lost. After the sync that create can no longer take effect. */
@@ -133,12 +123,14 @@ function removeLater(session: Session, path: string, options: CreateOptions): vo
   cleanUpInBackground(session, removal);
 }
 
-/** Deletes a znode. Resolves when it is gone, even if it was deleted with its session. */
-export async function remove(session: Session, path: string): Promise<void> {
+/** Deletes a znode. Resolves when it is gone, even if it was deleted with its session. `send` makes the first try. */
+export async function remove(session: Session, path: string, send?: typeof atMostOnce): Promise<void> {
   try {
-    await retried(session, undefined, () => session.delete(path));
+    if (send === undefined) await retried(session, undefined, () => session.delete(path));
+    else await send(session, [{ type: 'delete', path }], {});
   } catch (error) {
     if (error instanceof ZabError && (error.code === 'NO_NODE' || isOver(session))) return;
-    throw error;
+    if (!isTransient(error)) throw error;
+    await remove(session, path);
   }
 }

@@ -46,20 +46,26 @@ export async function createParent(
 const ANCHOR = 'persistent';
 
 /** Makes a container permanent as soon as a client stores data in it. The data would otherwise be deleted with it. */
-function keepWhenWritten(session: Session, path: string): void {
-  let isKept = false;
-  // An event alone proves nothing: after a reconnect, a recreated container is reported as changed.
-  const watch = ({ type }: WatchEvent): void => {
-    if (type !== 'deleted' && !isKept) check().catch(() => {});
-  };
-  const check = (): Promise<void> =>
+class ContainerKeeper {
+  readonly #session: Session;
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  keepWhenWritten(path: string): void {
+    const session = this.#session;
     readNow(session, undefined, async () => {
-      const { stat } = await session.getData(path, { watch });
-      if (stat.version === 0) return;
+      const { stat } = await session.getData(path, { watch: this.#changed });
+      if (stat.version === 0 || (await session.exists(childPath(path, ANCHOR))) !== null) return;
       await session.create(childPath(path, ANCHOR), '');
-      isKept = true;
-    });
-  check().catch(() => {});
+    }).catch(() => {});
+  }
+
+  /** An event alone proves nothing: after a reconnect, a recreated container is reported as changed. */
+  readonly #changed = ({ type, path }: WatchEvent): void => {
+    if (type !== 'deleted') this.keepWhenWritten(path);
+  };
 }
 
 /** How many parents a network session remembers having used. */
@@ -120,7 +126,8 @@ export async function inContainers<T>(
         missing.map((path): MultiOperation => ({ type: 'create', path, data: path === parent ? '' : null, mode })),
       );
       for (const path of missing)
-        if (mode === 'container' && (path !== parent || mayHave === 'data')) keepWhenWritten(session, path);
+        if (mode === 'container' && (path !== parent || mayHave === 'data'))
+          runtimeOf(session).one(ContainerKeeper).keepWhenWritten(path);
       return result;
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;

@@ -128,6 +128,8 @@ export class LocalSession extends BaseSession {
       contact: host.control.contact,
       isStopped: () => host.stopped !== null,
       hasZnode: (path) => host.control.tree.has(path),
+      peek: (path) =>
+        host.access.permits(path, Perms.READ, this.#auth) === false ? undefined : host.control.tree.getData(path),
       logger,
     });
     this.#host = host;

@@ -97,7 +97,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the application closes its session next',
     rule: 'worker',
     file: 'src/recipes/queues/worker.ts',
-    find: 'await Promise.all(running);',
+    find: 'await this.#slots.onIdle();',
     replace: '',
     seeds: 5,
   },

@@ -17,9 +17,9 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'two orders take the same item',
     rule: 'together',
     file: 'src/recipes/map/draft.ts',
-    find: "if (put) changes.push({ type: 'setData', path, data: put.data, version });",
+    find: 'if (put) addPut(changes, this.parts, key, put, version);',
     replace:
-      "if (put) changes.push({ type: 'setData', path, data: put.data, version: [...this.#journal.drafts.values()][0] === this ? version : undefined });",
+      'if (put) addPut(changes, this.parts, key, put, [...this.#journal.drafts.values()][0] === this ? version : undefined);',
     seeds: 3,
   },
   {
@@ -45,7 +45,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'its calls are applied twice',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: "if (ofMark.code === 'BAD_VERSION' && isLost) return void mark.version++;",
+    find: "if (ofMark.code === 'BAD_VERSION' && isLost) break;",
     replace: "if (ofMark.code === 'BAD_VERSION' && isLost) throw ofMark;",
     seeds: 40,
   },

@@ -7,8 +7,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a transaction whose answer was lost is carried out twice',
     plan: 'recipes',
     file: 'src/recipes/runtime/writer/exactly-once.ts',
-    find: 'data: null, version: mark.version }',
-    replace: 'data: null }',
+    find: 'data: manifest, version: mark.version }',
+    replace: 'data: manifest }',
     seeds: 40,
   },
   {
@@ -34,7 +34,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the change may have been made in the session that has ended',
     rule: 'expiredCounter',
     file: 'src/recipes/runtime/writer/round.ts',
-    find: "if (transaction.state !== 'refused') return void this.#fail(calls, error);",
+    find: "if (transaction.state !== 'refused') return void this.#fail(calls.filter(({ mayBeApplied }) => mayBeApplied), error);",
     replace:
       "if (transaction.state !== 'refused') { for (const call of calls) call.transaction = undefined; throw error; }",
     seeds: 120,

@@ -1,0 +1,19 @@
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Stat } from '../../base/model/records.ts';
+import { childPath } from '../runtime/znodes/own-znode.ts';
+
+/*
+ * A worker counts an attempt by writing the element's data again, which increments its version. A version cannot go
+ * back. So an attempt that never starts is *refunded* by creating and deleting a child, which adds 2 to the cversion.
+ */
+
+/** The attempts since the element was put or last moved. Its name has the earlier ones. */
+export const attemptsIn = ({ version, cversion }: Stat): number => Math.max(0, version - (cversion >> 1));
+
+export function refund(element: string): MultiOperation[] {
+  const path = childPath(element, 'refund');
+  return [
+    { type: 'create', path },
+    { type: 'delete', path },
+  ];
+}
