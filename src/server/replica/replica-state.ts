@@ -123,8 +123,9 @@ export class ReplicaState implements StateMachine {
    * session's call if `applying` returns true.
    */
   apply(entry: LogEntry, applying: (header: TxnHeader) => boolean): { txn: Txn; result: TxnResult | null } {
-    // Not cached, because the entry stays in the recent history.
     const txn = (entry.txn as Txn | undefined) ?? decodeTxn(entry.bytes);
+    // The entry stays in the recent history, which would carry all operations of a multi into the old generation.
+    if (txn.body.type === Op.multi) entry.txn = undefined;
     const { clientId, type } = txn.header;
     if (this.incoming !== null) {
       this.incoming.apply(txn, false);

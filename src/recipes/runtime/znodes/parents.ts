@@ -7,6 +7,7 @@ import { parentsOf } from '../../../tree/paths.ts';
 import { ignoring, readNow, retried } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
 import { childPath, split } from './own-znode.ts';
+import { statAt } from './reads.ts';
 
 /** Calls `write`, which creates a child of `parent`. If the parent is missing, creates it and retries. */
 export async function withParent<T>(
@@ -55,11 +56,15 @@ class ContainerKeeper {
 
   keepWhenWritten(path: string): void {
     const session = this.#session;
-    readNow(session, undefined, async () => {
-      const { stat } = await session.getData(path, { watch: this.#changed });
-      if (stat.version === 0 || (await session.exists(childPath(path, ANCHOR))) !== null) return;
-      await session.create(childPath(path, ANCHOR), '');
-    }).catch(() => {});
+    readNow(session, undefined, () => session.getData(path, { watch: this.#changed })).then(
+      ({ stat }) => stat.version === 0 || this.#anchor(childPath(path, ANCHOR)).catch(() => {}),
+      () => {},
+    );
+  }
+
+  async #anchor(path: string): Promise<void> {
+    const session = this.#session;
+    if ((await statAt(session, path)) === null) await retried(session, undefined, () => session.create(path, ''));
   }
 
   /** An event alone proves nothing: after a reconnect, a recreated container is reported as changed. */
@@ -81,7 +86,7 @@ class RecentParents {
  * fail. A network session has to read, so it assumes that the parents which it has used recently exist. Never rejects.
  */
 export function missingParents(session: Session, parent: string): string[] | Promise<string[]> {
-  const paths = [...parentsOf(parent), parent].filter((path) => path !== '/');
+  const paths = parent === '/' ? [] : [...parentsOf(parent), parent];
   const { hasZnode } = internalsOf(session);
   if (hasZnode !== undefined) return paths.slice(paths.findLastIndex(hasZnode) + 1);
   const recent = runtimeOf(session).one(RecentParents).paths;
