@@ -160,8 +160,10 @@ async function readClaim(context: QueueContext, entry: ElementName, won: Won): P
   const path = childPath(parents.entries, entry.name);
   const claimPath = childPath(parents.taken, entry.name);
   const read = (at: string): ZnodeData | Promise<ZnodeData | null> => peek?.(at) ?? znodeWhen(session, at, () => true);
-  const [{ generation, hasIds }, element, claim] = await Promise.all([won.parents(), read(path), read(claimPath)]);
-  if (generation !== undefined && element !== null && claim?.stat.ephemeralOwner.equals(session.id)) {
+  const [{ generation, hasIds }, cached, claim] = await Promise.all([won.parents(), read(path), read(claimPath)]);
+  // A refund fires no watch, so the cached Stat of an element with earlier attempts can be outdated.
+  const element = cached && cached.stat.version > Number(isCounted) ? await dataAt(session, path) : cached;
+  if (generation !== undefined && element && claim?.stat.ephemeralOwner.equals(session.id)) {
     const link = hasIds ? ownLink(await linkAt(context, path), element.stat.czxid) : undefined;
     return new Claim(context, { entry, element, token: claim.stat.czxid, position, generation, isCounted, link });
   }

@@ -108,6 +108,13 @@ describe.each([
     expect(await nextJob(other)).toEqual(['job', 1]);
   });
 
+  it('a job loses no attempt if a worker of the same session resumes after such a stop', async () => {
+    const stop = new AbortController();
+    const { queue } = await withClaim((send) => [send(), stop.abort()][0]);
+    await run(queue.work(() => {}, { signal: stop.signal }));
+    expect(await nextJob(queue)).toEqual(['job', 1]);
+  });
+
   it('a job keeps its last attempt if its session ends right after the claim', async () => {
     const { session, queue, other } = await withClaim((send) => send().finally(() => session.close()));
     await expect(run(queue.work(() => {}, { attempts: 1 }))).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
