@@ -51,7 +51,15 @@ export const EXCLUSIVE: Readonly<Record<string, Activity>> = {
   holdZnode: async ({ source, path, signal, work }) => {
     const session = 'current' in source ? await source.ready({ signal }) : source;
     await session.create(path, '', { mode: 'ephemeral', signal }).catch(expected);
-    await using hold = await recipes.holdZnode(source, path, { signal });
+    await using hold = await recipes.holdZnode(source, path, { signal }).catch((error: unknown) => {
+      // A call that rejects leaves the znode to the application, which has created it.
+      if (signal.aborted)
+        recipes
+          .holdZnode(session, path)
+          .then((left) => left.release())
+          .catch(() => {});
+      throw error;
+    });
     await work(path, hold);
   },
   Election: ({ source, path, clock, signal, work }) =>
