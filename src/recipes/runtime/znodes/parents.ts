@@ -57,7 +57,7 @@ class ContainerKeeper {
   keepWhenWritten(path: string): void {
     const session = this.#session;
     readNow(session, undefined, () => session.getData(path, { watch: this.#changed })).then(
-      ({ stat }) => stat.version === 0 || this.#anchor(childPath(path, ANCHOR)).catch(() => {}),
+      ({ stat }) => (stat.version === 0 ? undefined : this.#anchor(childPath(path, ANCHOR)).catch(() => {})),
       () => {},
     );
   }
