@@ -110,18 +110,12 @@ export interface TreeOptions {
  * znode's.
  * @internal
  */
-export type TreeListener = (
-  type: EventTypeCode,
-  path: string,
-  zxid: Long,
-  acl: readonly Acl[],
-  write?: ZnodeWrite,
-) => void;
+export type TreeListener = (type: EventTypeCode, path: string, zxid: Long, acl: readonly Acl[]) => void;
 
-/**
- * Not part of the public API. What a create or a setData has stored.
- * @internal
- */
+/** A {@link TreeListener} that also takes what was written. The published declarations omit that argument. */
+export type WriteListener = (...event: [...Parameters<TreeListener>, write?: ZnodeWrite]) => void;
+
+/** What a create or a setData has stored. */
 export interface ZnodeWrite {
   readonly data: Octets | null;
   readonly version: number;
@@ -442,7 +436,7 @@ export class ZnodeTree {
     this.#touched = slot;
     if (this.onEvent !== null) {
       const write = { data: body.data, version: 0, mzxid: header.zxid, mtime: header.time, czxid: header.zxid };
-      this.onEvent(EventType.nodeCreated, path, header.zxid, body.acl, write);
+      (this.onEvent as WriteListener)(EventType.nodeCreated, path, header.zxid, body.acl, write);
       this.onEvent(EventType.nodeChildrenChanged, outer(table.path(parent)), header.zxid, this.aclOf(parent));
     }
     return Err.ok;
@@ -512,7 +506,7 @@ export class ZnodeTree {
         mtime: header.time,
         czxid: undefined,
       };
-      this.onEvent(EventType.nodeDataChanged, body.path, header.zxid, this.aclOf(slot), write);
+      (this.onEvent as WriteListener)(EventType.nodeDataChanged, body.path, header.zxid, this.aclOf(slot), write);
     }
     return Err.ok;
   }

@@ -1,4 +1,4 @@
-import type { TreeListener, ZnodeTree } from '../../tree/tree.ts';
+import type { WriteListener, ZnodeTree } from '../../tree/tree.ts';
 
 /** A receiver of the tree's events. */
 export interface TreeWatcher {
@@ -7,7 +7,7 @@ export interface TreeWatcher {
    * changed.
    */
   readonly isWatching: boolean;
-  readonly onEvent: TreeListener;
+  readonly onEvent: WriteListener;
 }
 
 /**
@@ -31,14 +31,14 @@ export class TreeEvents {
   /** Must not be called during an event, because the tree is then in the middle of a change. */
   changed(): void {
     if (this.#tree === null) return;
-    let listener: TreeListener | null = null;
+    let listener: WriteListener | null = null;
     for (const watcher of this.#watchers) {
       if (watcher.isWatching) listener = listener === null ? watcher.onEvent : this.#all;
     }
     this.#tree.onEvent = listener;
   }
 
-  readonly #all: TreeListener = (type, path, zxid, acl, write) => {
+  readonly #all: WriteListener = (type, path, zxid, acl, write) => {
     for (const watcher of this.#watchers) if (watcher.isWatching) watcher.onEvent(type, path, zxid, acl, write);
   };
 }

@@ -3,7 +3,7 @@ import type { WatchEvent, Watcher } from '../../api/watches.ts';
 import { EventType, type EventTypeCode } from '../../base/model/codes.ts';
 import { detached } from '../../base/util/bytes.ts';
 import { outer } from '../../tree/paths.ts';
-import type { TreeListener, ZnodeTree, ZnodeWrite } from '../../tree/tree.ts';
+import type { WriteListener, ZnodeTree, ZnodeWrite } from '../../tree/tree.ts';
 import { TreeComparison } from '../../tree/tree-comparison.ts';
 import { diffZnode } from '../../tree/tree-diff.ts';
 import { WatchKind, WatchTable } from '../../tree/watches.ts';
@@ -222,7 +222,7 @@ export class Watches implements TreeWatcher, WatchRegistry {
     return size;
   }
 
-  readonly onEvent: TreeListener = (type, path, zxid, _acl, write) => {
+  readonly onEvent: WriteListener = (type, path, zxid, _acl, write) => {
     let event: WatchEvent | undefined;
     this.#table.trigger(type, path, (watching) => {
       if (watching.feed !== undefined && watching.gate.isOpen) return watching.feed(path, zxid, write);
