@@ -27,6 +27,7 @@ export const STABLE_INTEROP = [
   // The election and quorum ports.
   'join',
   'mixed-sync',
+  'mixed-sections',
   // The client port, from both sides.
   'client',
   'odd-multi',
