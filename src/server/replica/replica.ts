@@ -126,8 +126,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #restorer: Restorer;
   readonly #unbatchedWrites = new UnbatchedWrites();
   readonly #drainLater: () => void;
-  /** Guards `#drain` against re-entry from a hook. */
   readonly #writeLoop = new WriteLoop();
+  /** Guards `#drain` against re-entry from a hook. */
   #draining = false;
   /** The callbacks of `stop`; null once the transport and the storage are released. */
   #awaitingRelease: (() => void)[] | null = [];
