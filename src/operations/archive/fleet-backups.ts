@@ -75,6 +75,8 @@ async function takeBackup({ store, fleet, keep }: BackupPlan, host: BackupHost, 
   const written = { bytes: 0 };
   await store.write(name, piecesOf(source, written, clock, signal)).finally(() => source.close());
   await verify(await store.read(name), written.bytes, signal).catch(async (error: unknown) => {
+    // An interruption says nothing about the backup, which can be the last of a fleet that stops. A restore checks it.
+    signal.throwIfAborted();
     await store.remove(name);
     throw new Error(`${name} cannot be read back: ${asError(error).message}`, { cause: error });
   });

@@ -54,6 +54,34 @@ test.each(['write', 'read', 'list'] as const)(
   },
 );
 
+test('a backup that is corrupt when it is read back is removed', async () => {
+  using rig = prepare(3);
+  rig.store.read = async function* (name) {
+    yield rig.store.entries.get(name)!.subarray(0, 200);
+  };
+  rig.bootAll();
+  await within(rig, 60_000, () => linesWith(rig, 'cannot be read back').length > 0);
+  const [name] = /backup\.\S+/.exec(linesWith(rig, 'cannot be read back')[0])!;
+  expect(rig.store.entries.has(name)).toBe(false);
+});
+
+test('a backup stays if the fleet stops while it is read back', async () => {
+  using rig = prepare(3);
+  let [isRead, written] = [false, ''];
+  rig.store.read = async function* (name) {
+    written = name;
+    await Promise.all(rig.instances.map(({ node }) => node!.closed));
+    isRead = true;
+    yield rig.store.entries.get(name)!;
+  };
+  rig.bootAll();
+  await within(rig, 20_000, () => written !== '');
+  for (const { node } of rig.instances) void node!.stop();
+  await within(rig, 20_000, () => isRead);
+  await rig.kernel.sleep(1000);
+  expect([...rig.store.entries.keys()]).toEqual([written]);
+});
+
 test("a fleet that has started empty keeps another's backups, and warns of them", async () => {
   using rig = prepare(3);
   const name = 'backup.shop.20260101T000000Z.0123456789abcdef.900000001';
