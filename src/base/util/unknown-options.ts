@@ -1,17 +1,22 @@
 import { suggestion } from './closest.ts';
+import { getOrAdd } from './get-or-add.ts';
 import { emitHostWarning } from './host-warning.ts';
 
 /** Data that is passed as options by mistake can have any number of keys. */
 const MAX_WARNINGS = 1000;
 const MAX_NAME = 100;
 
-const warned = new Set<string>();
+type Log = (level: 'warn', message: string) => void;
 
-/** Emits a warning about a call's arguments, unless this process already has. */
-export function warnOnce(message: string): void {
-  if (warned.has(message) || warned.size >= MAX_WARNINGS) return;
-  warned.add(message);
-  emitHostWarning(message);
+const toHost: Log = (_level, message) => emitHostWarning(message);
+const warnedBy = new WeakMap<Log, Set<string>>();
+
+/** Emits a warning about a call's arguments, unless `log` has already had one of this `kind`. */
+export function warnOnce(message: string, log: Log = toHost, kind: string = message): void {
+  const warned = getOrAdd(warnedBy, log, () => new Set());
+  if (warned.has(kind) || warned.size >= MAX_WARNINGS) return;
+  warned.add(kind);
+  log('warn', message);
 }
 
 /**
@@ -23,6 +28,7 @@ export function warnOfUnknown(
   options: object | null | undefined,
   known: readonly string[],
   advice?: Readonly<Record<string, string>>,
+  log?: Log,
 ): void {
   if (typeof options !== 'object') return;
   for (const key in options) {
@@ -31,6 +37,6 @@ export function warnOfUnknown(
     const instead = advice !== undefined && Object.hasOwn(advice, key) ? advice[key] : undefined;
     const meant = suggestion(name, known);
     const lead = meant === undefined ? 'its options are' : `the closest match is ${meant}, of`;
-    warnOnce(`${call} ignores the option ${name}: ${instead ?? `${lead} ${known.join(', ')}`}`);
+    warnOnce(`${call} ignores the option ${name}: ${instead ?? `${lead} ${known.join(', ')}`}`, log);
   }
 }

@@ -14,6 +14,10 @@ export type ListenerErrors = (error: unknown, listener: string) => void;
 /** The default logger, which discards everything. */
 export const silent: Logger = () => {};
 
+/** The logger, if the application has set one. */
+export const unlessSilent = (logger: Logger | undefined): Logger | undefined =>
+  logger === silent ? undefined : logger;
+
 /** The log line for a listener's error that the application does not handle. */
 export const LISTENER_FAILED = 'a listener of the application failed';
 

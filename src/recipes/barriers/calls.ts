@@ -1,11 +1,12 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { admitted } from '../runtime/call-admission.ts';
+import { type Fence, fenceIn, type WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { checkedOptions, checkSession } from '../runtime/options.ts';
 import { clockOf, type WaitSubject, WRITE_OPTIONS, withWaitOptions } from '../runtime/waits.ts';
+import { warnOfOptions } from '../runtime/warnings.ts';
 
 /** Options of all barriers. */
 export interface BarrierOptions {
@@ -26,10 +27,14 @@ export class BarrierCalls {
 
   constructor(source: Session | KeptSession, path: string, options: BarrierOptions, takes = ['clock']) {
     checkSession(source);
-    warnOfUnknown('A barrier', checkedOptions(options), takes);
+    warnOfOptions(source, 'A barrier', checkedOptions(options), takes);
     this.#source = source;
     this.#path = path;
     this.clock = checkedOptions(options).clock ?? clockOf(source);
+  }
+
+  fenceIn(options: WriteOptions | undefined): Fence | undefined {
+    return fenceIn(options, this.#source, this.#path);
   }
 
   /** `cause` describes what the call is waiting for, for its timeout error. */

@@ -4,7 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
-import { type Fence, fencedMulti, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { type Fence, fencedMulti, type WriteOptions } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { hasCode, isTransient, sentOnce } from '../runtime/retry.ts';
 import { checkedWait } from '../runtime/waits.ts';
@@ -60,7 +60,7 @@ export class CountdownLatch {
     const { name } = checkedWait(options, this.#path);
     if (name !== undefined) this.#markOf(checkedLength('a name', name));
     let mark: string | undefined;
-    const attempts: Attempts = { mayHaveCounted: false, fence: fenceOf(options.fence, this.#path) };
+    const attempts: Attempts = { mayHaveCounted: false, fence: this.#calls.fenceIn(options) };
     const counting = this.#calls.write(
       options,
       (session, signal) => {

@@ -1,11 +1,11 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Random } from '../../seams/random.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { randomOf } from '../runtime/waits.ts';
+import { warnOfOptions } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { type Choice, type ChoiceName, choiceOf } from './choices.ts';
 import type { RegistrationOptions } from './kept-znode.ts';
@@ -41,7 +41,7 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     name: string,
     options: ServiceInstancesOptions<Payload> = {},
   ) {
-    warnOfUnknown('ServiceInstances', options, ['choice', 'random', 'clock']);
+    warnOfOptions(source, 'ServiceInstances', options, ['choice', 'random', 'clock']);
     const choice = choiceOf(options.choice ?? 'round-robin', options.random ?? randomOf(source));
     super(source, childPath(basePath, checkedName('name', name)), options.clock);
     this.name = name;

@@ -39,7 +39,7 @@ export class Election {
   readonly #clock: Clock;
 
   constructor(source: Session | KeptSession, path: string, options: ElectionOptions = {}) {
-    const { layout = 'curator', label, clock = clockOf(source) } = lockOptions('Election', options);
+    const { layout = 'curator', label, clock = clockOf(source) } = lockOptions(source, 'Election', options);
     const named = layout === 'curator-selector' ? 'curator' : layout;
     const kind = layout === 'curator' ? LATCH : layoutOf(named).lock;
     this.#lead = new QueuedLock(source, path, { label, clock, layout: named }, kind);
@@ -58,7 +58,12 @@ export class Election {
    * wait for the first term.
    */
   async lead<T>(work: (term: Term) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
-    const { signal, timeout } = checkedWait(options, this.#path, { call: 'Election.lead', takes: WAIT_OPTIONS });
+    const { signal, timeout } = checkedWait(
+      options,
+      this.#path,
+      { call: 'Election.lead', takes: WAIT_OPTIONS },
+      this.#source,
+    );
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     for (let limit = timeout; ; ) {
       const hold = await this.#lead.acquire({ signal, timeout: limit });
@@ -96,6 +101,8 @@ export class Election {
    */
   observe(options?: WaitOptions): AsyncIterableIterator<Leadership> {
     const observer = new LeaderObserver(this.#source, this.#path, this.#mark, this.#clock);
-    return observer.states(checkedWait(options, this.#path, { call: 'Election.observe', takes: WAIT_OPTIONS }));
+    return observer.states(
+      checkedWait(options, this.#path, { call: 'Election.observe', takes: WAIT_OPTIONS }, this.#source),
+    );
   }
 }

@@ -26,7 +26,7 @@ export class MultiLock extends Acquirable<MultiHold> {
 
   constructor(source: Session | KeptSession, paths: readonly string[], options: LockOptions = {}) {
     super(source, checkedOptions(options).clock, Array.isArray(paths) ? paths[0] : undefined);
-    const checked = lockOptions('MultiLock', options);
+    const checked = lockOptions(source, 'MultiLock', options);
     if (!Array.isArray(paths) || paths.length === 0)
       throw refusal('BAD_ARGUMENTS', 'the paths must be a non-empty array');
     const sorted = [...paths].sort();

@@ -28,7 +28,7 @@ export class Semaphore extends Acquirable {
     if (!Number.isInteger(limit) || limit < 1) {
       throw refusal('BAD_ARGUMENTS', `the limit must be a positive integer, not ${String(limit)}`, path);
     }
-    const checked = lockOptions('Semaphore', options);
+    const checked = lockOptions(source, 'Semaphore', options);
     const queue = checked.layout === 'kazoo' ? `${recipePath(path)}-__lock__` : childPath(recipePath(path), 'locks');
     this.#limit = limit;
     this.#queue = new WaitQueue(queue, { ...checked, clock: this.clock }, layoutOf(checked.layout).lock);

@@ -1,10 +1,10 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { refusal } from '../runtime/errors.ts';
 import { checkedOptions, recipePath } from '../runtime/options.ts';
+import { warnOfOptions } from '../runtime/warnings.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import { type Contender, contenderOf, inTurn, kindOf, readAll } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
@@ -36,8 +36,14 @@ export interface LockOptions {
 }
 
 /** Validates the options of a constructor. */
-export function lockOptions<Options extends Omit<LockOptions, 'layout'>>(recipe: string, options: Options): Options {
-  warnOfUnknown(recipe, checkedOptions(options), ['label', 'layout', 'clock'], { timeout: 'pass it to each call' });
+export function lockOptions<Options extends Omit<LockOptions, 'layout'>>(
+  source: object,
+  recipe: string,
+  options: Options,
+): Options {
+  warnOfOptions(source, recipe, checkedOptions(options), ['label', 'layout', 'clock'], {
+    timeout: 'pass it to each call',
+  });
   return checkedOptions(options);
 }
 

@@ -3,7 +3,6 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { bound } from '../../base/util/detached.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { stoppedError } from '../../client/session/calls.ts';
@@ -28,7 +27,7 @@ import {
   WRITE_OPTIONS,
   withWaitOptions,
 } from '../runtime/waits.ts';
-import { listenerErrorsOf, warn, warnOfUnheard } from '../runtime/warnings.ts';
+import { listenerErrorsOf, warn, warnOfOptions, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
 import { bytesOf, type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
@@ -289,7 +288,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Creates or replaces an entry. A key is any string of up to 1024 UTF-16 code units. */
   async set(key: string, value: Input, options?: MapWriteOptions): Promise<void> {
     const put = putOf(this.#parts, key, value, options);
-    warnOfUnknown('SharedMap.set', options, SET_OPTIONS, SET_ADVICE);
+    warnOfOptions(this.#source(), 'SharedMap.set', options, SET_OPTIONS, SET_ADVICE);
     const keepsExpiry = options?.keepTtl === true;
     const body = (attempt: Attempt): void => attempt.draftOf(this.#parts).set(key, put, keepsExpiry);
     await this.#submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, put, body }, options);
@@ -298,14 +297,14 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Deletes an entry, and resolves to whether it existed. Rejects with NOT_EMPTY if its znode has children. */
   async delete(key: string, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
-    warnOfUnknown('SharedMap.delete', options, WRITE_OPTIONS);
+    warnOfOptions(this.#source(), 'SharedMap.delete', options, WRITE_OPTIONS);
     return this.#submit({ key, body: (attempt) => attempt.draftOf(this.#parts).discard(key) }, options);
   }
 
   /** Makes a key expire `ttl` ms from now, or never with `Infinity`. Resolves to false if it does not exist. */
   async expire(key: string, ttl: number, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
-    warnOfUnknown('SharedMap.expire', options, WRITE_OPTIONS);
+    warnOfOptions(this.#source(), 'SharedMap.expire', options, WRITE_OPTIONS);
     const expiry = requiredExpiry(ttl, this.path);
     return this.#submit({ key, body: (attempt) => attempt.draftOf(this.#parts).expire(key, expiry) }, options);
   }
@@ -316,7 +315,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    */
   async trySet(key: string, value: Input, version: string | undefined, options?: MapWriteOptions): Promise<boolean> {
     const put = putOf(this.#parts, key, value, options);
-    warnOfUnknown('SharedMap.trySet', options, SET_OPTIONS);
+    warnOfOptions(this.#source(), 'SharedMap.trySet', options, SET_OPTIONS);
     if (version !== undefined && typeof version !== 'string')
       throw badArgument(`the version must be a result of versionOf, not ${show(version)}`, this.path);
     const keepsExpiry = options?.keepTtl === true;
@@ -351,7 +350,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     this.#checkFunction(change);
     const parts = this.#parts;
     const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.keepTtl ?? options?.ttl === undefined];
-    warnOfUnknown('SharedMap.update', options, SET_OPTIONS);
+    warnOfOptions(this.#source(), 'SharedMap.update', options, SET_OPTIONS);
     const inContext = bound(change);
     const body = (attempt: Attempt): T | undefined => {
       const draft = attempt.draftOf(parts);
@@ -373,7 +372,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    */
   async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WriteOptions): Promise<Result> {
     this.#checkFunction(body);
-    warnOfUnknown('SharedMap.transaction', options, WRITE_OPTIONS, { ttl: 'pass it to tx.set' });
+    warnOfOptions(this.#source(), 'SharedMap.transaction', options, WRITE_OPTIONS, { ttl: 'pass it to tx.set' });
     const inContext = bound(body);
     const run = (attempt: Attempt): Result =>
       this.#synchronous(repeatably(this.path, () => Transaction.run(attempt, this.#parts, inContext)));

@@ -1,7 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { isSameSession } from '../../client/session/internals.ts';
@@ -9,7 +8,8 @@ import type { Completion, Delivery } from '../queues/delivery.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
 import { QUEUE_PARTS } from '../queues/transacted.ts';
 import { PUT_ADVICE } from '../queues/usages.ts';
-import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { checkFence, fenceIn, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { warnOfOptions } from '../runtime/warnings.ts';
 import type { Attempt } from './attempt.ts';
 import { type Draft, expiryOf, type MapParts, putOf } from './draft.ts';
 import { checkKey } from './layout.ts';
@@ -105,7 +105,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
 
   set(key: string, value: Input, options?: MapWriteOptions): void {
     this.#refuseFence(options);
-    warnOfUnknown('tx.set', options, ['ttl', 'keepTtl']);
+    warnOfOptions(this.#parts.source(), 'tx.set', options, ['ttl', 'keepTtl']);
     this.#draftFor(key).set(key, putOf(this.#parts, key, value, options), options?.keepTtl);
   }
 
@@ -132,7 +132,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     this.#refuseFence(options);
     const part = this.#partOf(QUEUE_PARTS.get(queue), 'a Queue', queue);
     this.#checkSource(part.source, part.path);
-    warnOfUnknown('tx.put', options, ['priority', 'delay', 'id', 'keepId'], PUT_ADVICE);
+    warnOfOptions(this.#parts.source(), 'tx.put', options, ['priority', 'delay', 'id', 'keepId'], PUT_ADVICE);
     this.#attempt.put(part, part.batchOf(element, options));
   }
 
@@ -160,7 +160,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
   }
 
   #refuseFence(options: WriteOptions | undefined): void {
-    if (options?.fence !== undefined)
+    if (fenceIn(options, this.#parts.source(), this.#parts.layout.path) !== undefined)
       throw badArgument('a fence applies to the whole transaction: pass it to transaction()', this.#parts.layout.path);
   }
 

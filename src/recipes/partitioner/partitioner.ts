@@ -1,6 +1,5 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { anySignal } from '../../io/async/waits.ts';
@@ -10,6 +9,7 @@ import { sessionOf } from '../runtime/kept-session.ts';
 import { checkedLength, checkedOptions, checkSession, recipePath } from '../runtime/options.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../runtime/shutdown.ts';
 import { checkedWait, clockOf } from '../runtime/waits.ts';
+import { warnOfOptions } from '../runtime/warnings.ts';
 import { uniqueId } from '../runtime/znodes/own-znode.ts';
 import { Division, lockBytes } from './division.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
@@ -49,7 +49,7 @@ export class Partitioner {
   constructor(source: Session | KeptSession, path: string, items: readonly string[], options: PartitionerOptions = {}) {
     checkSession(source);
     const { id, clock = clockOf(source) } = checkedOptions(options, path);
-    warnOfUnknown('Partitioner', options, ['id', 'clock']);
+    warnOfOptions(source, 'Partitioner', options, ['id', 'clock']);
     this.#source = source;
     this.#path = recipePath(path);
     this.#items = checkedItems(items);
@@ -74,7 +74,7 @@ export class Partitioner {
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
-    const { signal } = checkedWait(options, this.#path, { call: 'Partitioner.run', takes: ['signal'] });
+    const { signal } = checkedWait(options, this.#path, { call: 'Partitioner.run', takes: ['signal'] }, this.#source);
     const failure = new AbortController();
     const end = anySignal([signal, failure.signal, shutdownSignal(this.#source)]);
     const fail = (error: unknown): void => {

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { ZabError } from '../../base/model/errors.ts';
+import { isTooLarge } from '../../client/session/arguments.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { goneError } from '../locks/hold.ts';
@@ -216,6 +217,8 @@ export class Claim implements Holder {
     try {
       await this.#move(() => [...this.#deadLetterAs(name), failureRecord(this.context.parents, name, failure)]);
     } catch (error) {
+      const lacksRoom = isTooLarge(error) || hasCode(error, 'QUOTA_EXCEEDED');
+      if (lacksRoom && failure.stack !== undefined) return this.deadLetter({ ...failure, stack: undefined });
       // Without room for the record the element must still move, or it would stop every worker that takes it.
       if (!hasCode(error, 'QUOTA_EXCEEDED')) throw error;
       await this.#move(() => this.#deadLetterAs(name));

@@ -24,6 +24,8 @@ export interface DeadLetter<T> {
   readonly attempts: number;
   /** The message of the last error, up to 1000 characters. Undefined after `setAside()`. */
   readonly error: string | undefined;
+  /** The stack of that error, up to 1000 characters. It is absent if the error had none, and in a simulation. */
+  readonly stack?: string;
   /** When it was dead-lettered, by the leader's clock. */
   readonly time: Date;
 }
@@ -61,8 +63,7 @@ export async function readDeadLetter(
   return {
     ...namesOf(id, ownLink(link, znode.stat.czxid)?.id),
     data: znode.data ?? new Uint8Array(),
-    attempts: failure?.attempts ?? 0,
-    error: failure?.error,
+    ...(failure ?? { attempts: 0, error: undefined }),
     time: new Date(znode.stat.ctime),
   };
 }

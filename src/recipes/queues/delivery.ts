@@ -17,6 +17,7 @@ import { onDoubt } from '../runtime/lease.ts';
 import { isTransient, isUnknown } from '../runtime/retry.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { checkedWait, clockOf, isUnusable } from '../runtime/waits.ts';
+import { argumentLogOf } from '../runtime/warnings.ts';
 import type { Claim } from './claim.ts';
 import { USAGES } from './usages.ts';
 
@@ -183,6 +184,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       options,
       claim.path,
       USAGES.release,
+      claim.context.session,
     );
     const pause = checkedDelay(delay);
     if (this.#isOver || this.#claim.isLost) return;
@@ -196,7 +198,10 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   setAside(reason?: unknown): Promise<void> {
     if (reason !== undefined)
-      warnOnce('setAside ignores its argument: to record an error, throw it from the handler of work');
+      warnOnce(
+        'setAside ignores its argument: to record an error, throw it from the handler of work',
+        argumentLogOf(this.#claim.context.session),
+      );
     return this.#end(() => {
       this.#relinquish();
       return awaitOutcome(this.#claim, this.#stop, (signal) => this.#setAside(this.#claim, signal));

@@ -1,5 +1,5 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { messageOf } from '../runtime/attempts.ts';
+import { messageOf } from '../runtime/exceptions.ts';
 import { retried } from '../runtime/retry.ts';
 import { childPath, remove } from '../runtime/znodes/own-znode.ts';
 import { dataAt, namesIn } from '../runtime/znodes/reads.ts';
@@ -15,19 +15,21 @@ export interface Failure {
   readonly attempts: number;
   /** The message of the last error, and those of its causes. */
   readonly error: string;
+  /** The start of that error's stack. */
+  readonly stack?: string;
 }
 
 /** Longer messages are truncated. */
 const MAX_MESSAGE = 1000;
 
-export function failure(attempts: number, error: unknown): Failure {
-  return { attempts, error: messageOf(error).slice(0, MAX_MESSAGE) };
+export function failure(attempts: number, error: unknown, stack?: string): Failure {
+  return { attempts, error: messageOf(error).slice(0, MAX_MESSAGE), stack };
 }
 
-export const failureRecord = (parents: QueueParents, name: string, { attempts, error }: Failure): MultiOperation => ({
+export const failureRecord = (parents: QueueParents, name: string, why: Failure): MultiOperation => ({
   type: 'create',
   path: childPath(failuresOf(parents), name),
-  data: JSON.stringify({ attempts, error }),
+  data: JSON.stringify(why),
 });
 
 /** Undefined if the element was dead-lettered without a record, or if the record is corrupt. */
@@ -42,8 +44,9 @@ export async function readFailure(
 
 /** Undefined if the record is corrupt. */
 export function parseFailure(record: string): Failure | undefined {
-  const { attempts, error } = fieldsIn(record);
-  return typeof attempts === 'number' && typeof error === 'string' ? { attempts, error } : undefined;
+  const { attempts, error, stack } = fieldsIn(record);
+  if (typeof attempts !== 'number' || typeof error !== 'string') return undefined;
+  return typeof stack === 'string' ? { attempts, error, stack } : { attempts, error };
 }
 
 /** Deletes a record in the background. If that fails, {@link sweepFailures} finds it. */

@@ -2,23 +2,22 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
-import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
+import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
 import { orElse } from '../runtime/errors.ts';
-import { checkFence, fenceOf, type WriteOptions } from '../runtime/fence.ts';
+import { checkFence, fenceIn, type WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { mayHold } from '../runtime/lease.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { retried } from '../runtime/retry.ts';
 import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
 import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
-import { listenerErrorsOf, warn, warnOfUnheard } from '../runtime/warnings.ts';
+import { listenerErrorsOf, warn, warnOfException, warnOfOptions, warnOfUnheard } from '../runtime/warnings.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import { type Codec, checkedCodec, decoded, encoded, isMalformed, type SchemaCodec } from '../values/codecs.ts';
@@ -167,7 +166,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     const { codec, limit = Number.POSITIVE_INFINITY, label, clock = clockOf(source) } = options ?? {};
     checkSession(source);
     const advice = { keepId: 'pass it to put', attempts: 'pass it to work', concurrency: 'pass it to work' };
-    warnOfUnknown('Queue', options, ['codec', 'limit', 'unreadableTimeout', 'label', 'clock'], advice);
+    warnOfOptions(source, 'Queue', options, ['codec', 'limit', 'unreadableTimeout', 'label', 'clock'], advice);
     if (limit !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(limit) && limit > 0)) {
       throw badArgument(`the limit must be a positive integer, not ${show(limit)}`, path);
     }
@@ -209,8 +208,9 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /** Appends all elements in one transaction, in order. Waits until all of them fit. */
   async putAll(elements: readonly Input[], options?: PutOptions & WriteOptions): Promise<void> {
-    const { priority, delay, signal, timeout, fence } = checkedWait(options, this.#path, USAGES.putAll);
-    await this.#put(elements, { priority, delay, signal, timeout, fence }, true);
+    const { priority, delay, signal, timeout, fence } = checkedWait(options, this.#path, USAGES.putAll, this.#source);
+    const fenced = fenceIn(options, this.#source, this.#path) && { fence };
+    await this.#put(elements, { priority, delay, signal, timeout, ...fenced }, true);
   }
 
   /** Appends an element unless the queue is full. Resolves to true if it was stored, or if its id is in use. */
@@ -285,6 +285,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   async work(handler: (delivery: Delivery<T>, attempt: number) => unknown, options?: WorkOptions): Promise<void> {
     const host: WorkerHost<T> = {
       path: this.#path,
+      source: this.#source,
       shutdown: shutdownSignal(this.#source),
       claim: (count, attempts, stop) =>
         this.#work(
@@ -294,9 +295,9 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
         ),
       decode: (claim) => this.#decode(claim),
       failed: (error, { entry, callerId }, attempt) => {
-        // Any other failure ends in a further attempt or a dead letter.
-        if (!this.emit('failed', error, { ...namesOf(entry.name, callerId), attempt }) && isTooLarge(error))
-          warnOfUnheard(this.#source, this.#path, 'failed', `${entry.name} was not completed`, error);
+        if (this.emit('failed', error, { ...namesOf(entry.name, callerId), attempt })) return;
+        const id = callerId === undefined ? '' : ` (${JSON.stringify(callerId.slice(0, 100))})`;
+        warnOfException(this.#source, this.#path, 'job', `attempt ${attempt} of ${entry.name}${id} failed`, error);
       },
       deadLetter: async (claim, why) => this.#reportDeadLetter(claim, await claim.deadLetter(why), why),
       setAside: this.#setAside,
@@ -454,7 +455,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     this.#reportDeadLetter(claim, await claim.setAside(signal), SET_ASIDE);
 
   #reportDeadLetter({ callerId }: Claim, id: string, why: Failure, isHeard = false): void {
-    if (!this.emit('deadLetter', { ...namesOf(id, callerId), ...why }) && !isHeard)
+    if (!this.emit('deadLetter', { ...namesOf(id, callerId), attempts: why.attempts, error: why.error }) && !isHeard)
       warnOfUnheard(this.#source, this.#path, 'deadLetter', `an element became the dead letter ${id}`, why.error);
   }
 
@@ -465,7 +466,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     { isIdempotent, ...subject }: Partial<WaitSubject> & { readonly isIdempotent?: boolean } = {},
   ): Promise<R> {
     const fence = subject.isWrite ? options?.fence : undefined;
-    const checked = fenceOf(fence, this.#path);
+    const checked = subject.isWrite ? fenceIn(options, this.#source, this.#path) : undefined;
     const whole = { clock: this.#clock, source: this.#source, path: this.#path, usage: USAGES.wait, ...subject };
     return withWaitOptions(whole, options, ({ signal }) => {
       const run = async (session: Session): Promise<R> => {

@@ -3,8 +3,9 @@ import { TransientMap } from '../../base/util/transient-map.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
-import { ATTEMPTS_LOOKALIKES, checkedDelay, checkedRetries, checkedTimeout, timeLimit } from '../runtime/attempts.ts';
+import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout, delayAfter, timeLimit } from '../runtime/attempts.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
+import { storedStackOf } from '../runtime/exceptions.ts';
 import { mayHold, mayHoldNow } from '../runtime/lease.ts';
 import { refuseLookalikes } from '../runtime/options.ts';
 import { isEnding, isTransient, isUnknown } from '../runtime/retry.ts';
@@ -38,7 +39,8 @@ export interface WorkOptions {
   /** The number of attempts, from 1 to 100, after which an element is dead-lettered. @default 5 */
   readonly attempts?: number | undefined;
   /**
-   * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1.
+   * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1. If it throws, returns no valid delay
+   * or takes over a minute, that is logged and the default applies.
    *
    * @default 1 s, doubled for each attempt up to 5 minutes
    */
@@ -60,6 +62,8 @@ export type Decoding<T> = { readonly value: T } | { readonly leaving: Promise<vo
 /** What a worker needs from its queue. */
 export interface WorkerHost<T> {
   readonly path: string;
+  /** The session or kept session. */
+  readonly source: object;
   /** Stops the worker like its own signal. */
   readonly shutdown: AbortSignal | undefined;
   /** Waits for an element, and claims at most `count`. `attempts` is the worker's limit. */
@@ -98,7 +102,7 @@ export class Worker<T> {
 
   constructor(host: WorkerHost<T>, handler: Handler<T>, options: WorkOptions | undefined) {
     const { path } = host;
-    const { signal, concurrency = 1, timeout } = checkedWait(options, path, USAGES.work);
+    const { signal, concurrency = 1, timeout } = checkedWait(options, path, USAGES.work, host.source);
     if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
     refuseLookalikes(options ?? {}, Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'attempts'])), path);
     const { attempts, backoff } = checkedRetries(options ?? {}, 5, path);
@@ -227,9 +231,10 @@ export class Worker<T> {
   }
 
   async #retry(claim: Claim, delivery: ElementDelivery<T>, attempt: number, error: unknown): Promise<void> {
-    if (attempt >= this.#attempts) return delivery.handOn(() => this.#host.deadLetter(claim, failure(attempt, error)));
-    const backoff = this.#backoff;
-    const delay = checkedDelay(await backoff(attempt, error));
+    const { session, clock } = claim.context;
+    if (attempt >= this.#attempts)
+      return delivery.handOn(() => this.#host.deadLetter(claim, failure(attempt, error, storedStackOf(error, clock))));
+    const delay = await delayAfter({ session, clock, path: this.#host.path }, this.#backoff, attempt, error);
     // Even without a delay the element moves to the end, so that it cannot starve the others.
     await delivery.ifHeld(() => delivery.handOn(() => claim.delay(delay, attempt)));
   }

@@ -1,10 +1,13 @@
+import type { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { Deadline } from '../../client/session/deadline.ts';
+import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { errorAt } from './errors.ts';
+import { errorAt, refusal } from './errors.ts';
+import { warnOfException } from './warnings.ts';
 
-/* What queue workers and schedules share: how long a job can run, how often it is retried, and how its error is stored. */
+/* What queue workers and schedules share: how long a job can run, and when it is retried. */
 
 export interface Retries {
   readonly attempts: number;
@@ -14,7 +17,8 @@ export interface Retries {
 export const MAX_ATTEMPTS = 100;
 /** What other libraries call `attempts`. */
 export const ATTEMPTS_LOOKALIKES: readonly string[] = ['retries', 'maxRetries', 'retryLimit', 'maxAttempts'];
-const MAX_CAUSES = 3;
+/** How long an asynchronous `backoff` can take, in ms. It occupies a worker meanwhile. */
+const BACKOFF_TIMEOUT = 60_000;
 
 const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), 300_000);
 
@@ -49,17 +53,22 @@ export function checkedDelay(delay: number, name = 'the delay'): number {
   throw badArgument(`${name} must be a non-negative number of ms, not ${show(delay)}`);
 }
 
-/** Includes the causes, because the message of a failed `fetch` alone says nothing. */
-export function messageOf(error: unknown, depth = 0): string {
+/** The delay after a failed attempt. If `backoff` gives none, this warns and uses the default. Never rejects. */
+export async function delayAfter(
+  { session, clock, path }: { readonly session: object; readonly clock: Clock; readonly path: string },
+  backoff: Retries['backoff'],
+  attempt: number,
+  error: unknown,
+): Promise<number> {
+  const late = (): ZabError => refusal('OPERATION_TIMEOUT', `it has not returned within ${BACKOFF_TIMEOUT} ms`);
+  const limit = new Deadline(clock, BACKOFF_TIMEOUT, late);
   try {
-    if (typeof error !== 'object' || error === null) return String(error);
-    const { name, message, cause, errors } = error as Partial<AggregateError>;
-    if (typeof message !== 'string') return JSON.stringify(error) ?? String(error);
-    const inner: unknown = cause ?? errors?.[0];
-    const own = message || String(name);
-    const more = inner === undefined || depth === MAX_CAUSES ? '' : messageOf(inner, depth + 1);
-    return own.includes(more) ? own : `${own}: ${more}`;
-  } catch {
-    return 'an error that cannot be converted to text';
+    const delay = backoff(attempt, error);
+    return checkedDelay(typeof delay === 'number' ? delay : await until(limit.signal, Promise.resolve(delay)));
+  } catch (problem) {
+    const delay = exponential(attempt);
+    const what = `the backoff after attempt ${attempt} failed, so the default of ${delay} ms applies`;
+    warnOfException(session, path, 'backoff', what, limit.reason ?? problem);
+    return delay;
   }
 }

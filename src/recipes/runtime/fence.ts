@@ -4,10 +4,12 @@ import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
+import { warnOnce } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { isSameSession } from '../../client/session/internals.ts';
 import { MultiError } from '../../client/session/results.ts';
+import { argumentLogOf } from './warnings.ts';
 
 /** Options of a recipe's write. */
 export interface WriteOptions extends WaitOptions {
@@ -45,6 +47,24 @@ export function fenceOf(hold: WriteOptions['fence'], path?: string): Fence | und
   if (fence === undefined)
     throw badArgument(`a fence must be a hold, a term, a run or a delivery, not ${show(hold)}`, path);
   return fence;
+}
+
+/**
+ * The fence in the options of a call. One that is present but undefined is what a failed `tryAcquire` gives. That is
+ * only a warning, because programs of earlier releases can pass it on purpose. The library's own writes have no `source`.
+ */
+export function fenceIn(options: WriteOptions | undefined, source: object | undefined, path = '/'): Fence | undefined {
+  if (source !== undefined && options?.fence === undefined && 'fence' in Object(options)) {
+    const advice = 'Check the result of tryAcquire or tryTake, and omit the option where no fence is meant';
+    // Paths that share their first name, such as those of one queue per customer, share a warning.
+    const kind = `fence ${path.split('/')[1]}`;
+    warnOnce(
+      `${path}: the option fence is undefined, so the call is not fenced. ${advice}`,
+      argumentLogOf(source),
+      kind,
+    );
+  }
+  return fenceOf(options?.fence, path);
 }
 
 export const fencedError = (path: string): ZabError =>

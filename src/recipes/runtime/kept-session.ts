@@ -7,7 +7,7 @@ import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { Drain, ShutdownError } from '../../client/session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../../client/session/internals.ts';
-import { GuardedEmitter, type ListenerErrors, silent } from '../../client/session/listeners.ts';
+import { GuardedEmitter, type ListenerErrors, unlessSilent } from '../../client/session/listeners.ts';
 import { abortable, sleep, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -95,7 +95,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     this.#min = min;
     this.#max = max;
     this.#drain = owner?.drain ?? new Drain();
-    const logger = (): Logger | undefined => (this.#logger === silent ? undefined : this.#logger);
+    const logger = (): Logger | undefined => unlessSilent(this.#logger);
     this[INTERNALS] = {
       get logger() {
         return logger();
@@ -118,7 +118,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
   }
 
   async ready(options?: WaitOptions): Promise<Session> {
-    const { signal } = checkedWait(options, undefined, PLAIN_WAIT);
+    const { signal } = checkedWait(options, undefined, PLAIN_WAIT, this);
     return (!signal?.aborted && this.#usable) || this.#next(options);
   }
 

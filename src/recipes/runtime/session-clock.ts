@@ -1,5 +1,6 @@
 import { monotonicNow } from '../../base/util/host-timers.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import { ACTIVITY_OBSERVER, type ActivityObserver, observerOf } from './activity.ts';
 
 interface Timer {
   readonly due: number;
@@ -31,6 +32,10 @@ export class SessionClock implements Clock {
       old.clearTimer(timer.handle);
       this.#arm(timer, timer.due - now);
     }
+  }
+
+  get [ACTIVITY_OBSERVER](): ActivityObserver | undefined {
+    return observerOf(this.#source);
   }
 
   now(): number {

@@ -2,7 +2,6 @@ import type { WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { Listeners } from '../../base/util/chain.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { isSignal, show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { Deadline, timeoutMessage } from '../../client/session/deadline.ts';
@@ -16,6 +15,7 @@ import { refusal } from './errors.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';
 import { runtimeOf } from './runtime.ts';
 import { acceptWrite } from './shutdown.ts';
+import { warnOfOptions } from './warnings.ts';
 
 /** Describes a wait. Its timeout error names the path and the cause, if one is known. */
 export interface WaitSubject {
@@ -48,9 +48,14 @@ const LOOKALIKES = Object.freeze({ timeoutMs: 'timeout', timeoutMillis: 'timeout
 
 /**
  * Throws BAD_ARGUMENTS for options that would be ignored, so that the call would wait forever. With `usage`, warns of
- * any other that is unknown.
+ * any other that is unknown, through the logger of `source`.
  */
-export function checkedWait<O extends WaitOptions>(options: O | undefined, path?: string, usage?: Usage): Partial<O> {
+export function checkedWait<O extends WaitOptions>(
+  options: O | undefined,
+  path?: string,
+  usage?: Usage,
+  source?: object,
+): Partial<O> {
   const checked = checkedOptions(options, path);
   const { signal, timeout } = checked;
   if (signal && !isSignal(signal)) throw badArgument(`the signal must be an AbortSignal, not ${show(signal)}`, path);
@@ -58,7 +63,7 @@ export function checkedWait<O extends WaitOptions>(options: O | undefined, path?
     throw badArgument(`the timeout must be a non-negative number of ms, not ${show(timeout)}`, path);
   }
   refuseLookalikes(checked, LOOKALIKES, path);
-  if (usage !== undefined) warnOfUnknown(usage.call, checked, usage.takes, usage.advice);
+  if (usage !== undefined) warnOfOptions(source, usage.call, checked, usage.takes, usage.advice);
   return checked;
 }
 
@@ -80,7 +85,7 @@ export function explainAbort(error: unknown, reason: unknown): unknown {
 export class Wait extends Deadline {
   constructor(subject: WaitSubject, options?: WaitOptions) {
     const { clock, path, interrupt, usage = PLAIN_WAIT } = subject;
-    const { signal, timeout = Number.POSITIVE_INFINITY } = checkedWait(options, path, usage);
+    const { signal, timeout = Number.POSITIVE_INFINITY } = checkedWait(options, path, usage, subject.source);
     super(clock, timeout, () => timeoutError(subject, timeout), signal, interrupt);
     this.start();
   }

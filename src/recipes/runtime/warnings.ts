@@ -1,9 +1,12 @@
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { type ListenerErrors, logListenerErrors, silent } from '../../client/session/listeners.ts';
+import type { Logger } from '../../seams/logger.ts';
 import { systemClock } from '../../seams/system-clock.ts';
-import { messageOf } from './attempts.ts';
+import { observerOf } from './activity.ts';
+import { framesIn, messageOf, stackOf } from './exceptions.ts';
 import { runtimeOf } from './runtime.ts';
 
 /**
@@ -24,6 +27,49 @@ export function warn(source: object, kind: string, text: string): void {
 export function warnOfUnheard(source: object, path: string, event: string, what: string, cause?: unknown): void {
   const why = cause === undefined ? '' : `: ${messageOf(cause)}`;
   warn(source, `${event} ${path}`, `${path}: ${what}${why} (the event ${event} has no listener)`);
+}
+
+/** Exceptions have a limit of their own, so that many failing queues do not suppress other warnings. */
+class ExceptionThrottle extends LogThrottle {
+  protected override readonly maxKinds = 100;
+}
+
+/** The frames that tell one exception from another. Messages cannot, because they often contain the job's data. */
+const KIND_FRAMES = 3;
+const MAX_MESSAGE = 1000;
+
+/** Like {@link warn}, with the stack. Each place that throws is reported at most once a minute for each `path`. */
+export function warnOfException(
+  source: object,
+  path: string,
+  thrower: 'job' | 'backoff',
+  what: string,
+  error: unknown,
+): void {
+  const { logger, clock = systemClock() } = internalsOf(source);
+  const stack = stackOf(error, clock);
+  const kind = [path, thrower, ...framesIn(stack ?? '').slice(0, KIND_FRAMES)].join();
+  if (!runtimeOf(source).one(ExceptionThrottle).admits(kind, clock.now())) return;
+  const text = `${path}: ${what}: ${messageOf(error).slice(0, MAX_MESSAGE)}`;
+  if (logger === undefined) emitHostWarning(stack === undefined ? text : `${text}\n${stack}`);
+  else logger('warn', text, stack === undefined ? undefined : { stack });
+}
+
+/** Where warnings about a call's arguments go. A simulated logger is passed over, because it would hide them in a trace. */
+export function argumentLogOf(source: object | undefined): Logger | undefined {
+  const { logger, clock } = internalsOf(source ?? {});
+  return clock !== undefined && observerOf(clock) !== undefined ? undefined : logger;
+}
+
+/** {@link warnOfUnknown} for a recipe on a node, a session or a kept session. */
+export function warnOfOptions(
+  source: object | undefined,
+  call: string,
+  options: object | undefined,
+  known: readonly string[],
+  advice?: Readonly<Record<string, string>>,
+): void {
+  if (options !== undefined) warnOfUnknown(call, options, known, advice, argumentLogOf(source));
 }
 
 /** Takes the errors of a recipe's listeners that have no handler of their own: the session or node does. */

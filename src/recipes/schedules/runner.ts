@@ -1,8 +1,9 @@
 import type { Session } from '../../api/session.ts';
 import { sleep, until } from '../../io/async/waits.ts';
 import type { Term } from '../locks/election.ts';
-import { checkedDelay, messageOf, type Retries } from '../runtime/attempts.ts';
+import { delayAfter, type Retries } from '../runtime/attempts.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
+import { messageOf, storedStackOf } from '../runtime/exceptions.ts';
 import { isUnknown } from '../runtime/retry.ts';
 import { type AttemptTerms, attemptJob } from './attempt.ts';
 import type { Pacer } from './pacer.ts';
@@ -128,7 +129,7 @@ export class Runner {
     };
     if (!(await this.#await(start()))) return;
     const host = this.#host;
-    const { backoff, clock } = host;
+    const { backoff, clock, path } = host;
     const began = clock.now();
     const ending = await attemptJob(host, this.#term, new Date(open.due), open.attempts);
     const isLast = open.attempts >= open.limit;
@@ -136,17 +137,18 @@ export class Runner {
       status: ending.status,
       ended: open.started! + Math.round(clock.now() - began),
       error: ending.status === 'done' ? undefined : messageOf(ending.error),
+      stack: ending.status === 'failed' ? storedStackOf(ending.error, clock) : undefined,
       delay: ending.status === 'interrupted' ? 0 : undefined,
     };
     let isHandled = false;
-    try {
-      if (ending.status === 'failed' && !isLast)
-        result = { ...result, delay: checkedDelay(await backoff(open.attempts, ending.error)) };
-    } finally {
-      await this.#await(this.#amend((now) => ended(now, open, result))).finally(() => {
-        if (ending.status === 'failed') isHandled = host.failed(ending.error, new Date(open.due), open.attempts);
-      });
-    }
+    if (ending.status === 'failed' && !isLast)
+      result = {
+        ...result,
+        delay: await delayAfter({ session: this.#session, clock, path }, backoff, open.attempts, ending.error),
+      };
+    await this.#await(this.#amend((now) => ended(now, open, result))).finally(() => {
+      if (ending.status === 'failed') isHandled = host.failed(ending.error, new Date(open.due), open.attempts);
+    });
     if (ending.status === 'failed' && isLast && !isHandled) throw ending.error;
   }
 

@@ -28,6 +28,8 @@ export interface ScheduledRun {
   readonly ended: Date | undefined;
   /** Why the last attempt failed or was interrupted, up to 500 characters. */
   readonly error: string | undefined;
+  /** The stack of a failure, up to 1000 characters. The five latest failed runs keep theirs, except in a simulation. */
+  readonly stack?: string;
 }
 
 /** The stored form of a {@link ScheduledRun}. */
@@ -40,6 +42,7 @@ export interface RunRecord {
   readonly started?: number;
   readonly ended?: number;
   readonly error?: string;
+  readonly stack?: string;
 }
 
 /** A run that has no outcome yet. */
@@ -68,6 +71,7 @@ export interface AttemptResult {
   readonly status: 'done' | 'failed' | 'interrupted';
   readonly ended?: number;
   readonly error?: string;
+  readonly stack?: string;
   /** The backoff before the next attempt, in ms. Undefined if none may follow. */
   readonly delay?: number;
 }
@@ -76,6 +80,7 @@ export interface AttemptResult {
 export const MAX_KEPT = 100;
 export const MAX_LABEL = 100;
 const MAX_ERROR = 500;
+const MAX_STACKS = 5;
 
 const EMPTY: History = { through: 0, times: '', closed: [] };
 
@@ -87,9 +92,13 @@ export const ABANDONED: AttemptResult = {
 };
 
 /** Ends the attempt of `open`, and with it the run unless another attempt follows. */
-export function withResult(history: History, open: OpenRun, { status, ended, error, delay }: AttemptResult): History {
+export function withResult(
+  history: History,
+  open: OpenRun,
+  { status, ended, error, stack, delay }: AttemptResult,
+): History {
   const { due, attempts, label, started } = open;
-  const result = { ended, error: error?.slice(0, MAX_ERROR) };
+  const result = { ended, error: error?.slice(0, MAX_ERROR), stack };
   if (delay !== undefined && attempts < open.limit)
     return { ...history, open: { ...open, ...result, status: 'retrying', delay } };
   return withOutcome({ ...history, open: undefined }, { status, due, attempts, label, started, ...result });
@@ -111,15 +120,19 @@ export function spanOf(
 
 /** Retains `keep` successful runs and `keep` others, so that successes never displace a failure. */
 export function trimmed(history: History, keep: number): History {
-  let [done, others] = [0, 0];
-  return { ...history, closed: history.closed.filter(({ status }) => (status === 'done' ? ++done : ++others) <= keep) };
+  let [done, others, stacks] = [0, 0, 0];
+  const closed = history.closed
+    .filter(({ status }) => (status === 'done' ? ++done : ++others) <= keep)
+    .map((run) => (run.stack === undefined || ++stacks <= MAX_STACKS ? run : { ...run, stack: undefined }));
+  return { ...history, closed };
 }
 
 /** The newest comes first. */
 export const recordsOf = ({ open, closed }: History): readonly RunRecord[] =>
   open === undefined ? closed : [open, ...closed];
 
-export function runOf({ status, due, lastDue = due, attempts, label, started, ended, error }: RunRecord): ScheduledRun {
+export function runOf(record: RunRecord): ScheduledRun {
+  const { status, due, lastDue = due, attempts, label, started, ended, error, stack } = record;
   const dateOf = (time: number | undefined): Date | undefined => (time === undefined ? undefined : new Date(time));
   return {
     status,
@@ -130,6 +143,7 @@ export function runOf({ status, due, lastDue = due, attempts, label, started, en
     started: dateOf(started),
     ended: dateOf(ended),
     error,
+    ...(typeof stack === 'string' && { stack }),
   };
 }
 

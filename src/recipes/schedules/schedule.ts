@@ -1,6 +1,5 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
@@ -13,7 +12,7 @@ import { sessionOf } from '../runtime/kept-session.ts';
 import { checkedOptions, recipePath, refuseLookalikes } from '../runtime/options.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../runtime/shutdown.ts';
 import { checkedWait, clockOf, type Usage, withWaitOptions } from '../runtime/waits.ts';
-import { listenerErrorsOf, warnOfUnheard } from '../runtime/warnings.ts';
+import { argumentLogOf, listenerErrorsOf, warnOfException, warnOfOptions, warnOfUnheard } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { Occurrence } from './attempt.ts';
 import { ClockPoll } from './clock-poll.ts';
@@ -37,7 +36,8 @@ export interface ScheduleOptions {
    */
   readonly attempts?: number | undefined;
   /**
-   * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1.
+   * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1. If it throws, returns no valid delay
+   * or takes over a minute, that is logged and the default applies.
    *
    * @default 1 s, doubled for each attempt up to 5 minutes
    */
@@ -113,8 +113,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     const checked = checkedOptions(options, path);
     const { label, keep = 20, clock = clockOf(source) } = checked;
     if ('cron' in checked) refuseLookalikes(checked, { timezone: 'timeZone', tz: 'timeZone' }, path);
-    warnOfUnknown('Schedule', checked, OPTIONS, ADVICE);
-    if ('cron' in checked) warnOfBothDays(checked.cron);
+    warnOfOptions(source, 'Schedule', checked, OPTIONS, ADVICE);
+    if ('cron' in checked) warnOfBothDays(checked.cron, argumentLogOf(source));
     const timeout = checkedTimeout(checked.timeout, path);
     if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEPT)
       throw badArgument(`keep must be an integer from 1 to ${MAX_KEPT}, not ${show(keep)}`, path);
@@ -133,9 +133,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
       pacer: new Pacer(source, path, this.#poll, clock),
       failed: (error, due, attempt) => {
         if (this.emit('failed', error, due, attempt)) return true;
-        // The error of the last attempt goes to the caller of `run`.
-        if (attempt < this.#terms.attempts)
-          warnOfUnheard(source, path, 'failed', `attempt ${attempt} for ${due.toISOString()} failed`, error);
+        warnOfException(source, path, 'job', `attempt ${attempt} for ${due.toISOString()} failed`, error);
         return false;
       },
       report: (event, record) => {
@@ -156,7 +154,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   ): Promise<void> {
     const { path } = this.#terms;
     if (typeof job !== 'function') throw badArgument('the job must be a function');
-    const { signal } = checkedWait(options, path, RUN);
+    const { signal } = checkedWait(options, path, RUN, this.#source);
     const over = new AbortController();
     const end = anySignal([signal, over.signal]);
     const stop = anySignal([signal, shutdownSignal(this.#source)]);

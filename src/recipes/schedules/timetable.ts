@@ -2,6 +2,7 @@ import { Cron } from 'croner';
 import { warnOnce } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import type { Logger } from '../../seams/logger.ts';
 import { orElse } from '../runtime/errors.ts';
 import { parseRecord } from '../values/records.ts';
 
@@ -60,11 +61,21 @@ function calendar(expression: string, timeZone = 'UTC'): Timetable {
   };
 }
 
-/** Without a function or a name, a `Cron` sets no timer and is registered nowhere. */
+/** croner knows days and months only by their first three letters. */
+const FULL_NAMES =
+  /(?:sun|mon|tues|wednes|thurs|fri|satur)day|january|february|march|april|june|july|august|(?:septem|octo|novem|decem)ber/gi;
+
+/** Without a function or a name, a `Cron` sets no timer and is registered nowhere. Sloppy ranges are those like `0/15`. */
 function parsed(expression: string, timezone: string): Cron {
   try {
     if (typeof expression !== 'string') throw new TypeError('it is not a string');
-    const cron = new Cron(expression, { timezone, mode: '5-or-6-parts', fixedTimeRule: 'no-wildcard' });
+    const abbreviated = expression.replace(FULL_NAMES, (name) => name.slice(0, 3));
+    const cron = new Cron(abbreviated, {
+      timezone,
+      mode: '5-or-6-parts',
+      fixedTimeRule: 'no-wildcard',
+      sloppyRanges: true,
+    });
     if (cron.getOnce() !== null) throw new TypeError('it is a date');
     if (cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it');
     return cron;
@@ -84,12 +95,13 @@ function checkedZone(timeZone: string): string {
 }
 
 /** In cron a day needs to match only one of the two day fields. In node-cron it must match both. */
-export function warnOfBothDays(expression: string): void {
+export function warnOfBothDays(expression: string, logger: Logger | undefined): void {
   const fields = String(expression).trim().split(/\s+/);
   const [ofMonth, , ofWeek] = fields.slice(-3);
   if (fields.length < 5 || ofWeek.startsWith('+') || [ofMonth, ofWeek].some((field) => /^[*?]$/.test(field))) return;
   const both = [...fields.slice(0, -1), `+${ofWeek}`].join(' ');
   warnOnce(
     `the cron expression "${expression}" is due on days that match either its day of the month or its day of the week. For days that match both, as in node-cron, write "${both}"`,
+    logger,
   );
 }

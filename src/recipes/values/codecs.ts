@@ -4,6 +4,7 @@ import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import { orElse } from '../runtime/errors.ts';
+import { messageOf } from '../runtime/exceptions.ts';
 import { withDefaults } from './defaults.ts';
 import { isStandardSchema, type StandardSchema, validated } from './standard-schema.ts';
 
@@ -318,6 +319,6 @@ export function octetsDecoder<T>(codec: Codec<T, never>): (data: Octets) => T {
 }
 
 function reasonOf(cause: unknown, codec: object): string {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = orElse(() => String(cause instanceof Error ? cause.message : cause), undefined) ?? messageOf(cause);
   return isStandardSchema(codec) ? `${reason} (${BARE_SCHEMA})` : reason;
 }

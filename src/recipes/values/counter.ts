@@ -1,12 +1,12 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { checkedOptions } from '../runtime/options.ts';
 import { clockOf } from '../runtime/waits.ts';
+import { warnOfOptions } from '../runtime/warnings.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { SharedValue } from './shared-value.ts';
 import { submitChange } from './updates.ts';
@@ -36,7 +36,7 @@ export class Counter {
 
   constructor(source: Session | KeptSession, path: string, options: CounterOptions = {}) {
     const { codec = decimal, initial = 0, clock = clockOf(source) } = checkedOptions(options, path);
-    warnOfUnknown('Counter', options, ['codec', 'initial', 'clock']);
+    warnOfOptions(source, 'Counter', options, ['codec', 'initial', 'clock']);
     this.#source = source;
     this.#value = new SharedValue(source, path, { codec, initial, clock });
     this.#znode = new ValueZnode(path, codec, initial, clock);

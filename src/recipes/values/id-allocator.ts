@@ -2,7 +2,6 @@ import type Long from 'long';
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { until } from '../../io/async/waits.ts';
@@ -10,6 +9,7 @@ import type { Clock } from '../../seams/clock.ts';
 import { checkedOptions, checkSession } from '../runtime/options.ts';
 import { unlessUnknown } from '../runtime/retry.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
+import { warnOfOptions } from '../runtime/warnings.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import type { Plan } from '../runtime/writer/plan.ts';
 import type { Planner } from '../runtime/writer/round.ts';
@@ -55,7 +55,7 @@ export class IdAllocator {
   constructor(source: Session | KeptSession, path: string, options: IdAllocatorOptions = {}) {
     checkSession(source);
     const { block = 1000, codec = decimal, clock = clockOf(source) } = checkedOptions(options, path);
-    warnOfUnknown('IdAllocator', options, ['block', 'codec', 'clock']);
+    warnOfOptions(source, 'IdAllocator', options, ['block', 'codec', 'clock']);
     if (!Number.isSafeInteger(block) || block < 1)
       throw badArgument(`option block must be a positive integer, not ${show(block)}`, path);
     this.#znode = new ValueZnode(path, codec, 0, clock);

@@ -1,7 +1,6 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { bound } from '../../base/util/detached.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -9,6 +8,7 @@ import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { checkedOptions, checkSession } from '../runtime/options.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
+import { warnOfOptions } from '../runtime/warnings.ts';
 import type { Codec, SchemaCodec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
 import { submitChange } from './updates.ts';
@@ -53,7 +53,7 @@ export class SharedValue<T, Input = T> {
   constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T, Input>) {
     checkSession(source);
     const { codec, initial, clock = clockOf(source) } = checkedOptions(options, path);
-    warnOfUnknown('SharedValue', options, ['codec', 'initial', 'clock']);
+    warnOfOptions(source, 'SharedValue', options, ['codec', 'initial', 'clock']);
     this.#source = source;
     this.#subject = { clock, source, path };
     this.#znode = new ValueZnode(path, codec, initial, clock);

@@ -28,7 +28,7 @@ import {
 import { copyOfServers } from '../../client/session/copies.ts';
 import { inSteps, withDeadline } from '../../client/session/deadline.ts';
 import { INTERNALS, type SessionInternals } from '../../client/session/internals.ts';
-import { GuardedEmitter, logListenerErrors } from '../../client/session/listeners.ts';
+import { GuardedEmitter, logListenerErrors, unlessSilent } from '../../client/session/listeners.ts';
 import { LocalTree } from '../../client/session/local-tree.ts';
 import { copyOfChange, copyOfOptions } from '../../client/session/members.ts';
 import { ReadyCalls } from '../../client/session/ready.ts';
@@ -184,7 +184,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#watches = new Watches(this.#events);
     this.#nodeWatches = new WatchOwner(this.#watches, this.listenerFailed);
     this.#engine = engine(this.#hooks());
-    this[INTERNALS] = { contact: this.#engine.contact, follow: this.#follow };
+    this[INTERNALS] = { contact: this.#engine.contact, follow: this.#follow, logger: unlessSilent(options.logger) };
     this.#changes = new ChangeStreams({
       node: this,
       replica: this.#engine,

@@ -107,13 +107,23 @@ describe('a worker', () => {
     expect(await run(queue.counts())).toMatchObject({ entries: 1, taken: 0 });
   });
 
-  it('stops with the reason if its backoff is invalid, and releases the element', async () => {
-    const queue = queueOf(await open());
-    await run(queue.put('a'));
-    await expect(run(queue.work(broken, { backoff: () => Number.NaN }))).rejects.toMatchObject({
-      code: 'BAD_ARGUMENTS',
-    });
-    expect((await run(queue.take())).value).toBe('a');
+  it.each<[string, () => unknown, number]>([
+    ['NaN', () => Number.NaN, 1],
+    ['-1', () => -1, 1],
+    ['Infinity', () => Number.POSITIVE_INFINITY, 1],
+    ['undefined', async () => {}, 1],
+    ['broken', broken, 1],
+    ['has not returned', () => new Promise(() => {}), 61],
+  ])('reports a bad backoff (%s), and continues with the default', async (problem, backoff, seconds) => {
+    const lines: string[] = [];
+    const queue = queueOf(await run(bed.sim.connect({ logger: (_, line) => void lines.push(line) })));
+    await run(queue.putAll(['poison', 'a']));
+    const began = bed.sim.now;
+    const handler = ({ value }: { value: string }) => value === 'poison' && broken();
+    await run(queue.work(handler, { attempts: 2, backoff: backoff as never, signal: abortedAt(queue, 'deadLetter') }));
+    expect(Math.round((bed.sim.now - began) / 1000)).toBe(seconds);
+    expect(await run(queue.counts())).toMatchObject({ entries: 0, setAside: 1 });
+    expect(lines.filter((line) => line.includes('backoff'))).toEqual([expect.stringContaining(problem)]);
   });
 
   it('rejects invalid arguments', async () => {

@@ -202,10 +202,11 @@ describe('attempts', () => {
     expect(await history()).toMatchObject([{ status: 'failed', attempts: 2, error: 'no paper' }]);
   });
 
-  it('end with an invalid backoff, after the failure is recorded', async () => {
-    const { done } = await start(fail, { attempts: 2, backoff: () => Number.NaN });
-    await expect(sim.run(done)).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
-    expect([await statuses(), events.length]).toEqual([['failed'], 1]);
+  it.each([() => Number.NaN, fail])('continue after a backoff that gives no delay', async (backoff) => {
+    await start((_, attempt) => attempt === 1 && fail(), { attempts: 2, backoff });
+    await called(2);
+    await sim.advance(100);
+    expect(await history()).toMatchObject([{ status: 'done', attempts: 2 }]);
   });
 });
 

@@ -23,6 +23,18 @@ describe('a cron expression', () => {
     expect(timesAfter('2027-01-01T10:00', 1, '0 9 * * MON-FRI', 'Asia/Kolkata')).toEqual(['01-04T03:30']);
   });
 
+  it.each([
+    ['0/15 * * * *', '0,15,30,45 * * * *'],
+    ['5/20 1/12 * * *', '5,25,45 1,13 * * *'],
+    ['0 0 * * Sunday', '0 0 * * 0'],
+    ['0 0 * * monday-TUESDAY,Saturday', '0 0 * * 1,2,6'],
+    ['0 0 * * Wednesday,Thursday,Friday#2', '0 0 * * 3,4,5#2'],
+    ['0 0 1 January,February,March,April,May,June *', '0 0 1 1-6 *'],
+    ['0 0 1 July,August,September,October,November,December *', '0 0 1 7-12 *'],
+  ])('%s means %s', (cron, same) => {
+    expect(timesAfter('2027-01-01T10:00', 8, cron)).toEqual(timesAfter('2027-01-01T10:00', 8, same));
+  });
+
   it('runs a time that daylight saving skips right after the gap, and a repeated time only once', () => {
     expect(timesAfter('2027-03-27T00:00', 3, '30 2 * * *', 'Europe/Berlin')).toEqual([
       '03-27T01:30',

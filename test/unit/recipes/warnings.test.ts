@@ -45,9 +45,20 @@ const losses: [name: string, event: string, warning: string, loss: Loss][] = [
     'became the dead letter',
     async (listen) => {
       const queue = new Queue(session, PATH, { codec: text });
-      listen(queue);
+      listen(queue.on('failed', () => {}));
       await queue.putAll(['a', 'b', 'c']);
       queue.work(broken, { attempts: 1 }).catch(() => {});
+    },
+  ],
+  [
+    'a worker',
+    'failed',
+    'attempt 1 of',
+    async (listen) => {
+      const queue = new Queue(session, PATH, { codec: text });
+      listen(queue);
+      await queue.putAll(['a', 'b', 'c']);
+      queue.work((_, attempt) => attempt === 1 && broken()).catch(() => {});
     },
   ],
   ...['deadLetter', 'unreadable'].map((event): (typeof losses)[number] => [

@@ -1,7 +1,7 @@
 import { ZabError } from '../../../base/model/errors.ts';
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
-import { type Fence, fencedError, fenceOf, type WriteOptions } from '../fence.ts';
+import { type Fence, fencedError, fenceIn, type WriteOptions } from '../fence.ts';
 import { checkedWait, explainAbort, onAbort, Wait, type WaitSubject } from '../waits.ts';
 import type { Key } from './lane.ts';
 
@@ -58,8 +58,9 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     subject: WaitSubject,
     options?: WriteOptions,
   ) {
-    const checked = options === undefined ? undefined : checkedWait(options, subject.path, subject.usage);
-    this.fence = fenceOf(checked?.fence, subject.path);
+    const checked =
+      options === undefined ? undefined : checkedWait(options, subject.path, subject.usage, subject.source);
+    this.fence = checked && fenceIn(checked, subject.source, subject.path);
     this.key = write.key;
     this.isAlone = write.isAlone === true;
     this.#subject = subject;
