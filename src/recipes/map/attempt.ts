@@ -4,7 +4,7 @@ import { badArgument } from '../../client/session/arguments.ts';
 import type { Completion } from '../queues/delivery.ts';
 import { indexPath } from '../queues/ids.ts';
 import { type Batch, bytesOf, type QueuePart } from '../queues/puts.ts';
-import type { QueueStep } from '../queues/transacted.ts';
+import { lookupsIn, type QueueStep } from '../queues/transacted.ts';
 import { queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import type { Answer } from '../runtime/writer/write-call.ts';
@@ -41,7 +41,9 @@ export class Attempt implements Journal {
     try {
       return { value: body(this) };
     } catch (error) {
+      const lookups = lookupsIn(this.steps.slice(this.#stepsBefore));
       this.#undoWrites();
+      for (const { queue, batch } of lookups) this.put(queue, batch);
       return { error };
     }
   }

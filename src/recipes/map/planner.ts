@@ -226,13 +226,18 @@ export class MapPlanner implements Planner<MapCall, void> {
   }
 
   /** Adds the operations on queues. */
-  async #planOf(round: Round<MapCall>, prepared: Prepared, isSynced: boolean): Promise<MapPlan | typeof CONFLICT> {
+  async #planOf(
+    round: Round<MapCall>,
+    prepared: Prepared,
+    isSynced: boolean,
+  ): Promise<MapPlan | typeof CONFLICT | undefined> {
     const { session, signal } = round;
     const { attempt, calls, groups, incarnation } = prepared;
     const sections: MapSection[] = [];
     const fences: Fence[] = [];
     for (const group of groups) {
       const queues = group.steps.length === 0 ? undefined : await planSteps(group.steps, session, signal);
+      if (queues === undefined && group.steps.length > 0) return undefined;
       if (queues === CONFLICT) return this.#conflict(calls);
       if (queues?.full !== undefined && isSynced) throw queues.full;
       if (queues?.full !== undefined) return { prepared, calls, operations: [] };

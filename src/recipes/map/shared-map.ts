@@ -38,6 +38,7 @@ import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';
 import { checkKey, Layout } from './layout.ts';
 import type { MapCall, MapWrite } from './planner.ts';
 import { MapPlanner } from './planner.ts';
+import { PutAnswers } from './put-answers.ts';
 import { Sweeper } from './sweeper.ts';
 import { MAP_PARTS, type MapTransaction, type MapWriteOptions, requiredExpiry, Transaction } from './transaction.ts';
 
@@ -368,14 +369,15 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /**
    * Atomically reads and writes keys of this and other maps, puts elements into queues and completes a delivery.
    * Resolves to what `body` returns. If it throws, nothing is written. `body` must be synchronous. It is called again if
-   * a key that it read has changed, so it should have no side effects.
+   * a key that it read has changed or an id that it put is in use, so it should have no side effects.
    */
   async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WriteOptions): Promise<Result> {
     this.#checkFunction(body);
     warnOfOptions(this.#source(), 'SharedMap.transaction', options, WRITE_OPTIONS, { ttl: 'pass it to tx.set' });
     const inContext = bound(body);
+    const answers = new PutAnswers();
     const run = (attempt: Attempt): Result =>
-      this.#synchronous(repeatably(this.path, () => Transaction.run(attempt, this.#parts, inContext)));
+      this.#synchronous(repeatably(this.path, () => Transaction.run(attempt, this.#parts, answers, inContext)));
     return this.#submit({ key: undefined, body: run }, options);
   }
 

@@ -4,6 +4,7 @@ import { acrossCopies } from '../../base/util/across-copies.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { isSameSession } from '../../client/session/internals.ts';
+import type { Claim } from '../queues/claim.ts';
 import type { Completion, Delivery } from '../queues/delivery.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
 import { QUEUE_PARTS } from '../queues/transacted.ts';
@@ -13,6 +14,7 @@ import { warnOfOptions } from '../runtime/warnings.ts';
 import type { Attempt } from './attempt.ts';
 import { type Draft, expiryOf, type MapParts, putOf } from './draft.ts';
 import { checkKey } from './layout.ts';
+import type { PutAnswers } from './put-answers.ts';
 
 /** Options of a write to a {@link SharedMap}. */
 export interface MapWriteOptions extends WriteOptions {
@@ -49,7 +51,13 @@ export interface MapTransaction<T, Input = T> {
   in<Other, OtherInput>(map: {
     transaction(body: (tx: MapTransaction<Other, OtherInput>) => void): unknown;
   }): MapTransaction<Other, OtherInput>;
-  /** Appends an element to a queue, unless its id is in use. If the queue is full, the transaction rejects with QUOTA_EXCEEDED. */
+  /** Appends an element to a queue unless its id is in use, and returns whether it does. That counts as a read. */
+  put<Element, ElementInput>(
+    queue: Queue<Element, ElementInput>,
+    element: [ElementInput][ElementInput extends unknown ? 0 : never],
+    options: PutWithIdOptions,
+  ): boolean;
+  /** Appends an element to a queue. If the queue is full, the transaction rejects with QUOTA_EXCEEDED. */
   put<Element, ElementInput>(
     queue: Queue<Element, ElementInput>,
     element: [ElementInput][ElementInput extends unknown ? 0 : never],
@@ -62,13 +70,20 @@ export interface MapTransaction<T, Input = T> {
 /** By SharedMap. The maps of a transaction can come from different copies of the package. */
 export const MAP_PARTS = acrossCopies('map-parts', () => new WeakMap<object, MapParts<unknown, never>>());
 
+/** One run of a transaction's function. */
+interface Life {
+  readonly answers: PutAnswers;
+  isOver: boolean;
+  completed?: Claim;
+}
+
 /** A {@link MapTransaction}, which is valid until its function returns. */
 export class Transaction<T, Input> implements MapTransaction<T, Input> {
   readonly #attempt: Attempt;
   readonly #parts: MapParts<T, Input>;
-  readonly #life: { isOver: boolean };
+  readonly #life: Life;
 
-  constructor(attempt: Attempt, parts: MapParts<T, Input>, life = { isOver: false }) {
+  constructor(attempt: Attempt, parts: MapParts<T, Input>, life: Life) {
     this.#attempt = attempt;
     this.#parts = parts;
     this.#life = life;
@@ -77,11 +92,15 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
   static run<T, Input, Result>(
     attempt: Attempt,
     parts: MapParts<T, Input>,
+    answers: PutAnswers,
     body: (tx: MapTransaction<T, Input>) => Result,
   ): Result {
-    const tx = new Transaction(attempt, parts);
+    const tx = new Transaction(attempt, parts, { answers, isOver: false });
+    answers.startRun();
     try {
-      return body(tx);
+      const result = body(tx);
+      if (tx.#life.completed !== undefined) answers.warnIfSkipped(tx.#life.completed);
+      return result;
     } finally {
       tx.#life.isOver = true;
     }
@@ -128,12 +147,18 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     return new Transaction(this.#attempt, given as MapParts<Other, OtherInput>, this.#life);
   }
 
-  put(queue: object, element: unknown, options?: Partial<PutWithIdOptions> & WriteOptions): void {
+  put(queue: object, element: unknown, options: PutWithIdOptions): boolean;
+  put(queue: object, element: unknown, options?: Partial<PutWithIdOptions>): void;
+  put(queue: object, element: unknown, options?: Partial<PutWithIdOptions> & WriteOptions): boolean | undefined {
     this.#refuseFence(options);
     const part = this.#partOf(QUEUE_PARTS.get(queue), 'a Queue', queue);
     this.#checkSource(part.source, part.path);
     warnOfOptions(this.#parts.source(), 'tx.put', options, ['priority', 'delay', 'id', 'keepId'], PUT_ADVICE);
-    this.#attempt.put(part, part.batchOf(element, options));
+    const batch = part.batchOf(element, options);
+    if (batch.id === undefined) return void this.#attempt.put(part, batch);
+    const answer = this.#life.answers.ask(part, batch.id.id);
+    if (answer !== undefined) this.#attempt.put(part, { confirm: answer.confirm, ...batch });
+    return answer?.isFree ?? false;
   }
 
   done(delivery: Delivery<unknown>): void {
@@ -144,7 +169,9 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
       delivery,
     );
     checkFence(completion, this.#attempt.session);
+    this.#life.answers.checkCompletion(completion.claim);
     this.#attempt.complete(completion);
+    this.#life.completed = completion.claim;
   }
 
   #draftFor(key: string): Draft<T, Input> {

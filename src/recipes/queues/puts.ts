@@ -11,7 +11,7 @@ import type { QueueContext } from './context.ts';
 import { learnTime } from './delays.ts';
 import { createQueueParent } from './generation.ts';
 import { sweepIdsIfDue } from './id-upkeep.ts';
-import { type CallerId, inspectId, link } from './ids.ts';
+import { type CallerId, indexPath, inspectId, link } from './ids.ts';
 import { delayedPrefix, entryPrefix, type QueueParents } from './layout.ts';
 import { numbered, reserveNumbers } from './numbers.ts';
 
@@ -30,7 +30,7 @@ export interface QueuePart {
   contextIn(session: Session, signal: AbortSignal): Promise<QueueContext>;
 }
 
-/** The elements of one call. */
+/** The elements of one call. A batch with an id and no element only looks that id up. */
 export interface Batch {
   readonly elements: readonly (Uint8Array | string)[];
   readonly priority: number;
@@ -40,6 +40,10 @@ export interface Batch {
   readonly id?: CallerId;
   /** The paths of the elements that the same transaction completes first. They leave their ids and their room. */
   readonly completed?: readonly string[];
+  /** For a lookup: the element with its id, if the caller holds that and would have completed it. */
+  readonly held?: string;
+  /** Takes whether the id is free, and returns whether the caller was told the same. */
+  readonly confirm?: (isFree: boolean) => boolean;
 }
 
 /** `ignored`: the id is in use. `repeated`: an earlier put of the same plan has it. `full`: the elements do not fit. */
@@ -100,7 +104,12 @@ export async function planPuts(
   const hasIds = batches.some(({ id }) => id !== undefined);
   if (hasIds) await sweepIdsIfDue(context, signal);
   const states = hasIds
-    ? await Promise.all(batches.map(({ id, completed }) => id && inspectId(context, id.id, signal, { completed })))
+    ? await Promise.all(
+        batches.map(
+          ({ id, completed, held }) =>
+            id && inspectId(context, id.id, signal, { completed: held ? [held] : completed }),
+        ),
+      )
     : [];
   const storedIds = new Set<string>();
   let count = 0;
@@ -110,6 +119,7 @@ export async function planPuts(
     const { isFree = true, operations = [] } = states[i] ?? {};
     if (id !== undefined && storedIds.has(id.id)) return { batch, result: 'repeated', operations: [] };
     if (!isFree) return { batch, result: 'ignored', operations };
+    if (elements.length === 0) return { batch, result: 'stored', operations: freeChecks(context, batch, operations) };
     count += elements.length;
     if (count > capacity.free + completed.length) return { batch, result: 'full', operations: [] };
     usesCapacity ||= count > completed.length;
@@ -117,7 +127,7 @@ export async function planPuts(
     return { batch, result: 'stored', operations };
   });
   try {
-    const stored = puts.filter(({ result }) => result === 'stored');
+    const stored = puts.filter(({ result, batch }) => result === 'stored' && batch.elements.length > 0);
     const version = await addCreates(context, stored, usesCapacity ? capacity.version : undefined, signal);
     // Each producer with a limit increments the version.
     const guard: MultiOperation = { type: 'setData', path: context.parents.entries, data: null, version };
@@ -126,6 +136,21 @@ export async function planPuts(
     if (hasCode(error, 'BAD_VERSION')) return CONFLICT;
     throw error;
   }
+}
+
+/** The operations that change nothing, and fail unless an id is still free. `cleanup` would delete its stale link. */
+function freeChecks(
+  { parents }: QueueContext,
+  { id, held }: Batch,
+  cleanup: readonly MultiOperation[],
+): MultiOperation[] {
+  if (held !== undefined) return [];
+  if (cleanup.length > 0) return cleanup.map((operation) => ({ ...operation, type: 'check' }));
+  const path = indexPath(parents, id!.id);
+  return [
+    { type: 'create', path },
+    { type: 'delete', path },
+  ];
 }
 
 /**

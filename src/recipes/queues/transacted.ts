@@ -14,7 +14,22 @@ import { repairQueue } from './repair.ts';
 /** By Queue. A map and a queue can come from different copies of the package. */
 export const QUEUE_PARTS = acrossCopies('queue-parts', () => new WeakMap<object, QueuePart>());
 
-export type QueueStep = Completion | { readonly queue: QueuePart; readonly batch: Batch };
+interface PutStep {
+  readonly queue: QueuePart;
+  readonly batch: Batch;
+}
+
+export type QueueStep = Completion | PutStep;
+
+/** What remains of the steps of a function that has thrown: its error can depend on whether their ids are in use. */
+export function lookupsIn(steps: readonly QueueStep[]): PutStep[] {
+  const own = steps.find((step) => 'claim' in step)?.claim;
+  return steps.flatMap((step) => {
+    if ('claim' in step || step.batch.id === undefined) return [];
+    const isOwn = own?.callerId === step.batch.id.id && own.context.parents.entries === step.queue.parents.entries;
+    return { queue: step.queue, batch: { ...step.batch, elements: [], held: isOwn ? own.path : undefined } };
+  });
+}
 
 export interface PlannedSteps {
   readonly operations: readonly MultiOperation[];
@@ -27,11 +42,12 @@ export interface PlannedSteps {
   repair(error: ZabError, failed: MultiOperation): Promise<typeof CONFLICT | undefined>;
 }
 
+/** Resolves to undefined if a function must run again, because it was told the wrong thing about an id. */
 export async function planSteps(
   steps: readonly QueueStep[],
   session: Session,
   signal: AbortSignal,
-): Promise<PlannedSteps | typeof CONFLICT> {
+): Promise<PlannedSteps | typeof CONFLICT | undefined> {
   const completions = steps.filter((step) => 'claim' in step);
   const claims = completions.map(({ claim }) => claim);
   const checks = generationChecks(claims);
@@ -50,6 +66,10 @@ export async function planSteps(
       signal,
     );
     if (planned === CONFLICT) return CONFLICT;
+    const verdicts = planned.puts.map(({ batch, result }) =>
+      batch.confirm?.(result !== 'ignored' && result !== 'repeated'),
+    );
+    if (verdicts.includes(false)) return undefined;
     for (const { result, operations } of [{ result: 'stored', operations: planned.guard }, ...planned.puts]) {
       // The checks come first, because a later call can complete the element for which a put was ignored.
       (result === 'ignored' ? checks : changes).push(...operations);

@@ -113,4 +113,13 @@ export const mutants: readonly RecipeMutant<never>[] = [
     replace: 'const isWhole = manifest === null || counted === undefined ||',
     seeds: 150,
   },
+  {
+    name: 'serial: the answer of tx.put is not confirmed',
+    why: 'a function is told that it has stored an id that is in use',
+    plan: 'recipes',
+    file: 'src/recipes/queues/transacted.ts',
+    find: 'if (verdicts.includes(false)) return undefined;',
+    replace: '',
+    seeds: 40,
+  },
 ];

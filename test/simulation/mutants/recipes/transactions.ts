@@ -7,9 +7,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a job has no order',
     rule: 'together',
     file: 'src/recipes/map/attempt.ts',
-    find: 'this.#undoWrites();\n      return { error };',
-    replace:
-      "const puts = this.steps.slice(this.#stepsBefore).filter((step) => 'queue' in step); this.#undoWrites(); this.steps.push(...puts); return { error };",
+    find: 'lookupsIn(this.steps.slice(this.#stepsBefore))',
+    replace: "this.steps.slice(this.#stepsBefore).filter((step) => 'queue' in step)",
     seeds: 3,
   },
   {

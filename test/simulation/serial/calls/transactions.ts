@@ -34,8 +34,8 @@ function keyPart(caller: Caller, kind: 'get' | 'set' | 'any'): Part {
 function putPart(caller: Caller): Part {
   const [{ queue, on }, { value, ...terms }] = [drawQueue(caller), drawPut(caller)];
   return (tx, pad) => {
-    tx.put(queue, pad(value), terms);
-    return [{ op: 'put', on, value, ...terms }];
+    const result = tx.put(queue, pad(value), terms) as boolean | undefined;
+    return [{ op: 'put', on, value, ...terms, result }];
   };
 }
 
