@@ -120,8 +120,8 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    */
   stop(): Promise<void>;
   /**
-   * Shuts down gracefully: aborts the jobs and locks of recipes on in-process sessions and waits for them, closes those
-   * sessions, hands over leadership and stops.
+   * Shuts down gracefully: lets the running jobs of recipes on in-process sessions finish, aborts their other holds and
+   * waits for them, closes those sessions, hands over leadership and stops.
    *
    * Resolves within `timeout` ms (by default 5000), also without a quorum or if a job ignores its signal. The last
    * quarter of it, at most one second, is reserved for closing and stopping. Further calls join the first one.

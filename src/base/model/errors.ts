@@ -55,7 +55,7 @@ export type TlsFault =
  *
  * - `NODE_STOPPED`: `stop()` was called, or the replica failed.
  * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.
- * - `ENDED_HOLD`: the hold to which a write was tied has ended. Nothing was written.
+ * - `ENDED_HOLD`: the hold to which a write or a new hold was tied has ended. Nothing was written or acquired.
  * - `ABORTED`: the caller's AbortSignal aborted.
  * - `EXPIRED_HISTORY`: a change stream cannot continue without a gap.
  * - `EXPLICIT_REFUSAL`: a procedure refused the call. The error's `reason` is the application's own code.

@@ -19,13 +19,19 @@ interface ContextStorage {
   run<T>(store: unknown, fn: () => T): T;
 }
 
+interface AsyncHooks {
+  readonly AsyncResource?: NewResource;
+  readonly AsyncLocalStorage?: new () => ContextStorage & { disable(): void };
+}
+
 const host = globalThis as unknown as {
   /** Only Node.js has it. */
-  readonly process?: { getBuiltinModule?(name: string): { readonly AsyncResource?: NewResource } | undefined };
+  readonly process?: { getBuiltinModule?(name: string): AsyncHooks | undefined };
 };
 
 /** Undefined in a browser and before Node.js 20.16. */
-const Resource = host.process?.getBuiltinModule?.('node:async_hooks')?.AsyncResource;
+export const asyncHooks: AsyncHooks | undefined = host.process?.getBuiltinModule?.('node:async_hooks');
+const Resource = asyncHooks?.AsyncResource;
 
 const TYPE = 'ZabEnsemble';
 const MANUAL = { requireManualDestroy: true };

@@ -34,11 +34,13 @@ class Running {
 }
 
 /**
- * What a shutdown waits for, in two phases. Jobs are told to end, and can write until they have. Then the writes that
- * were accepted finish, and no others are, because under load there would always be some.
+ * What a shutdown waits for, in two phases. First the recipes end: holds are told to at once, and running jobs only if
+ * they are overdue. Both can write until they have ended. Then the writes that were accepted finish, and no others are,
+ * because under load there would always be some.
  */
 export class Drain {
   readonly #started = new AbortController();
+  readonly #overdue = new AbortController();
   readonly #jobs = new Running();
   readonly #writes = new Running();
   #isSealed = false;
@@ -47,6 +49,16 @@ export class Drain {
   /** Aborted by {@link start}. */
   get signal(): AbortSignal {
     return this.#started.signal;
+  }
+
+  /** Aborted by {@link interrupt}. */
+  get overdue(): AbortSignal {
+    return this.#overdue.signal;
+  }
+
+  /** The drain of the node. That of a kept session follows it. */
+  get root(): Drain {
+    return this.#parent?.root ?? this;
   }
 
   /** Registers a job. Call the returned function once, when it has ended. */
@@ -63,6 +75,11 @@ export class Drain {
   /** Aborts the signal, and resolves when no job is running. */
   start(reason: unknown): Promise<void> {
     return this.#jobs.none(() => this.#started.abort(reason));
+  }
+
+  /** Like {@link start}, when the time for jobs is up. */
+  interrupt(): Promise<void> {
+    return this.#jobs.none(() => this.#overdue.abort(this.signal.reason));
   }
 
   /** Accepts no further write, and resolves when none is running. */

@@ -6,6 +6,7 @@ import { asError } from '../../base/util/assert.ts';
 import type { Warn } from '../../base/validation/rules.ts';
 import { sleep, until } from '../../io/async/waits.ts';
 import { SnapshotFileReader, SnapshotFileWriter } from '../../io/wire/snapshot.ts';
+import { shutdownSignal } from '../../recipes/runtime/shutdown.ts';
 import { Schedule } from '../../recipes/schedules/schedule.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -55,8 +56,9 @@ export async function takeBackups(plan: BackupPlan, host: BackupHost): Promise<v
     schedule.on('failed', (error) => alarm(`a backup has failed: ${asError(error).message}`));
     // An interrupted backup is repeated, and the metric shows one that is missing.
     schedule.on('interrupted', () => {}).on('missed', () => {});
+    // A backup can take minutes, so it does not get the time that a shutdown gives to jobs.
     await schedule
-      .run(({ signal }) => until(signal, takeBackup(plan, host, signal)))
+      .run(({ signal }) => until(signal, takeBackup(plan, host, signal)), { signal: shutdownSignal(node.session) })
       .catch((error: unknown) => {
         if (!node.isStopping) host.logger('warn', `the schedule of backups has ended: ${asError(error).message}`);
       });

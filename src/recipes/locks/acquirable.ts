@@ -4,19 +4,29 @@ import { badArgument } from '../../client/session/arguments.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { admitted } from '../runtime/call-admission.ts';
 import { awaitCleanupBriefly } from '../runtime/cleanup.ts';
+import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
 import { checkSession } from '../runtime/options.ts';
-import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
-import { clockOf, type Usage, WAIT_OPTIONS, Wait, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
+import { delayShutdown } from '../runtime/shutdown.ts';
+import {
+  clockOf,
+  onAbort,
+  type Usage,
+  Wait,
+  type WaitSubject,
+  WRITE_OPTIONS,
+  withWaitOptions,
+} from '../runtime/waits.ts';
 import { DeletedError } from '../runtime/watches/presence.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, type Hold, ZnodeHold } from './hold.ts';
 import type { Report } from './ticket.ts';
+import { Tie } from './tie.ts';
 
 const ACQUIRING: Usage = {
   call: 'Acquiring',
-  takes: WAIT_OPTIONS,
+  takes: WRITE_OPTIONS,
   advice: { ttl: 'a hold lasts until it is released' },
 };
 
@@ -36,28 +46,32 @@ export abstract class Acquirable<H extends Held = Hold> {
 
   /**
    * Waits for it and acquires it. If the session ends during the wait, this rejects with SESSION_EXPIRED. With a
-   * `KeptSession` it instead rejoins the end of the wait queue in the next session.
+   * `KeptSession` it instead rejoins the end of the wait queue in the next session. `signal` and `timeout` end only the
+   * wait. To hold it no longer than a job, a run or a term lasts, pass that as `fence`.
    */
-  acquire(options?: WaitOptions): Promise<H> {
+  acquire(options?: WriteOptions): Promise<H> {
     return this.#take(options, true, (hold) => hold as H);
   }
 
   /** Acquires it if it is free. Otherwise resolves to undefined without waiting for the holders. */
-  tryAcquire(options?: WaitOptions): Promise<H | undefined> {
+  tryAcquire(options?: WriteOptions): Promise<H | undefined> {
     return this.#take(options, false, (hold) => hold);
   }
 
   /** Acquires it, runs `work` and releases it, even if `work` fails. */
-  async run<T>(work: (hold: H) => T | Promise<T>, options?: WaitOptions): Promise<T> {
+  async run<T>(work: (hold: H) => T | Promise<T>, options?: WriteOptions): Promise<T> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
-    return this.#take(options, true, async (taken) => {
+    return this.#take(options, true, async (taken, { ended }) => {
       const hold = taken as H;
       const finished = delayShutdown(this.source);
+      // Work that outlasts its fence has been given up, and so must not delay a shutdown.
+      const stop = onAbort(ended, finished);
       try {
         return await work(hold);
       } finally {
+        stop();
         const releasing = hold.release();
-        finished();
+        if (!ended?.aborted) finished();
         await awaitCleanupBriefly(this.clock, options?.signal || undefined, releasing);
       }
     });
@@ -87,31 +101,35 @@ export abstract class Acquirable<H extends Held = Hold> {
 
   /** Waits until the timeout or abort, and calls `use` with a hold whose signal is not aborted at that moment. */
   async #take<T>(
-    options: WaitOptions | undefined,
+    options: WriteOptions | undefined,
     isBlocking: boolean,
-    use: (hold: H | undefined) => T | Promise<T>,
+    use: (hold: H | undefined, tie: Tie) => T | Promise<T>,
   ): Promise<T> {
     let cause: (() => string) | undefined;
     const report: Report = (latest) => {
       cause = latest;
     };
-    const interrupt = shutdownSignal(this.source);
+    const tie = new Tie(this.source, options, this.#subject.path);
     // The spread comes last, because Node.js 20 takes microseconds to add properties after a leading one.
-    const wait = new Wait({ cause: () => cause?.(), interrupt, usage: ACQUIRING, ...this.#subject }, options);
+    const wait = new Wait({ cause: () => cause?.(), usage: ACQUIRING, ...this.#subject }, options);
+    const stops = tie.watchWait(wait);
     const enter = (): Promise<H | undefined> => this.#enter(wait.signal, isBlocking, report);
     let hold: H | undefined;
     try {
       for (;;) {
         hold = await admitted(this.source, isBlocking ? this.queueName : `try ${this.queueName}`, wait, enter);
-        if (hold === undefined || !ZnodeHold.isInDoubt(hold)) break;
+        if (hold === undefined) break;
+        ZnodeHold.tie(hold, tie);
+        if (!ZnodeHold.isInDoubt(hold)) break;
         hold.release().catch(() => {});
       }
     } catch (error) {
       throw wait.explain(error);
     } finally {
+      for (const stop of stops) stop();
       wait.end();
     }
-    return use(hold);
+    return use(hold, tie);
   }
 
   /** Retries if its znode was deleted, and in the next session of a `KeptSession`. */

@@ -4,8 +4,9 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { awaitCleanupBriefly } from '../runtime/cleanup.ts';
+import { fenceIn, type WriteOptions } from '../runtime/fence.ts';
 import { delayShutdown, isShuttingDown } from '../runtime/shutdown.ts';
-import { checkedWait, clockOf, WAIT_OPTIONS } from '../runtime/waits.ts';
+import { checkedWait, clockOf, WAIT_OPTIONS, WRITE_OPTIONS } from '../runtime/waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';
@@ -55,18 +56,19 @@ export class Election {
    * the process steps down and this resolves to its result.
    *
    * `signal` withdraws from the election and aborts the term, and so does a shutdown of the node. `timeout` limits the
-   * wait for the first term.
+   * wait for the first term. With a `fence`, this rejects with ENDED_HOLD once the signal of that is aborted.
    */
-  async lead<T>(work: (term: Term) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
+  async lead<T>(work: (term: Term) => T | Promise<T>, options: WriteOptions = {}): Promise<T> {
     const { signal, timeout } = checkedWait(
       options,
       this.#path,
-      { call: 'Election.lead', takes: WAIT_OPTIONS },
+      { call: 'Election.lead', takes: WRITE_OPTIONS },
       this.#source,
     );
     if (typeof work !== 'function') throw badArgument('the work must be a function');
+    const tied = fenceIn(options, this.#source, this.#path) && { fence: options.fence };
     for (let limit = timeout; ; ) {
-      const hold = await this.#lead.acquire({ signal, timeout: limit });
+      const hold = await this.#lead.acquire({ signal, timeout: limit, ...tied });
       const { token, lost } = hold;
       const end = anySignal([hold.signal, signal]);
       const mustRejoin = (): boolean => hold.signal.aborted && !signal?.aborted && !isShuttingDown(this.#source);

@@ -1,18 +1,21 @@
-import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { until } from '../../io/async/waits.ts';
 import { refusal } from '../runtime/errors.ts';
+import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { confirming, mayHold } from '../runtime/lease.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { hasCode, isEnding, retried, sentOnce, synced } from '../runtime/retry.ts';
-import { shutdownSignal } from '../runtime/shutdown.ts';
-import { clockOf, withWaitOptions } from '../runtime/waits.ts';
+import { clockOf, type Usage, WRITE_OPTIONS, withWaitOptions } from '../runtime/waits.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
 import { statAt } from '../runtime/znodes/reads.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
+import { Tie } from './tie.ts';
+
+const HOLDING: Usage = { call: 'holdZnode', takes: WRITE_OPTIONS };
 
 /**
  * Makes a {@link Hold} of an ephemeral znode that the session has created, for example in a procedure. Its `signal` is
@@ -26,12 +29,20 @@ import { type Hold, ZnodeHold } from './hold.ts';
  * If other sessions can delete the znode, give each hold a path of its own. A release or a fenced write in flight
  * cannot tell the znode from a new one at the same path.
  */
-export async function holdZnode(source: Session | KeptSession, path: string, options?: WaitOptions): Promise<Hold> {
+export async function holdZnode(source: Session | KeptSession, path: string, options?: WriteOptions): Promise<Hold> {
   checkSession(source);
-  const subject = { clock: clockOf(source), source, path: recipePath(path), interrupt: shutdownSignal(source) };
-  return withWaitOptions(subject, options, ({ signal }) =>
-    inSession(source, signal, (session) => hold(session, subject.path, signal), true),
-  );
+  const subject = { clock: clockOf(source), source, path: recipePath(path), usage: HOLDING };
+  const tie = new Tie(source, options, subject.path);
+  return withWaitOptions(subject, options, async (wait) => {
+    const stops = tie.watchWait(wait);
+    try {
+      const held = await inSession(source, wait.signal, (session) => hold(session, subject.path, wait.signal), true);
+      ZnodeHold.tie(held, tie);
+      return held;
+    } finally {
+      for (const stop of stops) stop();
+    }
+  });
 }
 
 async function hold(session: Session, path: string, signal: AbortSignal): Promise<Hold> {

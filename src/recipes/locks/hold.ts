@@ -2,23 +2,26 @@ import type Long from 'long';
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
+import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { observerOf } from '../runtime/activity.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
 import { registerFence } from '../runtime/fence.ts';
 import { onDoubt } from '../runtime/lease.ts';
-import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
+import { delayShutdown } from '../runtime/shutdown.ts';
 import { clockOf, onAbort, onEnd, sessionEndedError } from '../runtime/waits.ts';
 import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { type OwnZnode, remove } from '../runtime/znodes/own-znode.ts';
+import type { Tie } from './tie.ts';
 
 /** Something that a session holds until `release()`, the end of the session, or the deletion of its znode. */
 export interface Held extends AsyncDisposable {
   /**
    * Aborted as soon as the hold is in doubt: the leader has not confirmed the session for half its timeout, the
-   * session is closing, a network session has lost its connection, or the hold has ended. Also aborted when the node shuts down. The reason is a `ZabError`. The protected
-   * work should then stop.
+   * session is closing, a network session has lost its connection, or the hold has ended. Also aborted with the signal
+   * of its `fence`, and when the node shuts down, which first lets a job that has acquired it finish. The protected work
+   * should then stop. The reason is a `ZabError`, or that of the fence.
    */
   readonly signal: AbortSignal;
   /** Aborted when the hold has definitely ended. A hold can survive a short connection loss. */
@@ -43,6 +46,9 @@ export interface Hold extends Held {
 /** Why a hold has ended, if its session has not. */
 export const goneError = (path: string, how: 'deleted' | 'released'): ZabError =>
   refusal('NO_NODE', `${path} was ${how}`, path);
+
+/** The holds of which that of a `MultiLock` consists. */
+export const HOLD_PARTS = new WeakMap<Held, readonly ZnodeHold[]>();
 
 export class ZnodeHold implements Hold {
   readonly token: Long;
@@ -73,6 +79,7 @@ export class ZnodeHold implements Hold {
         return this.#loss.aborted;
       },
       ended: this.#loss.signal,
+      drain: internalsOf(session).drain,
       session: isReusable ? session : undefined,
     });
     this.#session = session;
@@ -85,9 +92,7 @@ export class ZnodeHold implements Hold {
     });
     const observer = observerOf(clockOf(session));
     observer?.({ kind: 'hold', session, path, token: czxid, signal: this.#doubt.native, lost: this.#loss.native });
-    const shutdown = shutdownSignal(session);
-    const unsubscribe = onAbort(shutdown, () => this.#doubt.abort(shutdown?.reason));
-    this.#stops.push(delayShutdown(session), unsubscribe);
+    this.#stops.push(delayShutdown(session));
     this.#stops.push(onDoubt(session, path, (reason) => this.#doubt.abort(reason)));
     this.#stops.push(onEnd(session, () => this.#end(() => sessionEndedError(session))));
   }
@@ -119,6 +124,20 @@ export class ZnodeHold implements Hold {
   /** Whether the signal of a hold is aborted. It spares a hold whose signal nobody reads the cost of creating it. */
   static isInDoubt(hold: Held): boolean {
     return (#doubt in hold ? hold.#doubt : hold.signal).aborted;
+  }
+
+  /** Must be called once for each new hold. One from the application's own `Acquirable` can only be released. */
+  static tie(hold: Held, tie: Tie): void {
+    if (#doubt in hold) {
+      const stops = tie.watchHold(hold.#session, hold.#doubt, () => hold.release());
+      if (hold.#loss.aborted) for (const stop of stops) stop();
+      else hold.#stops.push(...stops);
+    } else if (HOLD_PARTS.has(hold)) {
+      for (const part of HOLD_PARTS.get(hold)!) ZnodeHold.tie(part, tie);
+    } else if (tie.ended !== undefined) {
+      const stop = onAbort(tie.ended, () => void hold.release().catch(() => {}));
+      onAbort(hold.lost, stop);
+    }
   }
 
   #end(reasonOf: () => ZabError): void {

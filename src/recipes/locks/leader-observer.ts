@@ -3,8 +3,8 @@ import type { Session } from '../../api/session.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { inSession } from '../runtime/in-session.ts';
+import { shutdownNotice } from '../runtime/job.ts';
 import { synced } from '../runtime/retry.ts';
-import { isShuttingDown, shutdownSignal } from '../runtime/shutdown.ts';
 import { onState, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
@@ -32,21 +32,27 @@ export class LeaderObserver {
     this.#source = source;
     this.#path = path;
     this.#mark = mark;
-    this.#subject = { clock, source, path, interrupt: shutdownSignal(source) };
+    this.#subject = { clock, source, path };
   }
 
   async *states({ signal, timeout }: WaitOptions): AsyncGenerator<Leadership, void> {
-    const isEnded = (): boolean => signal?.aborted || isShuttingDown(this.#source);
     for (let last: Leadership | undefined; ; ) {
-      try {
-        last = await withWaitOptions(this.#subject, { signal, timeout: last ? undefined : timeout }, (wait) =>
-          this.#next(last, wait.signal),
-        );
-      } catch (error) {
-        if (!isEnded()) throw error;
-      }
-      if (last === undefined || isEnded()) return;
+      last = await this.#nextUnlessEnded(last, { signal, timeout: last ? undefined : timeout });
+      if (last === undefined) return;
       yield last;
+    }
+  }
+
+  async #nextUnlessEnded(last: Leadership | undefined, options: WaitOptions): Promise<Leadership | undefined> {
+    using shutdown = shutdownNotice(this.#source);
+    const isEnded = (): boolean => options.signal?.aborted || shutdown.signal.aborted;
+    const subject = { interrupt: shutdown.signal, ...this.#subject };
+    try {
+      const next = await withWaitOptions(subject, options, ({ signal }) => this.#next(last, signal));
+      return isEnded() ? undefined : next;
+    } catch (error) {
+      if (isEnded()) return undefined;
+      throw error;
     }
   }
 

@@ -8,7 +8,7 @@ import { fenceOf, registerFence } from '../runtime/fence.ts';
 import { checkedOptions } from '../runtime/options.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
-import { type Held, ZnodeHold } from './hold.ts';
+import { type Held, HOLD_PARTS, ZnodeHold } from './hold.ts';
 import type { Report, Ticket } from './ticket.ts';
 import { type LockOptions, layoutOf, lockOptions, WaitQueue } from './wait-queue.ts';
 
@@ -96,7 +96,13 @@ class AllHolds implements MultiHold {
     const paths = [...holds.values()].flatMap((hold) => fenceOf(hold)?.paths ?? []);
     this.signal = anySignal(all.map(({ signal }) => signal)).signal;
     this.lost = anySignal(all.map(({ lost }) => lost)).signal;
-    registerFence(this.tokens, { paths, isOver: () => this.lost.aborted, ended: this.lost });
+    registerFence(this.tokens, {
+      paths,
+      isOver: () => this.lost.aborted,
+      ended: this.lost,
+      drain: fenceOf(all[0])?.drain,
+    });
+    HOLD_PARTS.set(this, all);
     this.release = async () => {
       await Promise.all(all.map((hold) => hold.release()));
     };

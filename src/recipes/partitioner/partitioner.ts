@@ -5,9 +5,10 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
+import { shutdownNotice } from '../runtime/job.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
 import { checkedLength, checkedOptions, checkSession, recipePath } from '../runtime/options.ts';
-import { delayShutdown, isShuttingDown, shutdownSignal } from '../runtime/shutdown.ts';
+import { delayShutdown } from '../runtime/shutdown.ts';
 import { checkedWait, clockOf } from '../runtime/waits.ts';
 import { warnOfOptions } from '../runtime/warnings.ts';
 import { uniqueId } from '../runtime/znodes/own-znode.ts';
@@ -76,9 +77,10 @@ export class Partitioner {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     const { signal } = checkedWait(options, this.#path, { call: 'Partitioner.run', takes: ['signal'] }, this.#source);
     const failure = new AbortController();
-    const end = anySignal([signal, failure.signal, shutdownSignal(this.#source)]);
+    using shutdown = shutdownNotice(this.#source);
+    const end = anySignal([signal, failure.signal, shutdown.signal]);
     const fail = (error: unknown): void => {
-      if (!isShuttingDown(this.#source)) failure.abort(error);
+      if (!shutdown.signal.aborted) failure.abort(error);
     };
     const finished = delayShutdown(this.#source);
     try {
@@ -89,7 +91,7 @@ export class Partitioner {
       else await new Division(source, path, this.#items, clock).participate({ id, work, fail }, end.signal);
     } catch (error) {
       if (failure.signal.aborted) throw failure.signal.reason;
-      if (!signal?.aborted && !isShuttingDown(this.#source)) throw error;
+      if (!signal?.aborted && !shutdown.signal.aborted) throw error;
     } finally {
       end.unsubscribe();
       finished();

@@ -4,7 +4,8 @@ import { childPath } from '../runtime/znodes/own-znode.ts';
 
 /*
  * A worker counts an attempt by writing the element's data again, which increments its version. A version cannot go
- * back. So an attempt that never starts is *refunded* by creating and deleting a child, which adds 2 to the cversion.
+ * back. So an attempt that never starts, or that a shutdown interrupts, is *refunded* by creating and deleting a child,
+ * which adds 2 to the cversion.
  */
 
 /** The attempts since the element was put or last moved. Its name has the earlier ones. */

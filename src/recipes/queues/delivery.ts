@@ -5,18 +5,20 @@ import { warnOnce } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfOperation } from '../../client/session/copies.ts';
+import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { goneError, type Hold } from '../locks/hold.ts';
 import { observerOf } from '../runtime/activity.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
-import { awaitCleanup } from '../runtime/cleanup.ts';
+import { awaitRecord } from '../runtime/cleanup.ts';
 import { errorAt, refusal } from '../runtime/errors.ts';
 import type { Fence } from '../runtime/fence.ts';
 import { registerFence } from '../runtime/fence.ts';
+import { runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { isTransient, isUnknown } from '../runtime/retry.ts';
-import { delayShutdown } from '../runtime/shutdown.ts';
-import { checkedWait, clockOf, isUnusable } from '../runtime/waits.ts';
+import { delayShutdown, overdueSignal } from '../runtime/shutdown.ts';
+import { checkedWait, clockOf, isUnusable, onAbort } from '../runtime/waits.ts';
 import { argumentLogOf } from '../runtime/warnings.ts';
 import type { Claim } from './claim.ts';
 import { USAGES } from './usages.ts';
@@ -44,7 +46,7 @@ export interface Delivery<T> extends Hold {
   setAside(): Promise<void>;
 }
 
-/** Runs a write whose outcome the caller must know. It is cancelled when {@link awaitCleanup} stops waiting. */
+/** Runs a write whose outcome the caller must know. It is cancelled when {@link awaitRecord} stops waiting. */
 export async function awaitOutcome(
   claim: Claim,
   stop: AbortSignal | undefined,
@@ -52,7 +54,7 @@ export async function awaitOutcome(
 ): Promise<void> {
   const timeout = new LightSignal();
   const writing = write(timeout.signal);
-  await awaitCleanup(claim.context.session, writing, stop);
+  await awaitRecord(claim.context.session, writing, stop);
   timeout.abort('the ensemble is not responding');
   try {
     await writing;
@@ -81,7 +83,9 @@ export class ElementDelivery<T> implements Delivery<T> {
   readonly #setAside: SetAside;
   readonly #stop: AbortSignal | undefined;
   readonly #doubt = new LightSignal();
+  readonly #ended = new LightSignal();
   #isOver = false;
+  /** Whether the work can have learnt of an abort, from `signal` or from a hold that it has acquired. */
   #hasSharedSignal = false;
   /** The attempt to end the delivery that is in flight. */
   #ending: Promise<void> | undefined;
@@ -96,7 +100,8 @@ export class ElementDelivery<T> implements Delivery<T> {
       paths: [takenPath],
       session: context.session,
       isOver: () => this.#isOver || claim.isLost,
-      ended: lost,
+      ended: this.#ended.signal,
+      drain: internalsOf(context.session).drain,
       // The transaction reports its own error. It can still meet a conflict, so the delivery lasts until its outcome.
       sent: (outcome) => void this.#follow(claim.removing(outcome)).catch(() => {}),
     };
@@ -117,12 +122,17 @@ export class ElementDelivery<T> implements Delivery<T> {
       lost: claim.nativeLost,
     });
     const stopListening = onDoubt(context.session, takenPath, (reason) => this.#doubt.abort(reason));
-    // A shutdown waits without aborting the signal, which would cost the element an attempt.
+    const overdue = overdueSignal(session);
+    const stopWaiting = onAbort(overdue, () => {
+      this.#hasSharedSignal = true;
+      this.#doubt.abort(overdue?.reason);
+    });
     const finished = delayShutdown(context.session);
     const end = (): void => {
       stopListening();
+      stopWaiting();
+      for (const signal of [this.#doubt, this.#ended]) signal.abortWith(() => lost.reason);
       finished();
-      this.#doubt.abortWith(() => lost.reason);
     };
     if (lost.aborted) end();
     else lost.addEventListener('abort', end, { once: true });
@@ -147,9 +157,15 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.#claim.nativeLost;
   }
 
-  /** Aborts `signal`. */
-  interrupt(reason: unknown): void {
-    this.#doubt.abort(reason);
+  /** Runs the work on this delivery as a job. `limit` aborts `signal`, and ends the wait for the work. */
+  perform<R>(work: () => R, limit?: AbortSignal): Promise<Awaited<R>> {
+    limit?.addEventListener('abort', () => this.#doubt.abort(limit.reason));
+    return runJob(this.#claim.context.session, limit, work);
+  }
+
+  /** Releases the holds that are tied to a failed attempt. The claim can last much longer, as during a slow backoff. */
+  untie(): void {
+    this.#ended.abort('the attempt has failed');
   }
 
   /** Calls `action` unless the delivery has ended. Work that is still running can end it, or fail to, at any time. */
@@ -213,7 +229,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.#end(async () => {
       this.#relinquish();
       const moving = move();
-      await awaitCleanup(this.#claim.context.session, moving, this.#stop);
+      await awaitRecord(this.#claim.context.session, moving, this.#stop);
       moving.catch(() => this.#claim.abandon());
     });
   }

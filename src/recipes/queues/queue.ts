@@ -12,10 +12,11 @@ import { checkedDelay } from '../runtime/attempts.ts';
 import { orElse } from '../runtime/errors.ts';
 import { checkFence, fenceIn, type WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
+import { shutdownNotice } from '../runtime/job.ts';
 import { mayHold } from '../runtime/lease.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { retried } from '../runtime/retry.ts';
-import { delayShutdown, shutdownSignal } from '../runtime/shutdown.ts';
+import { delayShutdown } from '../runtime/shutdown.ts';
 import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 import { listenerErrorsOf, warn, warnOfException, warnOfOptions, warnOfUnheard } from '../runtime/warnings.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
@@ -256,7 +257,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
         if (delivery !== undefined) return delivery;
       }
     };
-    return this.#work(options, take, { interrupt: shutdownSignal(this.#source), isIdempotent: true });
+    using shutdown = shutdownNotice(this.#source);
+    return await this.#work(options, take, { interrupt: shutdown.signal, isIdempotent: true });
   }
 
   /**
@@ -268,7 +270,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     if (typeof work !== 'function') throw badArgument(`the work must be a function, not ${show(work)}`);
     const [delivery] = await this.#take(1, options, options?.signal);
     try {
-      const result = await work(delivery);
+      const result = await delivery.perform(() => work(delivery));
       await delivery.finish();
       return result;
     } finally {
@@ -281,12 +283,13 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
    * handlers have finished. An element is removed when its handler returns. If the handler throws or times out, the
    * element is retried after a backoff, and dead-lettered after its last attempt. The same applies if the handler has
    * accessed the delivery's `signal` and returns after that was aborted.
+   *
+   * A shutdown lets the running handlers finish. One that it interrupts at its timeout does not use up an attempt.
    */
   async work(handler: (delivery: Delivery<T>, attempt: number) => unknown, options?: WorkOptions): Promise<void> {
     const host: WorkerHost<T> = {
       path: this.#path,
       source: this.#source,
-      shutdown: shutdownSignal(this.#source),
       claim: (count, attempts, stop) =>
         this.#work(
           { signal: stop },
@@ -382,7 +385,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   }
 
   /** After `stop`, ending the deliveries waits only briefly. */
-  #take(most: number, options: WaitOptions | undefined, stop?: AbortSignal): Promise<ElementDelivery<T>[]> {
+  async #take(most: number, options: WaitOptions | undefined, stop?: AbortSignal): Promise<ElementDelivery<T>[]> {
     const take = async (context: QueueContext, signal: AbortSignal): Promise<ElementDelivery<T>[]> => {
       for (;;) {
         const deliveries = await this.#deliver(
@@ -394,7 +397,8 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       }
     };
     const cause = (): unknown => (this.#consumer.isWaiting ? 'no element is available' : undefined);
-    return this.#work(options, take, { cause, interrupt: shutdownSignal(this.#source), isIdempotent: true });
+    using shutdown = shutdownNotice(this.#source);
+    return await this.#work(options, take, { cause, interrupt: shutdown.signal, isIdempotent: true });
   }
 
   /** Runs in the call that wants the elements, so that the codec has that call's asynchronous context. */

@@ -2,14 +2,16 @@ import PQueue from 'p-queue';
 import { TransientMap } from '../../base/util/transient-map.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
-import { anySignal, until } from '../../io/async/waits.ts';
+import { anySignal } from '../../io/async/waits.ts';
 import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout, delayAfter, timeLimit } from '../runtime/attempts.ts';
-import { awaitCleanup } from '../runtime/cleanup.ts';
+import { awaitRecord } from '../runtime/cleanup.ts';
 import { storedStackOf } from '../runtime/exceptions.ts';
+import { isDueToShutdown, shutdownNotice } from '../runtime/job.ts';
 import { mayHold, mayHoldNow } from '../runtime/lease.ts';
 import { refuseLookalikes } from '../runtime/options.ts';
 import { isEnding, isTransient, isUnknown } from '../runtime/retry.ts';
-import { checkedWait } from '../runtime/waits.ts';
+import { overdueSignal } from '../runtime/shutdown.ts';
+import { checkedWait, onAbort } from '../runtime/waits.ts';
 import type { Claim } from './claim.ts';
 import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
@@ -23,7 +25,7 @@ import { USAGES } from './usages.ts';
  *
  * An attempt is counted in the ensemble before the handler starts, normally by the claim (taker.ts). If only failures
  * were counted, an element whose handler crashes the process would never use up its attempts, and would crash one worker
- * after another.
+ * after another. An attempt that a shutdown interrupts says nothing about the element, and is refunded.
  *
  * Two kinds of element get special treatment. A *suspect* has one attempt left, and its previous one ended without a
  * result, so it might have caused a crash (`#schedule`). A *parked* element has failed but is too large to move, and
@@ -64,8 +66,6 @@ export interface WorkerHost<T> {
   readonly path: string;
   /** The session or kept session. */
   readonly source: object;
-  /** Stops the worker like its own signal. */
-  readonly shutdown: AbortSignal | undefined;
   /** Waits for an element, and claims at most `count`. `attempts` is the worker's limit. */
   claim(count: number, attempts: number, signal: AbortSignal): Promise<Claim[]>;
   decode(claim: Claim): Decoding<T>;
@@ -122,7 +122,8 @@ export class Worker<T> {
   /** Ends when the signal has aborted, or an error has stopped the worker, and every attempt has ended. */
   async run(): Promise<void> {
     const fatal = new AbortController();
-    const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, this.#host.shutdown, fatal.signal]);
+    using shutdown = shutdownNotice(this.#host.source);
+    const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, shutdown.signal, fatal.signal]);
     const start = (claim: Claim): void => {
       this.#busy.set(claim, true);
       if (!this.#isSuspect(claim)) this.#starting.set(claim, true);
@@ -148,7 +149,7 @@ export class Worker<T> {
     }
     await this.#slots.onIdle();
     await Promise.allSettled(
-      [...this.#parked].map((claim) => awaitCleanup(claim.context.session, claim.giveBack(), stop)),
+      [...this.#parked].map((claim) => awaitRecord(claim.context.session, claim.giveBack(), stop)),
     );
     forget();
     fatal.signal.throwIfAborted();
@@ -178,18 +179,20 @@ export class Worker<T> {
   /** Rejects only with errors that would recur for every element. */
   async #process(claim: Claim, stop: AbortSignal): Promise<void> {
     try {
-      if (stop.aborted) return await awaitCleanup(claim.context.session, claim.giveBack(), stop);
+      if (stop.aborted) return await awaitRecord(claim.context.session, claim.giveBack(), stop);
       // Decode first: a worker that can decode the element might allow it more attempts.
       const decoded = this.#host.decode(claim);
-      if ('leaving' in decoded) return await awaitCleanup(claim.context.session, decoded.leaving, stop);
+      if ('leaving' in decoded) return await awaitRecord(claim.context.session, decoded.leaving, stop);
       if (claim.attempts >= this.#attempts) {
         const moving = this.#host.deadLetter(claim, failure(claim.attempts, NO_RESULT));
-        await awaitCleanup(claim.context.session, moving, stop);
+        await awaitRecord(claim.context.session, moving, stop);
         return void moving.catch(() => claim.abandon());
       }
       if (!claim.isPrepaid || !mayHoldNow(claim.context.session))
         await awaitOutcome(claim, stop, (signal) => prepare(claim, signal));
       if (claim.isLost) throw claim.lost.reason;
+      if (overdueSignal(claim.context.session)?.aborted)
+        return await awaitRecord(claim.context.session, claim.giveBack(), stop);
       claim.isPrepaid = false;
       await this.#attempt(claim, new ElementDelivery(claim, decoded.value, this.#host.setAside, stop));
     } catch (error) {
@@ -205,28 +208,32 @@ export class Worker<T> {
     // The claiming loop waits for the end of this turn of the event loop. Handlers that return at once have then freed
     // their slots, and one claim refills them all.
     claim.context.clock.defer(() => this.#starting.delete(claim) && this.#wake());
+    let refunding: Promise<void> | undefined;
+    const refund = (): Promise<void> => (refunding ??= delivery.ifHeld(() => claim.refundAttempt()));
     try {
-      await this.#call(claim, delivery, attempt);
+      await this.#call(claim, delivery, attempt, refund);
       this.#vacate(claim);
       await delivery.finish();
     } catch (error) {
+      delivery.untie();
       this.#host.failed(error, claim, attempt);
-      await delivery.ifHeld(() => this.#retry(claim, delivery, attempt, error));
+      if (refunding === undefined && !isDueToShutdown(claim.context.session, error))
+        return await delivery.ifHeld(() => this.#retry(claim, delivery, attempt, error));
+      await awaitRecord(claim.context.session, refund(), undefined);
+      await delivery.release();
     }
   }
 
-  /** Waits until the handler ends or times out. */
-  async #call(claim: Claim, delivery: ElementDelivery<T>, attempt: number): Promise<void> {
+  /** Waits until the handler ends or times out. A refund cannot wait for that, because the session is about to close. */
+  async #call(claim: Claim, delivery: ElementDelivery<T>, attempt: number, refund: () => void): Promise<void> {
     const handler = this.#handler;
     const limit = timeLimit(claim.context.clock, this.#timeout, claim.path);
-    if (limit === undefined) return void (await handler(delivery, attempt));
-    limit.signal.addEventListener('abort', () => delivery.interrupt(limit.signal.reason));
+    const stop = onAbort(overdueSignal(claim.context.session), refund);
     try {
-      await until(limit.signal, Promise.resolve(handler(delivery, attempt)));
-    } catch (error) {
-      throw limit.signal.aborted ? limit.signal.reason : error;
+      await delivery.perform(() => handler(delivery, attempt), limit?.signal);
     } finally {
-      limit.end();
+      stop();
+      limit?.end();
     }
   }
 

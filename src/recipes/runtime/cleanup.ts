@@ -4,7 +4,7 @@ import { internalsOf } from '../../client/session/internals.ts';
 import { abortable } from '../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { isEnding } from './retry.ts';
-import { shutdownSignal } from './shutdown.ts';
+import { overdueSignal, shutdownSignal } from './shutdown.ts';
 import { clockOf, onAbort, onState } from './waits.ts';
 import { warn } from './warnings.ts';
 
@@ -21,6 +21,16 @@ const AFTER_ABORT = 1000;
  * has expired it by then. After `stop` is aborted, and during a shutdown, one second of suspension is enough.
  */
 export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?: AbortSignal): Promise<void> {
+  return awaitWrite(session, cleanup, stop, shutdownSignal(session));
+}
+
+/** Like {@link awaitCleanup}, for what became of a job. A shutdown gives that as much time as it gives the job. */
+export function awaitRecord(session: Session, write: Promise<unknown>, stop: AbortSignal | undefined): Promise<void> {
+  return awaitWrite(session, write, stop, overdueSignal(session));
+}
+
+/** During a shutdown, `hurry` takes the place of `stop`. */
+function awaitWrite(session: Session, write: Promise<unknown>, stop?: AbortSignal, hurry?: AbortSignal): Promise<void> {
   return abortable<void>(undefined, (resolve, reject) => {
     const clock = clockOf(session);
     const shutdown = shutdownSignal(session);
@@ -35,13 +45,15 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?:
       // The signals matter only during a suspension, and most cleanups see none.
       for (const signal of unheard.splice(0)) if (!signal?.aborted) subscriptions.push(onAbort(signal, check));
       const since = internalsOf(session).suspendedAt?.() ?? clock.now();
-      const limit = stop?.aborted || shutdown?.aborted ? Math.min(AFTER_ABORT, session.timeout) : session.timeout;
+      const limit = (shutdown?.aborted ? hurry : stop)?.aborted
+        ? Math.min(AFTER_ABORT, session.timeout)
+        : session.timeout;
       timer = clock.setTimer(since + limit - clock.now(), () => resolve());
     };
-    const unheard = [stop, shutdown];
+    const unheard = [stop, shutdown, hurry];
     const subscriptions = [onState(session, check)];
     check();
-    cleanup.then(() => resolve(), reject);
+    write.then(() => resolve(), reject);
     return () => {
       for (const unsubscribe of subscriptions) unsubscribe();
       clear();

@@ -7,15 +7,18 @@ import { acrossCopies } from '../../base/util/across-copies.ts';
 import { warnOnce } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import type { Drain } from '../../client/session/drain.ts';
 import { isSameSession } from '../../client/session/internals.ts';
 import { MultiError } from '../../client/session/results.ts';
 import { argumentLogOf } from './warnings.ts';
 
-/** Options of a recipe's write. */
+/** Options of a recipe's write, and of a call that acquires a hold. */
 export interface WriteOptions extends WaitOptions {
   /**
    * A hold, a term, a scheduled run or a delivery. The write is applied only while that lasts, and otherwise rejects
    * with ENDED_HOLD. The leader checks this, so it also holds for a process that was paused.
+   *
+   * A new hold is tied to its fence: its signal is aborted with that one's, and it is released when that one ends.
    */
   readonly fence?: { readonly token: Long } | { readonly tokens: ReadonlyMap<string, Long> } | undefined;
 }
@@ -28,6 +31,8 @@ export interface Fence {
   isOver(): boolean;
   /** Aborted once the hold has ended for good. A fence from release 0.5.0 in the same process has none. */
   readonly ended: AbortSignal | undefined;
+  /** That of the node whose shutdown waits for the hold. */
+  readonly drain: Drain | undefined;
   /** Set if the next holder reuses the path. The check then proves something only in the holder's own session. */
   readonly session?: Session;
 }

@@ -5,6 +5,9 @@ import { warnIfRepeated } from './repeatable.ts';
 /** Aborted when the node behind a session or kept session starts to shut down. */
 export const shutdownSignal = (source: object): AbortSignal | undefined => internalsOf(source).drain?.signal;
 
+/** Aborted when the shutdown of a session's node interrupts the jobs that are still running. */
+export const overdueSignal = (session: object): AbortSignal | undefined => internalsOf(session).drain?.overdue;
+
 export const isShuttingDown = (source: object): boolean => shutdownSignal(source)?.aborted === true;
 
 /** Makes a shutdown keep the session open until the returned function is called, or until it times out. */

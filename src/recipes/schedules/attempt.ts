@@ -1,11 +1,17 @@
+import type { Session } from '../../api/session.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
+import { ShutdownError } from '../../client/session/drain.ts';
 import { LightSignal } from '../../io/async/abort.ts';
-import { anySignal, until } from '../../io/async/waits.ts';
+import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
 import { observerOf } from '../runtime/activity.ts';
 import { timeLimit } from '../runtime/attempts.ts';
 import { type Fence, fenceOf, registerFence } from '../runtime/fence.ts';
+import { isDueToShutdown, runJob } from '../runtime/job.ts';
+import { onDoubt } from '../runtime/lease.ts';
+import { overdueSignal } from '../runtime/shutdown.ts';
+import { onAbort } from '../runtime/waits.ts';
 
 /** One run of a scheduled job. */
 export interface Occurrence extends Term {
@@ -21,6 +27,8 @@ export interface AttemptTerms {
   readonly clock: Clock;
   /** In ms; Infinity for no limit. */
   readonly timeout: number;
+  /** The option of `run`. */
+  readonly signal: AbortSignal | undefined;
 }
 
 /** How a call of the job ended. */
@@ -29,17 +37,34 @@ export type Ending =
   | { readonly status: 'failed' | 'interrupted'; readonly error: unknown };
 
 /** Calls the job, and waits until it ends or times out. Never rejects. */
-export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, attempt: number): Promise<Ending> {
+export async function attemptJob(
+  terms: AttemptTerms,
+  session: Session,
+  term: Term,
+  due: Date,
+  attempt: number,
+): Promise<Ending> {
   const { job, path, clock, timeout } = terms;
   const limit = timeLimit(clock, timeout, path);
-  const either = limit && anySignal([term.signal, limit.signal]);
-  const signal = either?.signal ?? term.signal;
+  const overdue = overdueSignal(session);
+  const stop = new AbortController();
+  const { signal, unsubscribe } = anySignal([terms.signal, limit?.signal, overdue], stop);
+  const stops = [unsubscribe];
+  // A shutdown aborts the term at once, but lets the job finish. The term can then no longer report any other cause.
+  const termAborted = (): void => {
+    if (!(term.signal.reason instanceof ShutdownError)) return stop.abort(term.signal.reason);
+    stops.push(
+      anySignal([term.lost], stop).unsubscribe,
+      onDoubt(session, path, (reason) => stop.abort(reason)),
+    );
+  };
+  stops.push(onAbort(term.signal, termAborted));
   // A job that returns after an abort has either finished or given up. It cannot have given up without a signal.
   let hasSignal = false;
   // An attempt that has timed out must not write beside the next one, although the term goes on.
   const over = new LightSignal();
   const [token, ofTerm] = [fencingToken(term.token), fenceOf(term) as Fence];
-  const { unsubscribe } = anySignal([ofTerm.ended], over);
+  stops.push(anySignal([ofTerm.ended], over).unsubscribe);
   registerFence(token, { ...ofTerm, isOver: () => over.aborted || ofTerm.isOver(), ended: over.signal });
   const occurrence: Occurrence = {
     due,
@@ -55,16 +80,15 @@ export async function attemptJob(terms: AttemptTerms, term: Term, due: Date, att
   };
   const ended = observerOf(clock)?.({ kind: 'run', path, due });
   try {
-    await until(limit?.signal, Promise.resolve(job(occurrence, attempt)));
-    if (!signal.aborted || !hasSignal) return { status: 'done' };
+    await runJob(session, limit?.signal, () => job(occurrence, attempt));
+    if (!signal.aborted || !(hasSignal || overdue?.aborted)) return { status: 'done' };
   } catch (error) {
-    if (!signal.aborted) return { status: 'failed', error };
+    if (!signal.aborted) return { status: isDueToShutdown(session, error) ? 'interrupted' : 'failed', error };
   } finally {
     over.abort('the attempt has ended');
-    unsubscribe();
+    for (const one of stops) one();
     ended?.();
     limit?.end();
-    either?.unsubscribe();
   }
   return { status: signal.reason === limit?.signal.reason ? 'failed' : 'interrupted', error: signal.reason };
 }

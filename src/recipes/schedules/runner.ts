@@ -2,10 +2,13 @@ import type { Session } from '../../api/session.ts';
 import { sleep, until } from '../../io/async/waits.ts';
 import type { Term } from '../locks/election.ts';
 import { delayAfter, type Retries } from '../runtime/attempts.ts';
-import { awaitCleanup } from '../runtime/cleanup.ts';
+import { awaitRecord } from '../runtime/cleanup.ts';
 import { messageOf, storedStackOf } from '../runtime/exceptions.ts';
+import { isDueToShutdown } from '../runtime/job.ts';
 import { isUnknown } from '../runtime/retry.ts';
-import { type AttemptTerms, attemptJob } from './attempt.ts';
+import { overdueSignal } from '../runtime/shutdown.ts';
+import { onAbort } from '../runtime/waits.ts';
+import { type AttemptTerms, attemptJob, type Ending } from './attempt.ts';
 import type { Pacer } from './pacer.ts';
 import { type LogReading, RunLog } from './run-log.ts';
 import {
@@ -15,6 +18,7 @@ import {
   type OpenRun,
   type RunRecord,
   recordsOf,
+  refunded,
   spanOf,
   trimmed,
   withOutcome,
@@ -129,27 +133,35 @@ export class Runner {
     };
     if (!(await this.#await(start()))) return;
     const host = this.#host;
-    const { backoff, clock, path } = host;
-    const began = clock.now();
-    const ending = await attemptJob(host, this.#term, new Date(open.due), open.attempts);
-    const isLast = open.attempts >= open.limit;
-    let result: AttemptResult = {
-      status: ending.status,
-      ended: open.started! + Math.round(clock.now() - began),
-      error: ending.status === 'done' ? undefined : messageOf(ending.error),
-      stack: ending.status === 'failed' ? storedStackOf(ending.error, clock) : undefined,
-      delay: ending.status === 'interrupted' ? 0 : undefined,
-    };
+    const began = host.clock.now();
+    let recording: Promise<void> | undefined;
+    const record = (ending: Ending): Promise<void> => (recording ??= this.#record(open, ending, began));
+    // The record of an overdue job cannot wait for its end, because the session is about to close.
+    const overdue = overdueSignal(this.#session);
+    const stop = onAbort(overdue, () => void record({ status: 'interrupted', error: overdue?.reason }).catch(() => {}));
+    const ending = await attemptJob(host, this.#session, this.#term, new Date(open.due), open.attempts);
+    stop();
     let isHandled = false;
-    if (ending.status === 'failed' && !isLast)
-      result = {
-        ...result,
-        delay: await delayAfter({ session: this.#session, clock, path }, backoff, open.attempts, ending.error),
-      };
-    await this.#await(this.#amend((now) => ended(now, open, result))).finally(() => {
+    await this.#await(record(ending)).finally(() => {
       if (ending.status === 'failed') isHandled = host.failed(ending.error, new Date(open.due), open.attempts);
     });
-    if (ending.status === 'failed' && isLast && !isHandled) throw ending.error;
+    if (ending.status === 'failed' && open.attempts >= open.limit && !isHandled) throw ending.error;
+  }
+
+  /** Records how an attempt has ended. `began` is by the monotonic clock. */
+  async #record(open: OpenRun, ending: Ending, began: number): Promise<void> {
+    const { backoff, clock, path } = this.#host;
+    const session = this.#session;
+    const result = { status: ending.status, ended: open.started! + Math.round(clock.now() - began) };
+    const write = (run: OpenRun, more?: Partial<AttemptResult>): Promise<void> =>
+      this.#amend((now) => ended(now, run, { ...result, ...more }));
+    if (ending.status === 'done') return write(open);
+    const { error } = ending;
+    if (ending.status === 'interrupted')
+      return write(isDueToShutdown(session, error) ? refunded(open) : open, { error: messageOf(error), delay: 0 });
+    const isLast = open.attempts >= open.limit;
+    const delay = isLast ? undefined : await delayAfter({ session, clock, path }, backoff, open.attempts, error);
+    return write(open, { error: messageOf(error), stack: storedStackOf(error, clock), delay });
   }
 
   /** Changes the record of this term's attempt, unless another process has ended it. Continues after the term. */
@@ -189,7 +201,7 @@ export class Runner {
    */
   async #await<T>(write: Promise<T>): Promise<T | undefined> {
     const { stop } = this.#host;
-    return until(stop, write).catch(() => awaitCleanup(this.#session, write, stop).then(() => undefined));
+    return until(stop, write).catch(() => awaitRecord(this.#session, write, stop).then(() => undefined));
   }
 }
 

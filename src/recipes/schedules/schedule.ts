@@ -8,9 +8,10 @@ import type { Clock } from '../../seams/clock.ts';
 import { Election, type Term } from '../locks/election.ts';
 import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout } from '../runtime/attempts.ts';
 import { inSession } from '../runtime/in-session.ts';
+import { shutdownNotice } from '../runtime/job.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
 import { checkedOptions, recipePath, refuseLookalikes } from '../runtime/options.ts';
-import { delayShutdown, isShuttingDown, shutdownSignal } from '../runtime/shutdown.ts';
+import { delayShutdown } from '../runtime/shutdown.ts';
 import { checkedWait, clockOf, type Usage, withWaitOptions } from '../runtime/waits.ts';
 import { argumentLogOf, listenerErrorsOf, warnOfException, warnOfOptions, warnOfUnheard } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -30,7 +31,7 @@ export interface ScheduleOptions {
   readonly offset?: number | undefined;
   /**
    * How often the job can start for one due time, from 1 to 100. With 1 it runs at most once. With more it runs at
-   * least once: a failed or interrupted attempt is repeated.
+   * least once: a failed or interrupted attempt is repeated, and one that a shutdown interrupts does not count.
    *
    * @default 1
    */
@@ -106,7 +107,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   readonly #source: Session | KeptSession;
   readonly #election: Election;
   readonly #poll: ClockPoll;
-  readonly #terms: Omit<RunnerHost, 'job' | 'stop'>;
+  readonly #terms: Omit<RunnerHost, 'job' | 'signal' | 'stop'>;
 
   constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
     super(listenerErrorsOf(source));
@@ -145,6 +146,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
 
   /**
    * Participates until `signal` is aborted or the node shuts down, and then resolves when the running job has finished.
+   * `signal` aborts that job at once, and a shutdown only at its timeout.
    * If the event `failed` has no listener, the failure of a run's last attempt stops `run`, which rejects with its
    * error.
    */
@@ -157,14 +159,15 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     const { signal } = checkedWait(options, path, RUN, this.#source);
     const over = new AbortController();
     const end = anySignal([signal, over.signal]);
-    const stop = anySignal([signal, shutdownSignal(this.#source)]);
-    const host: RunnerHost = { ...this.#terms, job, stop: stop.signal };
+    using shutdown = shutdownNotice(this.#source);
+    const stop = anySignal([signal, shutdown.signal]);
+    const host: RunnerHost = { ...this.#terms, job, signal, stop: stop.signal };
     const finished = delayShutdown(this.#source);
     const voting = this.#poll.participate(end.signal);
     try {
       await this.#election.lead((term) => this.#lead(host, term), { signal });
     } catch (error) {
-      if (!signal?.aborted && !isShuttingDown(this.#source)) throw error;
+      if (!stop.signal.aborted) throw error;
     } finally {
       over.abort();
       end.unsubscribe();

@@ -18,6 +18,9 @@ const MAX_RESERVE = 1000;
 /** The steps that abandon the application's work if they time out. */
 const [JOBS, WRITES] = ['waiting for jobs and locks', 'waiting for writes'];
 
+/** This step can time out only after the one for jobs has, which is reported. */
+const INTERRUPTING = 'interrupting jobs';
+
 /** The parts of a node that its shutdown uses. */
 export interface ShutdownHost {
   readonly sessions: Pick<Sessions, 'all' | 'drain' | 'control'>;
@@ -61,9 +64,14 @@ export class Shutdown {
     return this.#done;
   }
 
-  /** Only the first step: aborts the jobs and locks of recipes, and resolves when they have ended. */
+  /** Only the first step: ends the recipes, and resolves when their jobs and locks have ended. */
   drain(): Promise<void> {
     return this.#host.sessions.drain.start(new ShutdownError());
+  }
+
+  /** Only the second step: aborts the jobs that are still running, and resolves when they have ended. */
+  interrupt(): Promise<void> {
+    return this.#host.sessions.drain.interrupt();
   }
 
   /** The node has stopped or failed, which makes the steps before the stop pointless. */
@@ -80,10 +88,11 @@ export class Shutdown {
     if (!ended.aborted) for (const service of host.services) service.shutdownBegun?.();
     const drained = host.sessions.drain.start(reason);
     await this.#step(JOBS, end - reserve, () => drained, ended);
-    await this.#step(WRITES, end - 0.8 * reserve, () => host.sessions.drain.seal(), ended);
+    await this.#step(INTERRUPTING, end - 0.8 * reserve, () => this.interrupt(), ended);
+    await this.#step(WRITES, end - 0.7 * reserve, () => host.sessions.drain.seal(), ended);
     host.endKeptSession(reason);
     const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => this.#close(one, signal)));
-    await this.#step('closing the sessions', end - 0.6 * reserve, closeAll, ended);
+    await this.#step('closing the sessions', end - 0.5 * reserve, closeAll, ended);
     const prepare: ShutdownStep = (signal) => Promise.all(host.services.map((one) => one.beforeStop?.(signal)));
     await this.#step('preparing to stop', end - 0.4 * reserve, prepare, ended);
     const released = host.stop();
@@ -118,6 +127,7 @@ export class Shutdown {
     try {
       await until(skip, until(over.signal, step(over.signal)));
     } catch (error) {
+      if (name === INTERRUPTING) return;
       const isLoss = logger === silent && (name === JOBS || name === WRITES);
       if (over.signal.aborted && isLoss) this.#host.alarm?.(`the shutdown timed out while ${name}, and abandons them`);
       else if (over.signal.aborted) logger('warn', `the shutdown timed out while ${name}`, { server: id });

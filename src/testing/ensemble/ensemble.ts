@@ -13,7 +13,7 @@ import type { MemoryFleet } from './fleet.ts';
 import { LOOPBACK, type LoopbackPort } from './loopback-port.ts';
 import type { Member } from './member.ts';
 
-/** How long `close` waits for the jobs of recipes to end, in ms. */
+/** How long `close` waits for the jobs of recipes to end, before and after it interrupts them, in ms. */
 const DRAIN_TIMEOUT = 250;
 /** How often to look for an answer of the autopilot, in ms. */
 const POLL_PERIOD = 10;
@@ -144,7 +144,8 @@ export class MemoryEnsemble implements TestEnsemble {
     // Deferred, because the listener of an aborted recipe can call this again.
     this.#closed ??= Promise.resolve().then(async () => {
       this.#changed();
-      await this.#drain();
+      await this.#endRecipes('drain');
+      await this.#endRecipes('interrupt');
       // The leader first, because its handover would wait for followers that have stopped.
       await this.#members.find(({ node }) => node.role === 'leading')?.stop();
       await Promise.all(this.#members.map((member) => member.stop()));
@@ -158,12 +159,12 @@ export class MemoryEnsemble implements TestEnsemble {
   }
 
   /** Ends the recipes while the quorum still exists, which they need to finish without an error. */
-  async #drain(): Promise<void> {
+  async #endRecipes(step: 'drain' | 'interrupt'): Promise<void> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const timeout = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, DRAIN_TIMEOUT);
     });
-    await Promise.race([Promise.all(this.#members.map((member) => member.drain())), timeout]);
+    await Promise.race([Promise.all(this.#members.map((member) => member.endRecipes(step))), timeout]);
     clearTimeout(timer);
   }
 

@@ -89,8 +89,8 @@ export class Member {
     this.#replica.submit({ sessionId, cxid: 0, op, auth: [], record: { op }, body: null });
   }
 
-  /** Aborts the recipes of its nodes, and resolves when their jobs have ended. */
-  async drain(): Promise<void> {
-    await Promise.all(this.#nodes.map((node) => node.shutdownSequence.drain()));
+  /** Takes one step of a shutdown in its nodes, and resolves when their jobs have ended. */
+  async endRecipes(step: 'drain' | 'interrupt'): Promise<void> {
+    await Promise.all(this.#nodes.map((node) => node.shutdownSequence[step]()));
   }
 }

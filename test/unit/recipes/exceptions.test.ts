@@ -12,6 +12,7 @@ import {
   SharedValue,
   text,
 } from 'zab-ensemble/recipes';
+import { eventually } from '../../support/waiting.ts';
 
 /* What reaches the logger, a dead letter and a history. These tests use a real node, because a simulation has no stacks. */
 
@@ -43,7 +44,7 @@ function sendInvoice(): never {
 }
 
 async function deadLetters(count: number) {
-  await expect.poll(async () => (await queue.counts()).setAside).toBe(count);
+  await eventually('the dead letters', async () => (await queue.counts()).setAside === count);
   const letters = [];
   for await (const letter of queue.deadLetters()) letters.push(letter);
   return letters;
@@ -55,7 +56,7 @@ test('each place that throws is logged once with its stack, although every job s
   void queue.work(({ value }, attempt) => attempt > 1 || (value === 'last' ? sendInvoice() : renderInvoice(value)), {
     backoff: () => 0,
   });
-  await expect.poll(() => queue.counts()).toEqual({ entries: 0, taken: 0, delayed: 0, setAside: 0 });
+  await eventually('an empty queue', async () => !Object.values(await queue.counts()).some(Boolean));
   expect(lines).toEqual([
     expect.stringMatching(/attempt 1 of .*order-7.*no customer first.* at renderInvoice/),
     expect.stringContaining('at sendInvoice'),
@@ -66,7 +67,7 @@ test('many failing queues have a bounded rate, and suppress no other warning', a
   const queues = Array.from({ length: 120 }, (_, i) => new Queue(node.session, `/customers/${i}`, { codec }));
   await Promise.all(queues.map((one) => one.put('a')));
   for (const one of queues) void one.work(sendInvoice, { attempts: 1 });
-  await expect.poll(() => lines.filter((line) => line.includes('dead letter')).length).toBe(120);
+  await eventually('all dead letters', () => lines.filter((line) => line.includes('dead letter')).length === 120);
   expect(lines.filter((line) => line.includes('sendInvoice'))).toHaveLength(100);
 });
 
@@ -91,7 +92,7 @@ test('a history keeps the stacks of its latest failures', async () => {
   const schedule = new Schedule(node.session, '/report', { every: 5, keep: 100 }).on('failed', () => {});
   void schedule.run(() => renderInvoice());
   const failures = async () => (await schedule.history()).filter(({ status }) => status === 'failed');
-  await expect.poll(async () => (await failures()).length).toBeGreaterThan(6);
+  await eventually('six failures', async () => (await failures()).length >= 6);
   expect((await failures()).slice(0, 6).map(({ stack }) => stack)).toEqual([
     ...Array(5).fill(expect.stringContaining('at renderInvoice')),
     undefined,
@@ -101,7 +102,8 @@ test('a history keeps the stacks of its latest failures', async () => {
 test('a run that is retried is logged with its stack', async () => {
   const schedule = new Schedule(node.session, '/report', { every: 50, attempts: 2, backoff: () => 0 });
   void schedule.on('missed', () => {}).run((_, attempt) => attempt > 1 || renderInvoice());
-  await expect.poll(() => lines).toEqual([expect.stringMatching(/attempt 1 for .* at renderInvoice/)]);
+  await eventually('a line', () => lines.length > 0);
+  expect(lines).toEqual([expect.stringMatching(/attempt 1 for .* at renderInvoice/)]);
 });
 
 test('no thrown value stops a worker', async () => {
@@ -135,6 +137,7 @@ const FENCED: Record<string, (options: object) => Promise<unknown>> = {
   'queue.put': (options) => queue.put('a', options),
   'queue.putAll': (options) => queue.putAll(['a'], options),
   'queue.remove': (options) => queue.remove('a', options),
+  'lock.run': (options) => new Lock(node.session, '/lock').run(() => {}, options),
   'barrier.set': (options) => new Barrier(node.session, '/barrier').set(options),
   'latch.countDown': (options) => new CountdownLatch(node.session, '/latch', 5).countDown(options),
 };

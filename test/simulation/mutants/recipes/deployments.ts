@@ -29,4 +29,13 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     replace: 'return Promise.resolve();',
     seeds: 5,
   },
+  {
+    name: 'deployment: a shutdown aborts the lock of a job',
+    why: 'a healthy job fails',
+    rule: 'undisturbed',
+    file: 'src/recipes/runtime/job.ts',
+    find: 'owner.drain !== drain?.root',
+    replace: 'true',
+    seeds: 20,
+  },
 ];

@@ -10,15 +10,22 @@ const node = createEnsembleNode({
   releaseTimeout: 60_000,
   logger: (_, line) => void (line.includes('data directory is in use') && print('waiting')),
 });
-process.once('disconnect', () => node.shutdown());
+const stopping = new AbortController();
+process.once('disconnect', () => {
+  stopping.abort();
+  void node.shutdown();
+});
 await node.start();
 
 const schedule = new Schedule(node.session, '/job', { every: 50 });
-const running = schedule.run(async ({ signal }) => {
-  print('job started');
-  if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve));
-  print('job ended');
-});
+const running = schedule.run(
+  async ({ signal }) => {
+    print('job started');
+    if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve));
+    print('job ended');
+  },
+  { signal: stopping.signal },
+);
 try {
   for (;;) {
     const { path } = await node.session.create('/write-', '', { mode: 'persistentSequential' });

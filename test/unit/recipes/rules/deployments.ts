@@ -1,4 +1,14 @@
-import { Counter, Election, int, Lock, Queue, Schedule, SharedMap } from 'zab-ensemble/recipes';
+import {
+  Counter,
+  type Delivery,
+  Election,
+  type Hold,
+  int,
+  Lock,
+  Queue,
+  Schedule,
+  SharedMap,
+} from 'zab-ensemble/recipes';
 import { explore, type Program, type Simulation } from 'zab-ensemble/testing';
 import { aborted } from '../activities.ts';
 import type { Rule } from '../contest.ts';
@@ -44,12 +54,20 @@ async function application(program: Program, life: Life, broke: (text: string) =
     life.hasOwnLock = true;
     return hold('its own lock', 1e6)(held);
   };
+  const deliver = async (delivery: Delivery<number>) => {
+    const lock = new Lock(session, `/deliveries/${delivery.id}`);
+    const send = (held: Hold) => hold('the lock of a job', 600)(held).then(() => held.signal.throwIfAborted());
+    await hold('a delivery', 300)(delivery);
+    await lock
+      .run(send, chance.chance(0.5) ? { fence: delivery } : {})
+      .catch((error: Error) => broke(`JobsFinish: a job of ${server}: ${error.message}`));
+  };
   const jobs = {
     'own lock': () => new Lock(session, `/own/${server}`).run(ownLock),
     lock: () => new Lock(session, '/lock').run(hold('the lock', 3000)),
     election: () => new Election(session, '/election').lead(hold('the term', 1e6)),
     schedule: () => new Schedule(session, '/job', { every: 1000 }).run(hold('the job', 4000)),
-    work: () => queue.work(hold('a delivery', 300), { concurrency: 4 }),
+    work: () => queue.work(deliver, { concurrency: 4 }),
   };
   for (const [what, call] of Object.entries(writes)) void repeat(what, true, call);
   for (const [what, call] of Object.entries(jobs)) void repeat(what, false, call);
@@ -97,6 +115,7 @@ async function deploy(sim: Simulation, turn: () => void): Promise<void> {
 /**
  * - UndisturbedHold: only the holds of the instance that ends are aborted.
  * - CallsSucceed: only its calls fail, and no write that precedes its shutdown.
+ * - JobsFinish: a shutdown neither refuses nor aborts the lock of a job.
  * - NoWaitForPredecessor: its next process does not wait for its session to expire.
  */
 export const undisturbed: Rule = async (options) => {

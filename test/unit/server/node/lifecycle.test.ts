@@ -119,17 +119,16 @@ test.each(MODES)(
     const events: string[] = [];
     const run = new Schedule(node.session, '/s', { every: 200 }).run(async ({ signal }) => {
       events.push('started');
-      await aborted(signal);
-      await sleep(sim.machine(node.id).clock, 1500);
+      await sleep(sim.machine(node.id).clock, 1500, signal);
       await new Counter(node.session, '/done').add(1);
-      events.push(`finished after ${signal.reason.code}`);
+      events.push('finished');
     });
     await sim.until(() => events.length === 1);
     void outcome(new Schedule(other.session, '/s', { every: 200 }).run(() => events.push('next') && forever()));
     expect(await shutDown(sim, node)).toBeLessThan(1700);
     await run;
     await sim.until(() => events.length === 3, 1500);
-    expect(events).toEqual(['started', 'finished after NODE_STOPPED', 'next']);
+    expect(events).toEqual(['started', 'finished', 'next']);
     expect([node.role, sim.leader === undefined]).toEqual(['stopped', false]);
   },
 );
