@@ -75,7 +75,7 @@ test('a request renews a session, and an idle one expires', async () => {
 
 const serveLimited = (windowMs: number) =>
   serve(async (app, node) => {
-    app.use(rateLimit({ store: await openRateLimitStore(node), windowMs, limit: 5 }));
+    app.use(rateLimit({ store: await openRateLimitStore(node, '/hits'), windowMs, limit: 5 }));
     app.get('/', (_, response) => response.end());
   });
 const statusAt = async (url: string) => (await fetch(url)).status;
