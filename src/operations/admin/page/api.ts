@@ -200,6 +200,7 @@ async function request<T>(url: string, init: RequestInit): Promise<T> {
   }
   const { ok, status, headers } = response;
   if (headers.get('Content-Type') !== 'application/json') {
+    if (status === 414 || status === 431) throw new Error('The text or the path is too long for a request.');
     if (status === 500) throw new Error('The request failed. The log of the server has the cause.');
     throw new UnreachableError(`A proxy responded in place of the server, with status ${status}.`);
   }

@@ -11,6 +11,13 @@ import { listCard, nextOf, relative, soft, statusOf, timesOf, who } from './reci
 /** How long after a keystroke the filter is applied, in ms. */
 const TYPING = 200;
 
+/** The views that have a search field, by their kind of recipe. */
+const PLACEHOLDERS: ReadonlyMap<string, string> = new Map([
+  ['', 'Filter by path'],
+  ['map', 'Filter by key'],
+  ['queue', 'Find an element by its id or name'],
+]);
+
 /** `address` is empty for the list, and otherwise has the kind of a recipe and the names of its path. */
 export async function showApplication(
   main: HTMLElement,
@@ -20,8 +27,8 @@ export async function showApplication(
 ): Promise<void> {
   const [kind = '', ...names] = address.map(decodeURIComponent);
   const path = `/${names.join('/')}`;
-  const placeholder = kind === '' ? 'Filter by path' : 'Filter by key';
-  const filter = h('input', { type: 'search', placeholder, 'aria-label': placeholder });
+  const placeholder = PLACEHOLDERS.get(kind);
+  const filter = h('input', { type: 'search', placeholder, 'aria-label': placeholder, value: query.get('find') ?? '' });
   const [cards, state] = [h('div', { class: 'stack' }), h('span', { class: 'soft', role: 'status' })];
   let loads = 0;
   const load = async (): Promise<void> => {
@@ -29,9 +36,9 @@ export async function showApplication(
     const content =
       kind === ''
         ? listCards(await fetchApi<RecipeList>('recipes', { text }, signal))
-        : await recipeCards({ kind, path, text, from: Number(query.get('from')) || 0 }, signal, reload);
+        : await recipeCards({ kind, path, text: kind === 'map' ? text : '' }, query, signal, reload);
     if (own !== loads) return;
-    fill(cards, ...content);
+    refill(cards, content);
     fill(state, `as of ${clock(Date.now())}`);
   };
   const reload = (): void =>
@@ -39,6 +46,7 @@ export async function showApplication(
   await load();
   let timer = 0;
   filter.addEventListener('input', () => {
+    if (kind === 'queue') keepSearch(path, query, filter.value);
     clearTimeout(timer);
     timer = setTimeout(reload, TYPING);
   });
@@ -46,19 +54,36 @@ export async function showApplication(
   const tools = h(
     'div',
     { class: 'row tools' },
-    (kind === '' || kind === 'map') && filter,
+    placeholder !== undefined && filter,
     h('button', { type: 'button', onclick: reload }, 'Refresh'),
     state,
   );
   fill(main, title, tools, cards);
 }
 
+/** Replaces the cards, and keeps their tables scrolled as they were. */
+function refill(cards: HTMLElement, content: readonly HTMLElement[]): void {
+  const tables = (): (Element | null)[] =>
+    Array.from(cards.querySelectorAll('.scrolling'), (list) => list.querySelector('.table'));
+  const tops = tables().map((table) => table?.scrollTop);
+  fill(cards, ...content);
+  for (const [i, table] of tables().entries()) table?.scrollTo({ top: tops[i] });
+}
+
+/** In the URL, a search survives paging and reloads, and can be shared. */
+function keepSearch(path: string, query: URLSearchParams, text: string): void {
+  if (text === '') query.delete('find');
+  else query.set('find', text);
+  history.replaceState(null, '', `${linkToRecipe('queue', path)}?${query}`);
+}
+
 const link = ({ kind, path }: { readonly kind: string; readonly path: string }): HTMLElement =>
   h('a', { href: linkToRecipe(kind, path) }, path);
 
 function listCards({ now, searched, queues, schedules, locks, maps }: RecipeList): HTMLElement[] {
+  const queueHeads = ['path', 'waiting', 'oldest', 'running', 'delayed or retrying', 'dead letters'];
   const cards = [
-    listCard('Queues', queues, ['path', 'waiting', 'oldest', 'running', 'delayed', 'dead letters'], (queue) => [
+    listCard('Queues', queues, queueHeads, (queue) => [
       link(queue),
       count(queue.waiting),
       relative(queue.oldest?.since, now),

@@ -7,3 +7,6 @@ export const factElement = ([name, value, isWide]: Fact): HTMLElement =>
   h('div', { class: isWide === true && 'wide' }, h('dt', {}, name), h('dd', {}, value));
 
 export const unknown = (): HTMLElement => h('span', { class: 'soft' }, 'unknown');
+
+export const factCard = (...facts: Fact[]): HTMLElement =>
+  h('section', { class: 'card' }, h('dl', { class: 'facts' }, ...facts.map(factElement)));

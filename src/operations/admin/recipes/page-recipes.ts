@@ -5,7 +5,8 @@ import type { PageRequest } from '../page-tree.ts';
 import { Catalogue } from './catalogue.ts';
 import { lockAt } from './locks.ts';
 import { mapAt, mapSummaryAt } from './maps.ts';
-import { queueAt, queueSummaryAt } from './queues.ts';
+import { cursorIn } from './paging.ts';
+import { type QueueQuery, queueAt, queueSummaryAt } from './queues.ts';
 import { Reader } from './reader.ts';
 import { scheduleAt } from './schedules.ts';
 import type { LockView, RecipeKind, RecipeList, RecipeView, Some } from './views.ts';
@@ -16,6 +17,18 @@ const ROWS = 100;
 const BRIEF = 3;
 
 const textOf = ({ url }: PageRequest): string => (url.searchParams.get('text') ?? '').toLowerCase();
+
+const queueQueryOf = (parameters: URLSearchParams, mayChange: boolean): QueueQuery => ({
+  count: ROWS,
+  from: Number(parameters.get('from')) || 0,
+  cursors: {
+    waiting: cursorIn(parameters, 'waiting'),
+    delayed: cursorIn(parameters, 'delayed'),
+    retrying: cursorIn(parameters, 'retrying'),
+  },
+  find: parameters.get('find'),
+  mayChange,
+});
 
 /** The page's API for the application's recipes. The caller sees what the client port would return to it. */
 export class PageRecipes {
@@ -78,8 +91,7 @@ export class PageRecipes {
   #view(path: string, request: PageRequest, reader: Reader): Promise<RecipeView> {
     const { searchParams } = request.url;
     const kind = searchParams.get('kind');
-    const from = Number(searchParams.get('from')) || 0;
-    if (kind === 'queue') return queueAt(path, { count: ROWS, from, mayChange: this.#allowsChanges }, reader);
+    if (kind === 'queue') return queueAt(path, queueQueryOf(searchParams, this.#allowsChanges), reader);
     if (kind === 'schedule') return scheduleAt(path, 2 * ROWS, reader);
     if (kind === 'map') return mapAt(path, ROWS, textOf(request), reader);
     if (['lock', 'election', 'semaphore'].includes(kind ?? ''))

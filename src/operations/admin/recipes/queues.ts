@@ -1,13 +1,22 @@
-import { attemptsIn } from '../../../recipes/queues/attempt-count.ts';
-import { parseFailure } from '../../../recipes/queues/failures.ts';
-import { tagPath } from '../../../recipes/queues/ids.ts';
-import { type ElementName, entryOf, failuresOf, parentsOf, type QueueParents } from '../../../recipes/queues/layout.ts';
-import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
-import { fieldsIn } from '../../../recipes/values/records.ts';
-import { excerptOf, type Reader } from './reader.ts';
-import type { ElementView, QueueSummary, QueueView } from './views.ts';
+import { type ElementName, entryOf, parentsOf } from '../../../recipes/queues/layout.ts';
+import { childPath } from '../../../recipes/runtime/znodes/own-znode.ts';
+import type { Cursor } from './paging.ts';
+import { elementAt, jobOf, letterOf } from './queue-elements.ts';
+import { listsAt } from './queue-lists.ts';
+import { findElements } from './queue-search.ts';
+import type { Reader } from './reader.ts';
+import type { ListName, QueueSummary, QueueView } from './views.ts';
 
-const MAX_TEXT = 1000;
+export interface QueueQuery {
+  /** The most rows of each list. */
+  readonly count: number;
+  /** How many of the newest dead letters are skipped. */
+  readonly from: number;
+  readonly cursors: Readonly<Record<ListName, Cursor>>;
+  /** A caller's id or an element's name. */
+  readonly find: string | null;
+  readonly mayChange: boolean;
+}
 
 export async function queueSummaryAt(path: string, reader: Reader): Promise<QueueSummary> {
   const parents = parentsOf(path);
@@ -38,10 +47,9 @@ export async function queueSummaryAt(path: string, reader: Reader): Promise<Queu
   };
 }
 
-/** Shows `count` running jobs, and as many dead letters after the newest `from`. */
 export async function queueAt(
   path: string,
-  { count, from, mayChange }: { readonly count: number; readonly from: number; readonly mayChange: boolean },
+  { count, from, cursors, find, mayChange }: QueueQuery,
   reader: Reader,
 ): Promise<QueueView> {
   const parents = parentsOf(path);
@@ -57,35 +65,11 @@ export async function queueAt(
     jobs: { total: jobs.total, items: await reader.each(jobs.items, ({ name }) => jobOf(name, parents, reader)) },
     letters: {
       total: summary.deadLetters,
+      offset: Math.min(Math.max(0, Math.ceil(from)), summary.deadLetters),
       items: await reader.each(letters, (name) => letterOf(name, parents, reader)),
     },
+    lists: await listsAt(parents, cursors, count, reader),
+    found: find === null ? null : findElements(find, parents, reader),
     mayChange,
   };
-}
-
-function elementAt(path: string, parents: QueueParents, reader: Reader): ElementView {
-  const [, id] = split(path);
-  const [znode, tag] = [reader.data(path), reader.data(tagPath(parents, path))];
-  // A client that does not know ids can leave the tag of an earlier element.
-  const callerId = znode && tag?.stat.czxid.equals(znode.stat.czxid) ? fieldsIn(tag.text()).id : undefined;
-  return {
-    path,
-    id,
-    callerId: typeof callerId === 'string' ? callerId.slice(0, MAX_TEXT) : null,
-    data: excerptOf(znode),
-    attempts: znode === undefined ? null : (entryOf(id)?.attempts ?? 0) + attemptsIn(znode.stat),
-    since: znode?.stat.ctime ?? null,
-  };
-}
-
-function jobOf(name: string, parents: QueueParents, reader: Reader): ElementView {
-  const claim = reader.data(childPath(parents.taken, name));
-  const element = elementAt(childPath(parents.entries, name), parents, reader);
-  return { ...element, since: claim?.stat.ctime ?? null, consumer: claim?.text().slice(0, MAX_TEXT) };
-}
-
-function letterOf(name: string, parents: QueueParents, reader: Reader): ElementView {
-  const failure = parseFailure(reader.data(childPath(failuresOf(parents), name))?.text() ?? '');
-  const element = elementAt(childPath(parents.deadLetters, name), parents, reader);
-  return { ...element, attempts: failure?.attempts ?? null, error: failure?.error.slice(0, MAX_TEXT) ?? null };
 }

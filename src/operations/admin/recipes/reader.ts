@@ -1,10 +1,12 @@
 import { Perms } from '../../../base/model/codes.ts';
 import type { Stat } from '../../../base/model/records.ts';
+import { split } from '../../../recipes/runtime/znodes/own-znode.ts';
 import type { ServiceHost } from '../../../server/node/service.ts';
 import { pathProblem } from '../../../tree/paths.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
 import type { Caller } from '../caller.ts';
 import { TimeSlice } from '../pacing.ts';
+import { Least } from './least.ts';
 import type { Excerpt, Some } from './views.ts';
 
 const EXCERPT_BYTES = 300;
@@ -32,6 +34,16 @@ export class Reader {
     return this.#mayRead(path) ? this.#host.node.tree.getData(path) : undefined;
   }
 
+  /** As {@link Caller.canSee}. */
+  canSee(path: string): boolean {
+    return pathProblem(path) === null && (this.#caller?.canSee(path) ?? true);
+  }
+
+  /** Whether the caller would find the znode by listing its ancestors. Its own ACL does not matter. */
+  isListed(path: string): boolean {
+    return this.canSee(split(path)[0]) && this.#host.node.tree.exists(path) !== undefined;
+  }
+
   count(parent: string): number {
     return this.stat(parent)?.numChildren ?? 0;
   }
@@ -53,17 +65,12 @@ export class Reader {
     itemOf: (name: string) => Item | undefined,
     compare: (a: Item, b: Item) => number,
   ): Promise<Some<Item>> {
-    const items: Item[] = [];
-    let total = 0;
-    const trim = (): Item[] => items.sort(compare).splice(count);
+    const least = new Least(count, compare);
     await this.children(parent, (name) => {
       const item = itemOf(name);
-      if (item === undefined) return;
-      total++;
-      if (items.push(item) > count + 1000) trim();
+      if (item !== undefined) least.add(item);
     });
-    trim();
-    return { total, items };
+    return { total: least.total, items: least.sorted() };
   }
 
   /** Maps items, and yields between them. */

@@ -8,6 +8,11 @@ export interface Some<Item> {
   readonly items: readonly Item[];
 }
 
+/** Consecutive items of a list, with `offset` others before them. */
+export interface Page<Item> extends Some<Item> {
+  readonly offset: number;
+}
+
 /** The start of a znode's data. `text` is hexadecimal if the data is binary. */
 export interface Excerpt {
   readonly text: string;
@@ -40,6 +45,7 @@ export interface QueueSummary {
   /** Elements that are available or due. */
   readonly waiting: number;
   readonly running: number;
+  /** Elements that are not due yet, including those between two attempts. */
   readonly delayed: number;
   readonly deadLetters: number;
   /** The waiting element that has been available for the longest time. */
@@ -52,16 +58,31 @@ export interface ElementView {
   readonly callerId: string | null;
   readonly data: Excerpt | null;
   readonly attempts: number | null;
-  /** When the element became available, was claimed, or became a dead letter. */
+  readonly priority: number | null;
+  /** When its delay or backoff ends. Null once a consumer has made it available. */
+  readonly due: number | null;
+  /** When the element was delayed, became available, was claimed, or became a dead letter. */
   readonly since: number | null;
   readonly consumer?: string;
   readonly error?: string | null;
 }
 
+/** An element that is not due yet is `retrying` if it has had an attempt, and otherwise `delayed`. */
+export type ListName = 'waiting' | 'delayed' | 'retrying';
+
+/** A result of a search. A completed element is known only while `keepId` keeps its id. */
+export type Match =
+  | { readonly state: ListName | 'running' | 'dead letter'; readonly element: ElementView }
+  | { readonly state: 'completed'; readonly element: null; readonly keptUntil: number };
+
 export interface QueueView extends QueueSummary {
   readonly oldestElement: ElementView | null;
   readonly jobs: Some<ElementView>;
-  readonly letters: Some<ElementView>;
+  readonly letters: Page<ElementView>;
+  /** Each is in the order in which its elements will run. */
+  readonly lists: Readonly<Record<ListName, Page<ElementView>>>;
+  /** Null without a search. */
+  readonly found: readonly Match[] | null;
   /** Whether the page can retry and discard dead letters. */
   readonly mayChange: boolean;
 }

@@ -1,0 +1,26 @@
+import type { Page } from '../recipes/views.ts';
+import { h } from './dom.ts';
+import { count } from './format.ts';
+
+/** The URLs of the pages that can be reached from the current one. */
+export type PageLinks = Readonly<Record<'First' | 'Previous' | 'Next' | 'Last', string>>;
+
+/** Adds the links to the other pages to the card of a list, unless that shows all items. */
+export function withPager(card: HTMLElement, { total, offset, items }: Page<unknown>, links: PageLinks): HTMLElement {
+  if (items.length >= total) return card;
+  const end = offset + items.length;
+  const link = (text: keyof PageLinks, isEnabled: boolean): HTMLElement =>
+    isEnabled ? h('a', { href: links[text] }, text) : h('span', { class: 'soft' }, text);
+  card.append(
+    h(
+      'div',
+      { class: 'row' },
+      link('First', offset > 0),
+      link('Previous', offset > 0),
+      h('span', {}, items.length === 0 ? 'past the end' : `${count(offset + 1)} to ${count(end)}`),
+      link('Next', end < total),
+      link('Last', end < total),
+    ),
+  );
+  return card;
+}

@@ -1,0 +1,42 @@
+import { attemptsIn } from '../../../recipes/queues/attempt-count.ts';
+import { parseFailure } from '../../../recipes/queues/failures.ts';
+import { tagPath } from '../../../recipes/queues/ids.ts';
+import { entryOf, failuresOf, type QueueParents } from '../../../recipes/queues/layout.ts';
+import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
+import { fieldsIn } from '../../../recipes/values/records.ts';
+import { excerptOf, type Reader } from './reader.ts';
+import type { ElementView } from './views.ts';
+
+/* What the page shows of one element of a queue. */
+
+const MAX_TEXT = 1000;
+
+export function elementAt(path: string, parents: QueueParents, reader: Reader): ElementView {
+  const [, id] = split(path);
+  const entry = entryOf(id);
+  const [znode, tag] = [reader.data(path), reader.data(tagPath(parents, path))];
+  // A client that does not know ids can leave the tag of an earlier element.
+  const callerId = znode && tag?.stat.czxid.equals(znode.stat.czxid) ? fieldsIn(tag.text()).id : undefined;
+  return {
+    path,
+    id,
+    callerId: typeof callerId === 'string' ? callerId.slice(0, MAX_TEXT) : null,
+    data: excerptOf(znode),
+    attempts: znode === undefined ? null : (entry?.attempts ?? 0) + attemptsIn(znode.stat),
+    priority: entry?.priority ?? null,
+    due: entry?.due || null,
+    since: znode?.stat.ctime ?? null,
+  };
+}
+
+export function jobOf(name: string, parents: QueueParents, reader: Reader): ElementView {
+  const claim = reader.data(childPath(parents.taken, name));
+  const element = elementAt(childPath(parents.entries, name), parents, reader);
+  return { ...element, since: claim?.stat.ctime ?? null, consumer: claim?.text().slice(0, MAX_TEXT) };
+}
+
+export function letterOf(name: string, parents: QueueParents, reader: Reader): ElementView {
+  const failure = parseFailure(reader.data(childPath(failuresOf(parents), name))?.text() ?? '');
+  const element = elementAt(childPath(parents.deadLetters, name), parents, reader);
+  return { ...element, attempts: failure?.attempts ?? null, error: failure?.error.slice(0, MAX_TEXT) ?? null };
+}

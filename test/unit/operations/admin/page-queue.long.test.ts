@@ -1,0 +1,62 @@
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { Queue, text } from '../../../../src/recipes/index.ts';
+import { openBrowser } from '../../../support/browser.ts';
+import { has } from '../../../support/prerequisites.ts';
+import { startServer, stopServers } from './http.ts';
+
+/* The jobs of an application in a browser. The page is the built one: `npm run build`. */
+
+afterEach(stopServers);
+
+const ID = '<b>trial</b>/ada?a=1&b#c';
+
+async function start() {
+  const { node, port } = await startServer({ admin: { pageChanges: true } });
+  const browser = await openBrowser();
+  onTestFinished(() => browser.close());
+  const page = await browser.newPage();
+  return {
+    node,
+    page,
+    queue: new Queue(node.session, '/q', { codec: text }),
+    open: (recipe: string) => page.goto(`http://127.0.0.1:${port}/#/application/${recipe}`),
+    card: (name: string) => page.locator('.card', { has: page.getByRole('heading', { name }) }),
+    async refresh() {
+      const old = await page.locator('.card').first().elementHandle();
+      await page.getByRole('button', { name: 'Refresh' }).click();
+      await old!.waitForElementState('hidden');
+    },
+  };
+}
+
+test.runIf(has('chromium'))('the page turns the pages of each list, and keeps a search meanwhile', async () => {
+  const { page, queue, open, card, refresh } = await start();
+  const values = Array.from({ length: 250 }, (_, i) => `job ${i + 1}`);
+  await queue.putAll(values.toReversed());
+  for (const _ of values) await (await queue.take()).setAside();
+  await queue.putAll(values, { delay: 3_600_000 });
+  await queue.put('wanted', { id: ID });
+  await open('queue/q');
+  const search = page.getByRole('searchbox');
+  await search.fill('x'.repeat(9000));
+  await page.getByText('too long for a request').waitFor();
+  await search.fill('nothing');
+  await card('Not found').waitFor();
+  await search.fill(ID);
+  await card('Found: waiting').getByText(ID).waitFor();
+  for (const list of [card('Delayed'), card('Dead letters')])
+    for (const [name, first] of Object.entries({ Last: 151, Previous: 51, First: 1, Next: 101 })) {
+      await list.getByRole('link', { name }).click();
+      await list.getByText(`${first} to ${first + 99}`).waitFor();
+      expect(await list.locator('code').allTextContents()).toEqual(values.slice(first - 1, first + 99));
+    }
+  await queue.take();
+  const table = card('Delayed').locator('.table');
+  await table.evaluate((element) => element.scrollTo(0, 500));
+  await refresh();
+  expect(await table.evaluate((element) => element.scrollTop)).toBe(500);
+  await page.reload();
+  await card('Found: running').waitFor();
+  await card('Delayed').getByText('101 to 200').waitFor();
+  expect(await search.inputValue()).toBe(ID);
+});
