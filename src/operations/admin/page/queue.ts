@@ -6,6 +6,7 @@ import { count } from './format.ts';
 import { linkTo, linkToRecipe } from './links.ts';
 import { withPager } from './pager.ts';
 import { excerpt, listCard, relative, soft } from './recipe-parts.ts';
+import { stackTrace } from './stack-trace.ts';
 
 /* The page of one queue. */
 
@@ -51,8 +52,8 @@ const elementLink = ({ path, id, callerId }: ElementView): HTMLElement =>
 
 const nameLink = ({ path, id }: ElementView): HTMLElement => h('a', { href: linkTo(path) }, id);
 
-const errorOf = ({ error }: ElementView): HTMLElement =>
-  error === null ? soft('none recorded') : h('span', { class: 'bad' }, error);
+const errorOf = ({ path, error, stack }: ElementView): HTMLElement =>
+  error === null ? soft('none recorded') : h('div', {}, h('span', { class: 'bad' }, error), stackTrace(path, stack));
 
 function summaryCard({ queue, now }: QueuePage): HTMLElement {
   const { oldestElement: oldest, lists } = queue;

@@ -6,6 +6,7 @@ import { duration, time } from './format.ts';
 import { linkTo } from './links.ts';
 import { queueCards } from './queue.ts';
 import { excerpt, listCard, nextOf, relative, soft, statusOf, timesOf, who } from './recipe-parts.ts';
+import { stackTrace } from './stack-trace.ts';
 
 /* The page of one recipe. */
 
@@ -50,7 +51,7 @@ function scheduleCards(schedule: ScheduleView, now: number): HTMLElement[] {
     listCard('Runs', runs, ['due', 'outcome', 'error', 'attempts', 'took', 'label'], (run) => [
       run.lastDue === undefined || run.lastDue === run.due ? time(run.due) : `${time(run.due)} to ${time(run.lastDue)}`,
       statusOf(run),
-      run.error,
+      h('div', {}, run.error, stackTrace(`${schedule.path} ${run.due}`, run.stack)),
       run.attempts,
       run.started !== undefined && run.ended !== undefined && duration(run.ended - run.started),
       run.label,

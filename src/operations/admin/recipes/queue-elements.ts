@@ -38,5 +38,10 @@ export function jobOf(name: string, parents: QueueParents, reader: Reader): Elem
 export function letterOf(name: string, parents: QueueParents, reader: Reader): ElementView {
   const failure = parseFailure(reader.data(childPath(failuresOf(parents), name))?.text() ?? '');
   const element = elementAt(childPath(parents.deadLetters, name), parents, reader);
-  return { ...element, attempts: failure?.attempts ?? null, error: failure?.error.slice(0, MAX_TEXT) ?? null };
+  return {
+    ...element,
+    attempts: failure?.attempts ?? null,
+    error: failure?.error.slice(0, MAX_TEXT) ?? null,
+    stack: failure?.stack?.slice(0, MAX_TEXT),
+  };
 }

@@ -19,7 +19,7 @@ export async function scheduleAt(path: string, count: number, reader: Reader): P
   const records = recordsOf(history);
   const success = records.find(({ status }) => status === 'done');
   const runs = records.slice(0, count).map(
-    ({ status, due, lastDue, attempts, label, started, ended, error }): RunView => ({
+    ({ status, due, lastDue, attempts, label, started, ended, error, stack }): RunView => ({
       status: status.slice(0, MAX_TEXT),
       due,
       lastDue,
@@ -28,6 +28,7 @@ export async function scheduleAt(path: string, count: number, reader: Reader): P
       started,
       ended,
       error: error?.slice(0, MAX_TEXT),
+      stack: stack?.slice(0, MAX_TEXT),
     }),
   );
   return {

@@ -65,6 +65,7 @@ export interface ElementView {
   readonly since: number | null;
   readonly consumer?: string;
   readonly error?: string | null;
+  readonly stack?: string;
 }
 
 /** An element that is not due yet is `retrying` if it has had an attempt, and otherwise `delayed`. */
@@ -96,6 +97,7 @@ export interface RunView {
   readonly started?: number;
   readonly ended?: number;
   readonly error?: string;
+  readonly stack?: string;
 }
 
 export interface ScheduleView {

@@ -1,5 +1,5 @@
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { Queue, text } from '../../../../src/recipes/index.ts';
+import { Queue, Schedule, text } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
 import { has } from '../../../support/prerequisites.ts';
 import { startServer, stopServers } from './http.ts';
@@ -59,4 +59,24 @@ test.runIf(has('chromium'))('the page turns the pages of each list, and keeps a 
   await card('Found: running').waitFor();
   await card('Delayed').getByText('101 to 200').waitFor();
   expect(await search.inputValue()).toBe(ID);
+});
+
+test.runIf(has('chromium'))('the stacks of dead letters and runs are collapsed, and stay as they are set', async () => {
+  const { node, page, queue, open, refresh } = await start();
+  const [worked, ran] = [new AbortController(), new AbortController()];
+  const sendInvoice = () => Promise.reject(new Error('no database'));
+  await queue.put('a');
+  await queue.on('deadLetter', () => worked.abort()).work(sendInvoice, { attempts: 1, signal: worked.signal });
+  await new Schedule(node.session, '/s', { every: 100 })
+    .on('failed', () => ran.abort())
+    .run(sendInvoice, { signal: ran.signal });
+  for (const kind of ['queue', 'schedule']) {
+    await open(`${kind}/${kind[0]}`);
+    await page.getByRole('heading', { name: kind }).waitFor();
+    for (const isOpen of [false, true, false]) {
+      await refresh();
+      expect(await page.getByText('at sendInvoice').isVisible()).toBe(isOpen);
+      await page.locator('summary').click();
+    }
+  }
 });
