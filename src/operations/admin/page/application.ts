@@ -1,5 +1,5 @@
 import type { LockView, RecipeList } from '../recipes/views.ts';
-import { fetchApi } from './api.ts';
+import { type DeadLetterChange, fetchApi, requestChange } from './api.ts';
 import { fill, h } from './dom.ts';
 import { clock, count } from './format.ts';
 import { linkToRecipe } from './links.ts';
@@ -30,19 +30,26 @@ export async function showApplication(
   const placeholder = PLACEHOLDERS.get(kind);
   const filter = h('input', { type: 'search', placeholder, 'aria-label': placeholder, value: query.get('find') ?? '' });
   const [cards, state] = [h('div', { class: 'stack' }), h('span', { class: 'soft', role: 'status' })];
-  let loads = 0;
+  let latest = new AbortController();
   const load = async (): Promise<void> => {
-    const [own, text] = [++loads, filter.value];
+    // Typing must not leave a line of scans at the server.
+    latest.abort();
+    latest = new AbortController();
+    const [loading, text] = [AbortSignal.any([signal, latest.signal]), filter.value];
     const content =
       kind === ''
-        ? listCards(await fetchApi<RecipeList>('recipes', { text }, signal))
-        : await recipeCards({ kind, path, text: kind === 'map' ? text : '' }, query, signal, reload);
-    if (own !== loads) return;
+        ? listCards(await fetchApi<RecipeList>('recipes', { text }, loading))
+        : await recipeCards({ kind, path, text: kind === 'map' ? text : '' }, query, loading, change);
+    if (loading.aborted) return;
     refill(cards, content);
     fill(state, `as of ${clock(Date.now())}`);
   };
-  const reload = (): void =>
-    void load().catch((error: Error) => fill(state, h('span', { class: 'bad' }, error.message)));
+  const reload = (): void => {
+    const loaded = load();
+    const own = latest;
+    loaded.catch((error: Error) => own === latest && fill(state, h('span', { class: 'bad' }, error.message)));
+  };
+  const change = (request: DeadLetterChange): Promise<void> => requestChange(request, signal).then(reload);
   await load();
   let timer = 0;
   filter.addEventListener('input', () => {

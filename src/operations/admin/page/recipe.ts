@@ -1,5 +1,5 @@
 import type { ContenderView, MapView, RecipeView, ScheduleView, Some } from '../recipes/views.ts';
-import { type DeadLetterChange, fetchApi, requestChange } from './api.ts';
+import { type DeadLetterChange, fetchApi } from './api.ts';
 import { h } from './dom.ts';
 import { factCard } from './facts.ts';
 import { duration, time } from './format.ts';
@@ -17,14 +17,10 @@ export async function recipeCards(
   wanted: Wanted,
   query: URLSearchParams,
   signal: AbortSignal,
-  reload: () => void,
+  change: (request: DeadLetterChange) => Promise<void>,
 ): Promise<HTMLElement[]> {
   const parameters = { ...Object.fromEntries(query), ...wanted };
   const view = await fetchApi<RecipeView & { readonly now: number }>('recipe', parameters, signal);
-  const change = async (request: DeadLetterChange): Promise<void> => {
-    await requestChange(request, signal);
-    reload();
-  };
   if (view.kind === 'queue') return queueCards(view, view.now, query, change);
   if (view.kind === 'schedule') return scheduleCards(view, view.now);
   return [

@@ -40,7 +40,12 @@ test.runIf(has('chromium'))('the page turns the pages of each list, and keeps a 
   const search = page.getByRole('searchbox');
   await search.fill('x'.repeat(9000));
   await page.getByText('too long for a request').waitFor();
-  await search.fill('nothing');
+  await page.route(/find=slow/, () => {});
+  await Promise.all([page.waitForRequest(/find=slow/), search.fill('slow')]);
+  await Promise.all([
+    page.waitForEvent('requestfailed', (request) => request.url().includes('find=slow')),
+    search.fill('nothing'),
+  ]);
   await card('Not found').waitFor();
   await search.fill(ID);
   await card('Found: waiting').getByText(ID).waitFor();
