@@ -15,12 +15,12 @@ const hashOf = (key: string): string =>
  * A store for express-rate-limit that counts the requests of all instances in fixed windows.
  *
  * It differs from the package's MemoryStore in these ways:
- * - Stores with the same `path` share their counts. Give each limiter its own, such as `/hits/login`.
+ * - Stores with the same `path` share their counts. Give each limiter its own, such as `/login-hits`.
  * - A call has taken effect only when its promise resolves, and `decrement` never starts a window.
  * - `shutdown` keeps the counts, because other instances use them.
  * - A call fails after 2 s without a quorum. The limiter's `passOnStoreError` decides whether the request fails too.
  */
-export async function openRateLimitStore(node: EnsembleNode, path: string): Promise<Store> {
+export async function openRateLimitStore(node: EnsembleNode, path = '/hits'): Promise<Store> {
   const hits = await SharedMap.open(node, path, { codec: int });
   let ttl = 60_000;
   const infoOf = (hash: string, totalHits: number): ClientRateLimitInfo => ({
