@@ -36,6 +36,22 @@ export type Ending =
   | { readonly status: 'done' }
   | { readonly status: 'failed' | 'interrupted'; readonly error: unknown };
 
+/** The term as its jobs see it. A shutdown aborts the term itself at once, and this one only at its timeout. */
+export function termOfJobs({ path, signal }: AttemptTerms, session: Session, term: Term): Term {
+  const stop = new AbortController();
+  const stops = [anySignal([signal, term.lost, overdueSignal(session)], stop).unsubscribe];
+  const termAborted = (): void => {
+    if (!(term.signal.reason instanceof ShutdownError)) stop.abort(term.signal.reason);
+    // The term can no longer report that its session is in doubt.
+    else stops.push(onDoubt(session, path, (reason) => stop.abort(reason)));
+  };
+  stops.push(onAbort(term.signal, termAborted));
+  onAbort(term.lost, () => {
+    for (const one of stops) one();
+  });
+  return { ...term, signal: stop.signal };
+}
+
 /** Calls the job, and waits until it ends or times out. Never rejects. */
 export async function attemptJob(
   terms: AttemptTerms,
@@ -47,24 +63,14 @@ export async function attemptJob(
   const { job, path, clock, timeout } = terms;
   const limit = timeLimit(clock, timeout, path);
   const overdue = overdueSignal(session);
-  const stop = new AbortController();
-  const { signal, unsubscribe } = anySignal([terms.signal, limit?.signal, overdue], stop);
-  const stops = [unsubscribe];
-  // A shutdown aborts the term at once, but lets the job finish. The term can then no longer report any other cause.
-  const termAborted = (): void => {
-    if (!(term.signal.reason instanceof ShutdownError)) return stop.abort(term.signal.reason);
-    stops.push(
-      anySignal([term.lost], stop).unsubscribe,
-      onDoubt(session, path, (reason) => stop.abort(reason)),
-    );
-  };
-  stops.push(onAbort(term.signal, termAborted));
+  const either = limit && anySignal([term.signal, limit.signal]);
+  const signal = either?.signal ?? term.signal;
   // A job that returns after an abort has either finished or given up. It cannot have given up without a signal.
   let hasSignal = false;
   // An attempt that has timed out must not write beside the next one, although the term goes on.
   const over = new LightSignal();
   const [token, ofTerm] = [fencingToken(term.token), fenceOf(term) as Fence];
-  stops.push(anySignal([ofTerm.ended], over).unsubscribe);
+  const { unsubscribe } = anySignal([ofTerm.ended], over);
   registerFence(token, { ...ofTerm, isOver: () => over.aborted || ofTerm.isOver(), ended: over.signal });
   const occurrence: Occurrence = {
     due,
@@ -86,9 +92,10 @@ export async function attemptJob(
     if (!signal.aborted) return { status: isDueToShutdown(session, error) ? 'interrupted' : 'failed', error };
   } finally {
     over.abort('the attempt has ended');
-    for (const one of stops) one();
+    unsubscribe();
     ended?.();
     limit?.end();
+    either?.unsubscribe();
   }
   return { status: signal.reason === limit?.signal.reason ? 'failed' : 'interrupted', error: signal.reason };
 }

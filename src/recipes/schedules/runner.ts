@@ -8,7 +8,7 @@ import { isDueToShutdown } from '../runtime/job.ts';
 import { isUnknown } from '../runtime/retry.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
 import { onAbort } from '../runtime/waits.ts';
-import { type AttemptTerms, attemptJob, type Ending } from './attempt.ts';
+import { type AttemptTerms, attemptJob, type Ending, termOfJobs } from './attempt.ts';
 import type { Pacer } from './pacer.ts';
 import { type LogReading, RunLog } from './run-log.ts';
 import {
@@ -57,6 +57,7 @@ export class Runner {
   readonly #host: RunnerHost;
   readonly #session: Session;
   readonly #term: Term;
+  readonly #termOfJobs: Term;
   readonly #token: string;
   readonly #log: RunLog;
   /** The value of `last` that this term knows. It still holds if the znodes are deleted. */
@@ -66,6 +67,7 @@ export class Runner {
     this.#host = host;
     this.#session = session;
     this.#term = term;
+    this.#termOfJobs = termOfJobs(host, session, term);
     this.#token = term.token.toString();
     this.#log = new RunLog(session, host.path, host.clock);
   }
@@ -139,7 +141,7 @@ export class Runner {
     // The record of an overdue job cannot wait for its end, because the session is about to close.
     const overdue = overdueSignal(this.#session);
     const stop = onAbort(overdue, () => void record({ status: 'interrupted', error: overdue?.reason }).catch(() => {}));
-    const ending = await attemptJob(host, this.#session, this.#term, new Date(open.due), open.attempts);
+    const ending = await attemptJob(host, this.#session, this.#termOfJobs, new Date(open.due), open.attempts);
     stop();
     let isHandled = false;
     await this.#await(record(ending)).finally(() => {

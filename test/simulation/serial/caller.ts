@@ -130,7 +130,7 @@ export class Caller {
     const fence = chance.pick([lockFence, lockFence, this.deliveryFence, undefined]);
     const causes = { OPERATION_TIMEOUT: timeout, ABORTED: abort, BAD_ARGUMENTS: isOversize, ENDED_HOLD: fence };
     const codes = Object.entries(causes).flatMap(([code, cause]) => (cause ? code : []));
-    const options = { timeout, signal: abort?.signal, fence: fence?.hold };
+    const options = { timeout, signal: abort?.signal, ...(fence && { fence: fence.hold }) };
     const pad = (value: string): string => (isOversize ? value.padEnd(MAX_REQUEST_BYTES + 1) : value);
     const head = { who: this.instance.name, name: isOversize ? `oversize ${name}` : name, lane, fence: fence?.step };
     return recorder.record(head, codes, (record) => {
