@@ -198,4 +198,11 @@ export const THRESHOLDS = {
   setWatchesBytes: 128 * 1024,
   /** An output buffer of a client that has grown beyond this is replaced. */
   clientKeptBytes: 65_536,
+
+  // ---- recipes ----
+
+  /** Names, elements or keys that a recipe handles in one slice. */
+  recipeSliceItems: 50,
+  /** Slices that the recipes of a session run in one turn of the event loop. */
+  recipeTurnSlices: 32,
 };

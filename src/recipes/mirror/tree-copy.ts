@@ -1,4 +1,5 @@
 import type Long from 'long';
+import type { Stat } from '../../base/model/records.ts';
 import { zxidEquals } from '../../base/model/zxid.ts';
 import { inner, outer, parentOf } from '../../tree/paths.ts';
 import { ZnodeTree } from '../../tree/tree.ts';
@@ -13,6 +14,14 @@ export interface MirrorChange {
 
 /** During the initial load, the draft is moved into the tree in batches of this many znodes. */
 const INITIAL_BATCH = 1000;
+
+/** The time distinguishes the equal zxids of a history that a restore has replaced. */
+const isSameLeaf = (a: Stat, b: Stat): boolean =>
+  a.numChildren + b.numChildren === 0 &&
+  zxidEquals(a.mzxid, b.mzxid) &&
+  zxidEquals(a.pzxid, b.pzxid) &&
+  a.mtime === b.mtime &&
+  a.aversion === b.aversion;
 
 /**
  * A copy of a subtree, in a replica's compact representation. Reads accumulate in a draft until `apply`, so the copy
@@ -48,7 +57,10 @@ export class TreeCopy {
   }
 
   found(path: string, znode: ZnodeData): void {
-    this.#draft.set(inner(path), znode);
+    const known = this.#tree.exists(path);
+    // A scan finds most znodes unchanged, and `apply` would have to pass them all in one turn.
+    if (known !== undefined && isSameLeaf(known, znode.stat)) this.#draft.delete(inner(path));
+    else this.#draft.set(inner(path), znode);
     if (this.#shown !== this.#tree && this.#draft.size >= INITIAL_BATCH) this.apply();
   }
 

@@ -56,7 +56,8 @@ export class ChildCache extends ChildTracker {
     const stat = await readNow(session, signal, () => session.exists(this.root));
     const count = stat?.numChildren ?? 0;
     if (count < LONG / 2) this.unwatch();
-    if (stat === null || count === 0) return this.missing(this.root);
+    if (stat === null || count === 0)
+      return this.size === 0 ? undefined : this.fetch(this.root, false, async () => ({ children: [] }));
     // Events precede the reply. Some are missing only if the server withholds them, as for an ACL.
     if (this.isWatched && ((this.#version - stat.cversion) | 0) >= 0) return;
     const tooLong = this.#tooLong;

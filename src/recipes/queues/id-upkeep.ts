@@ -2,6 +2,7 @@ import type { MultiOperation } from '../../api/operations.ts';
 import { until } from '../../io/async/waits.ts';
 import { ignoring, retried } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
+import { nextSlice } from '../runtime/slices.ts';
 import { withWaitOptions } from '../runtime/waits.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
@@ -18,6 +19,8 @@ import { tagsOf } from './layout.ts';
 const SLACK = 64;
 /** How many tags are examined at a time. */
 const PAGE = 128;
+/** How many tags make a slice. Each takes a read, which needs no turn of the event loop in the process of a replica. */
+const SLICE = 16;
 /** How long a put waits for a sweep, in ms. Without any wait a short-lived producer would never make progress. */
 const PATIENCE = 250;
 
@@ -56,6 +59,7 @@ export async function sweepIds(context: QueueContext, now: number, signal?: Abor
   let left = 0;
   for (let from = 0; from < tags.length; from += PAGE) {
     const page = tags.slice(from, from + PAGE);
+    for (let i = 0; i < page.length; i += SLICE) await nextSlice(context);
     const cleanups = await Promise.all(page.map((tag) => cleanupOf(context, tag, now, signal)));
     left += cleanups.filter(({ length }) => length === 0).length;
     await Promise.all(cleanups.map((cleanup) => cleanup.length > 0 && apply(cleanup)));

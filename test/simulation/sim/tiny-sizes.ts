@@ -79,6 +79,8 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   heldHandshakes: [0, 1],
   setWatchesBytes: [1, 40],
   clientKeptBytes: [0],
+  recipeSliceItems: [1, 3],
+  recipeTurnSlices: [1, 2],
 };
 
 /**

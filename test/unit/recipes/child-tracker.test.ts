@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
 import { type Session, systemClock, type WatchEvent } from '../../../src/index.ts';
 import { ChildTracker, type ReadReply } from '../../../src/recipes/runtime/watches/child-tracker.ts';
 
@@ -63,4 +64,37 @@ it('ignores a list that was requested before an overflow', async () => {
   tracker.event('overflow', '/a');
   await listing;
   expect(tracker.names).not.toContain('stale');
+});
+
+describe('between the slices of a long list', () => {
+  const all = Array.from({ length: 5000 }, (_, i) => `${i}`);
+
+  /** Calls `act` when the first names are in the copy. */
+  async function interrupt(act: (tracker: Names) => void): Promise<Set<string>> {
+    const tracker = new Names();
+    const listing = tracker.list(...all);
+    await nextTurn();
+    tracker.event('created', '/a/early');
+    while (!tracker.names.has('0')) await nextTurn();
+    expect(tracker.names.has('4999')).toBe(false);
+    act(tracker);
+    await listing;
+    return tracker.names;
+  }
+
+  it('events override the rest', async () => {
+    const names = await interrupt((tracker) => {
+      for (const name of ['0', '4998', '4999']) tracker.event('deleted', `/a/${name}`);
+      for (const name of ['4998', 'late']) tracker.event('created', `/a/${name}`);
+    });
+    expect([...names].sort()).toEqual([...all.slice(1, -1), 'early', 'late'].sort());
+  });
+
+  it('an overflow discards the rest', async () => {
+    expect((await interrupt((tracker) => tracker.event('overflow', '/a'))).has('4999')).toBe(false);
+  });
+
+  it('no cut can replace the rest', async () => {
+    await interrupt((tracker) => expect(tracker.scansAfterWanting(false)).toBe(true));
+  });
 });

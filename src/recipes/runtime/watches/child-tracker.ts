@@ -3,6 +3,7 @@ import type { WatchEvent } from '../../../api/watches.ts';
 import type { Clock } from '../../../seams/clock.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
 import { hasCode, retried } from '../retry.ts';
+import { inSlices, type Steps } from '../slices.ts';
 import { childPath, split } from '../znodes/own-znode.ts';
 
 /*
@@ -12,7 +13,8 @@ import { childPath, split } from '../znodes/own-znode.ts';
  *
  * An event can be handled before an older reply, so events override the replies in flight: a znode that has changed is
  * read once more, the reply for a deleted one is ignored, and a list is corrected by the events since its request.
- * Otherwise a child that is deleted just after it was listed would stay in the copy forever.
+ * Otherwise a child that is deleted just after it was listed would stay in the copy forever. A long list is applied in
+ * slices, and its read counts as in flight until the last one.
  *
  * A subclass holds the copy, and decides which znodes belong in it and what is read of them.
  */
@@ -32,6 +34,8 @@ interface PendingRead {
   again?: boolean;
   /** Whether each child exists, by its last event since the read was sent. */
   meanwhile?: Map<string, boolean>;
+  /** Set while its list is applied. As in a scan, not all outdated znodes are known yet. */
+  isComparing?: boolean;
 }
 
 export abstract class ChildTracker {
@@ -148,7 +152,8 @@ export abstract class ChildTracker {
   }
 
   protected get isScanning(): boolean {
-    for (const { isScan, again } of this.#pending.values()) if (isScan || again) return true;
+    for (const { isScan, again, isComparing } of this.#pending.values())
+      if (isScan || again || isComparing) return true;
     for (const isScan of this.#waiting.values()) if (isScan) return true;
     return false;
   }
@@ -191,31 +196,44 @@ export abstract class ChildTracker {
   /** Sends a read at once, and applies to the copy what no event has overridden. */
   protected async fetch(path: string, isScan: boolean, read: () => Promise<ReadReply>): Promise<void> {
     const pending: PendingRead = { isScan };
+    const isWanted = (): boolean => this.#pending.get(path) === pending;
     this.#pending.set(path, pending);
     try {
       const { znode, children } = await read();
-      if (this.#pending.get(path) !== pending) return;
+      if (!isWanted()) return;
       if (znode !== undefined) this.found?.(path, znode);
-      if (children !== undefined) this.#compare(path, children, pending);
+      if (children !== undefined)
+        await inSlices({ session: this.session, clock: this.clock }, this.#compare(path, children, pending), isWanted);
     } catch (error) {
-      if (this.#pending.get(path) !== pending) return;
+      if (!isWanted()) return;
       if (hasCode(error, 'NO_NODE')) this.missing(path);
       else this.refused(path, error);
     }
     // A listener of the copy can have stopped the tracker.
-    if (!this.#pending.delete(path)) return;
+    if (!isWanted() || !this.#pending.delete(path)) return;
     if (pending.again !== undefined) this.want(path, pending.again);
     this.settled?.();
   }
 
   /** Removes the children that are gone, and reports the new ones, or all of them in a scan. */
-  #compare(parent: string, children: readonly string[], { isScan, meanwhile }: PendingRead): void {
-    const names = new Set(children);
-    for (const [name, exists] of meanwhile ?? []) exists ? names.add(name) : names.delete(name);
-    for (const name of this.childrenOf(parent)) if (!names.has(name)) this.#drop(childPath(parent, name));
+  *#compare(parent: string, children: readonly string[], pending: PendingRead): Steps {
+    const { isScan } = pending;
+    const names = new Set<string>();
+    const exists = (name: string): boolean => pending.meanwhile?.get(name) ?? names.has(name);
+    pending.isComparing = true;
+    for (const name of children) {
+      names.add(name);
+      yield;
+    }
+    for (const [name, isThere] of pending.meanwhile ?? []) if (isThere) names.add(name);
+    for (const name of this.childrenOf(parent)) {
+      if (!exists(name)) this.#drop(childPath(parent, name));
+      yield;
+    }
     for (const name of names) {
-      if (!this.covers(name, parent)) continue;
-      if (isScan || !this.has?.(name, parent)) this.present(name, parent, isScan);
+      if (exists(name) && this.covers(name, parent) && (isScan || !this.has?.(name, parent)))
+        this.present(name, parent, isScan);
+      yield;
     }
   }
 }

@@ -66,7 +66,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a member that has left during a loss of the connection stays in the list',
     rule: 'group',
     file: tracker,
-    find: 'if (!names.has(name)) this.#drop(childPath(parent, name));',
+    find: 'if (!exists(name)) this.#drop(childPath(parent, name));',
     replace: 'void name;',
     seeds: 40,
   },

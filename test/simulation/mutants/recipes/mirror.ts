@@ -36,7 +36,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'they were deleted while there was no connection',
     rule: 'mirror',
     file: tracker,
-    find: 'if (!names.has(name)) this.#drop(childPath(parent, name));',
+    find: 'if (!exists(name)) this.#drop(childPath(parent, name));',
     replace: 'void name;',
     seeds: 10,
   },
