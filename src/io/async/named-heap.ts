@@ -20,9 +20,9 @@ export class NamedHeap<T extends { readonly name: string }> {
     return this.#heap.items[0]?.item;
   }
 
-  /** A copy of all items, in no particular order. */
-  all(): T[] {
-    return this.#heap.items.map(({ item }) => item);
+  /** All items, in no particular order. The heap can change during the iteration. */
+  *all(): Generator<T, void> {
+    for (const { item } of this.#places.values()) yield item;
   }
 
   /** Replaces an item of the same name. */

@@ -1,6 +1,6 @@
 import { ZabError } from '../../base/model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
+import { type Abortable, LightSignal, listenToAbort, unlistenToAbort } from './abort.ts';
 
 /**
  * Rejects with ABORTED as soon as `signal` aborts. `begin` receives the functions that settle the promise, and returns
@@ -60,6 +60,18 @@ export function anySignal(
     for (const one of listeners) unlistenToAbort(one.signal, one);
   };
   return { signal: first.signal, unsubscribe };
+}
+
+/** Settles like the first of some waits, and aborts the others. */
+export function firstOf(
+  signal: AbortSignal,
+  ...waits: readonly ((signal: AbortSignal) => Promise<void>)[]
+): Promise<void> {
+  return abortable<void>(signal, (resolve, reject) => {
+    const over = new LightSignal();
+    for (const wait of waits) wait(over.signal).then(resolve, reject);
+    return () => over.abort('another wait has ended');
+  });
 }
 
 export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {

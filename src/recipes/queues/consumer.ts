@@ -7,6 +7,7 @@ import { abortable } from '../../io/async/waits.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
 import { synced } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
+import { nextSlice } from '../runtime/slices.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import type { Claim } from './claim.ts';
@@ -14,7 +15,7 @@ import type { QueueContext } from './context.ts';
 import { ElementBacklog } from './element-backlog.ts';
 import type { Rejections } from './rejections.ts';
 import { releasesIn } from './releases.ts';
-import { retryInQueue } from './retry-in-queue.ts';
+import { type QueuedAttempt, retryInQueue } from './retry-in-queue.ts';
 import { claimElement } from './taker.ts';
 
 /*
@@ -25,7 +26,7 @@ import { claimElement } from './taker.ts';
  *
  * A *search* picks elements from the backlog, claims them in shared transactions, and divides the claims among the
  * calls. Concurrent calls of a session share one search, even across Queue objects, so they do not race each other.
- * A call that finds nothing, or keeps losing, joins a wait queue in which only the first watches for elements.
+ * A call that finds nothing, or keeps losing, joins a wait queue in which only the first reacts at once.
  *
  * After a lost race a search skips a random number of elements, up to the *spread*, so that sessions choose different
  * ones. A single consumer must take its elements in order, although it too can lose one, to `remove`. So skipping starts
@@ -111,12 +112,13 @@ export class Consumer {
       return found?.length === 0 ? undefined : found;
     };
     const { consumers, entries, taken, delayed } = context.parents;
-    const pause = (): number => Math.min(this.#backlog?.pause ?? Number.POSITIVE_INFINITY, this.#rejections.pause);
+    const idle: QueuedAttempt<Found>['idle'] = (changed, own) =>
+      this.#backlog?.wait(changed, this.#rejections, own) ?? changed(own);
     this.#waiting++;
     try {
       return await retryInQueue(
         context,
-        { waitQueue: consumers, watched: [entries, taken, delayed], attempt, pause },
+        { waitQueue: consumers, watched: [entries, taken, delayed], attempt, idle },
         signal,
       );
     } finally {
@@ -197,6 +199,8 @@ export class Consumer {
     signal: AbortSignal,
   ): Promise<Found> {
     const { session, parents } = context;
+    // The first search lists the queue, and thousands can start together.
+    if (this.#backlog === undefined) await nextSlice(context);
     // An element whose release is in flight still looks claimed, and would be passed over.
     await releasesIn(context);
     const drawn = this.#draw(session, count);

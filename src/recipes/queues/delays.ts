@@ -1,6 +1,8 @@
-import { ZabError } from '../../base/model/errors.ts';
+import { CLOCK_TOLERANCE } from '../../base/util/clock-skew.ts';
 import { NamedHeap } from '../../io/async/named-heap.ts';
-import { hasCode } from '../runtime/retry.ts';
+import { untilAlarm, WHEN_STALE } from '../runtime/alarms.ts';
+import { hasCode, isRefusal } from '../runtime/retry.ts';
+import { inSlices, type Steps } from '../runtime/slices.ts';
 import { timeOf } from '../runtime/time.ts';
 import { warn } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -8,23 +10,30 @@ import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
 import { createQueueParent, notDone } from './generation.ts';
 import { byTurn, type ElementName, entryOf } from './layout.ts';
-import { enqueue } from './moves.ts';
+import { enqueueAll, inBatches, type Move } from './moves.ts';
 
 /** The maximum number of elements that one call moves. */
 const MAX_BATCH = 100;
 
-/** The polling interval while there are delayed elements, and the smallest wall-clock jump that is detected, in ms. */
-const TICK = 1000;
+/** The pause before an element that `entries` has rejected is tried again, in ms. */
+const BLOCKED_PAUSE = 1000;
 
 /** Times are on the monotonic clock. */
-interface Delayed extends ElementName {
+interface Delayed {
+  readonly name: string;
+  readonly entry: ElementName;
   readonly seenAt: number;
   readonly readyAt: number;
 }
 
 /** Makes the bounds of the session's time accurate. That costs a write once a minute, and when the wall clock is set. */
 export async function learnTime(context: QueueContext, signal?: AbortSignal): Promise<void> {
-  if (timeOf(context).isStale) await readTime(context, signal);
+  const time = timeOf(context);
+  await time.share(
+    () => time.isStale,
+    () => readTime(context, signal),
+    signal,
+  );
 }
 
 async function readTime(context: QueueContext, signal: AbortSignal | undefined): Promise<void> {
@@ -48,7 +57,7 @@ async function readTime(context: QueueContext, signal: AbortSignal | undefined):
 export class Delays {
   readonly listing: ChildCache;
   readonly #context: QueueContext;
-  readonly #waiting = new NamedHeap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a, b));
+  readonly #waiting = new NamedHeap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a.entry, b.entry));
   /** The monotonic clock minus the ensemble's time. */
   #offset: number;
   /** The time has been read after the elements that were seen up to this moment. */
@@ -59,7 +68,7 @@ export class Delays {
   constructor(context: QueueContext) {
     const { clock, parents } = context;
     this.#context = context;
-    this.#offset = clock.now() - timeOf(context).bound('least');
+    this.#offset = this.#currentOffset;
     this.listing = new ChildCache(context, parents.delayed, {
       added: (name) => {
         const entry = entryOf(name);
@@ -69,44 +78,81 @@ export class Delays {
     });
   }
 
-  /** How long a consumer can wait before it calls `release` again, in ms. */
-  get pause(): number {
-    const next = this.#waiting.top;
-    if (next === undefined) return Number.POSITIVE_INFINITY;
-    return this.#isBlocked ? TICK : Math.min(Math.max(0, next.readyAt - this.#context.clock.now()), TICK);
+  get isEmpty(): boolean {
+    return this.#waiting.top === undefined;
+  }
+
+  /** Resolves when `release` must be called again, unless the list changes first. */
+  async untilDue(signal: AbortSignal): Promise<void> {
+    const context = this.#context;
+    if (this.#isBlocked) return untilAlarm(context, { after: BLOCKED_PAUSE }, signal);
+    const left = (): number => (this.#hasStepped ? 0 : (this.#waiting.top?.readyAt ?? 0) - context.clock.now());
+    do {
+      await untilAlarm(context, { after: left(), reads: WHEN_STALE }, signal);
+      await learnTime(context, signal);
+    } while (left() > 0);
+  }
+
+  get #currentOffset(): number {
+    return this.#context.clock.now() - timeOf(this.#context).bound('least');
+  }
+
+  get #hasStepped(): boolean {
+    return Math.abs(this.#currentOffset - this.#offset) > CLOCK_TOLERANCE;
   }
 
   /** Moves listed elements that are due to `entries`. Resolves to whether there were any. */
   async release(signal: AbortSignal): Promise<boolean> {
-    const { clock, parents } = this.#context;
-    if (this.#waiting.top !== undefined) await learnTime(this.#context, signal);
-    const now = clock.now();
-    const offset = now - timeOf(this.#context).bound('least');
-    if (Math.abs(offset - this.#offset) > TICK) {
-      this.#offset = offset;
-      for (const entry of this.#waiting.all()) this.#schedule(entry, entry.seenAt);
-    }
+    const context = this.#context;
+    if (this.#waiting.top !== undefined) await learnTime(context, signal);
+    if (this.#hasStepped) await inSlices(context, this.#reschedule());
+    const now = context.clock.now();
     const due = this.#waiting.first(MAX_BATCH, ({ readyAt }) => readyAt <= now);
     // An element that is due well before it has been seen for its delay might have been put after a set-back.
-    if (due.some(({ seenAt, delay }) => seenAt > this.#confirmedAt && seenAt + delay > now + TICK)) {
-      await readTime(this.#context, signal);
+    if (due.some(({ seenAt, entry }) => seenAt > this.#confirmedAt && seenAt + entry.delay > now + CLOCK_TOLERANCE)) {
+      const time = timeOf(context);
+      await time.share(
+        () => time.readAt < now,
+        () => readTime(context, signal),
+        signal,
+      );
       this.#confirmedAt = now;
       return this.release(signal);
     }
     this.#isBlocked = false;
-    const move = (entry: ElementName): Promise<unknown> =>
-      enqueue(this.#context, childPath(parents.delayed, entry.name), entry, signal).catch((error: unknown) => {
-        if (!(error instanceof ZabError)) throw error;
-        // Consumers must continue, because consuming frees the name.
-        if (error.code === 'NODE_EXISTS') this.#isBlocked = true;
-        // If the marker was deleted, the outcome is unknown. The next listing reveals it.
-        else if (error.code !== 'NO_NODE') throw error;
-      });
-    await Promise.all(due.map(move));
-    return due.length > 0;
+    if (due.length === 0) return false;
+    const moves = due.map(({ entry }): Move => ({ from: childPath(context.parents.delayed, entry.name), entry }));
+    await Promise.all((await inBatches(context, moves, signal)).map((batch) => this.#move(batch, signal)));
+    return true;
+  }
+
+  async #move(batch: readonly Move[], signal: AbortSignal): Promise<void> {
+    try {
+      await enqueueAll(this.#context, batch, signal);
+    } catch (error) {
+      // The transaction is too large, or one element cannot move. That must not keep the others.
+      if (batch.length > 1 && isRefusal(error)) await Promise.all(batch.map((move) => this.#move([move], signal)));
+      // Consumers must continue, because consuming frees the name.
+      else if (hasCode(error, 'NODE_EXISTS')) this.#isBlocked = true;
+      // If the marker was deleted, the outcome is unknown. The next listing reveals it.
+      else if (!hasCode(error, 'NO_NODE')) throw error;
+    }
+  }
+
+  *#reschedule(): Steps {
+    this.#offset = this.#currentOffset;
+    for (const { entry, seenAt } of this.#waiting.all()) {
+      this.#schedule(entry, seenAt);
+      yield;
+    }
   }
 
   #schedule(entry: ElementName, seenAt: number): void {
-    this.#waiting.add({ ...entry, seenAt, readyAt: Math.min(entry.due + this.#offset, seenAt + entry.delay) });
+    this.#waiting.add({
+      name: entry.name,
+      entry,
+      seenAt,
+      readyAt: Math.min(entry.due + this.#offset, seenAt + entry.delay),
+    });
   }
 }

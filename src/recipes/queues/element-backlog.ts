@@ -1,6 +1,9 @@
 import { NamedHeap } from '../../io/async/named-heap.ts';
+import { firstOf } from '../../io/async/waits.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
+import { untilAlarm } from '../runtime/alarms.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
+import { failWhenStopped } from '../runtime/stopped.ts';
 import { onState } from '../runtime/waits.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
@@ -25,6 +28,8 @@ export class ElementBacklog {
   #last: Promise<unknown> = Promise.resolve();
   #idleTimer: TimerHandle | null = null;
   #wasUsed = false;
+  /** The number of calls of `wait` in progress. */
+  #waits = 0;
   #stopListening: (() => void) | undefined;
 
   private constructor(context: QueueContext) {
@@ -51,9 +56,26 @@ export class ElementBacklog {
     );
   }
 
-  /** How long a consumer can wait for a change before it calls `first` again, in ms. */
-  get pause(): number {
-    return this.#delays.pause;
+  /** Waits until `changed` resolves, or time alone can change the result of `first`. The watches stay meanwhile. */
+  async wait(
+    changed: (signal: AbortSignal) => Promise<void>,
+    rejections: Rejections,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const context = this.#context;
+    const { pause } = rejections;
+    const timed: (typeof changed)[] = [];
+    if (!this.#delays.isEmpty) timed.push((own) => this.#delays.untilDue(own));
+    if (Number.isFinite(pause)) timed.push((own) => untilAlarm(context, { after: pause }, own));
+    this.#waits++;
+    try {
+      if (timed.length === 0) await changed(signal);
+      else await firstOf(signal, changed, ...timed, (own) => failWhenStopped(context.session, own));
+    } finally {
+      this.#waits--;
+      this.#wasUsed = true;
+      if (this.#stopListening !== undefined && this.#idleTimer === null) this.#checkIdle();
+    }
   }
 
   /** The number of claims of all consumers, as of the last refresh or later. */
@@ -109,6 +131,8 @@ export class ElementBacklog {
   }
 
   #checkIdle(): void {
+    this.#idleTimer = null;
+    if (this.#waits > 0) return;
     if (!this.#wasUsed) return this.#drop();
     this.#wasUsed = false;
     this.#idleTimer = this.#context.clock.setTimer(IDLE, () => this.#checkIdle());

@@ -1,43 +1,91 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
+import { OPERATION_BYTES, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import { childPath, split } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
 import { writeElement } from './element-writes.ts';
-import { type CallerId, link, linkAt, ownLink, read } from './ids.ts';
-import { type ElementName, entryPrefix } from './layout.ts';
+import { type CallerId, link, linkAt, ownLink, read, statOf } from './ids.ts';
+import { type ElementName, entryPrefix, tagsOf } from './layout.ts';
 import { numbered, reserveNumbers } from './numbers.ts';
 
+/** An element that leaves the path `from`. */
+interface Departure {
+  readonly from: string;
+  readonly data: DataInput;
+  readonly id: CallerId | undefined;
+}
+
+/** A move to `entries`. */
+export interface Move {
+  readonly from: string;
+  readonly entry: Pick<ElementName, 'priority' | 'attempts'>;
+}
+
 /** The operations that recreate the element at `from` with the next number after `prefix`, and move its id there. */
-export async function arrival(
+export const arrival = (
   context: QueueContext,
-  element: { readonly from: string; readonly data: DataInput; readonly id: CallerId | undefined },
+  element: Departure,
   prefix: string,
   signal?: AbortSignal,
+): Promise<MultiOperation[]> => arrivals(context, [{ prefix, ...element }], signal);
+
+/** Like {@link arrival}, for elements with the same new parent. They keep their order. */
+async function arrivals(
+  context: QueueContext,
+  elements: readonly (Departure & { readonly prefix: string })[],
+  signal?: AbortSignal,
 ): Promise<MultiOperation[]> {
-  const { from, data, id } = element;
-  if (id === undefined) return [{ type: 'create', path: prefix, data, mode: 'persistentSequential' }];
-  const path = numbered(prefix, await reserveNumbers(context, split(prefix)[0], 1, signal));
-  return [{ type: 'create', path, data }, ...link(context.parents, id, path, from)];
+  if (elements.every(({ id }) => id === undefined))
+    return elements.map(({ prefix, data }) => ({ type: 'create', path: prefix, data, mode: 'persistentSequential' }));
+  const first = await reserveNumbers(context, split(elements[0].prefix)[0], elements.length, signal);
+  return elements.flatMap(({ from, data, id, prefix }, i): MultiOperation[] => {
+    const path = numbered(prefix, first + i);
+    if (id === undefined) return [{ type: 'create', path, data }];
+    return [{ type: 'create', path, data }, ...link(context.parents, id, path, from)];
+  });
 }
 
 /**
  * Moves the element at `from` to `entries`, after the others of its priority, in one transaction. Resolves to false if
  * it does not exist.
  */
-export function enqueue(
+export const enqueue = (
   context: QueueContext,
   from: string,
-  { priority, attempts }: Pick<ElementName, 'priority' | 'attempts'>,
+  entry: Move['entry'],
   signal: AbortSignal,
-): Promise<boolean> {
-  const to = childPath(context.parents.entries, entryPrefix(priority, attempts));
+): Promise<boolean> => enqueueAll(context, [{ from, entry }], signal);
+
+/** Like {@link enqueue}, with one transaction for all elements that exist. */
+export function enqueueAll(context: QueueContext, moves: readonly Move[], signal: AbortSignal): Promise<boolean> {
   const plan = async (planning: AbortSignal): Promise<MultiOperation[]> => {
-    const [element, found] = await Promise.all([read(context, from, planning), linkAt(context, from, planning)]);
-    if (element === undefined) return [];
-    const id = ownLink(found, element.stat.czxid);
-    return [
-      { type: 'delete', path: from },
-      ...(await arrival(context, { from, data: element.data, id }, to, planning)),
-    ];
+    const znodes = await Promise.all(moves.map(({ from }) => read(context, from, planning)));
+    // A tag is as old as its element, so this later read cannot miss it.
+    const tags = await statOf(context, tagsOf(context.parents), planning);
+    const links = tags?.numChildren ? await Promise.all(moves.map(({ from }) => linkAt(context, from, planning))) : [];
+    const elements = moves.flatMap(({ from, entry: { priority, attempts } }, i) => {
+      const znode = znodes[i];
+      const prefix = childPath(context.parents.entries, entryPrefix(priority, attempts));
+      return znode === undefined ? [] : { from, prefix, data: znode.data, id: ownLink(links[i], znode.stat.czxid) };
+    });
+    const deletions = elements.map(({ from }): MultiOperation => ({ type: 'delete', path: from }));
+    return [...deletions, ...(await arrivals(context, elements, planning))];
   };
-  return writeElement(context, { key: from, plan }, signal);
+  return writeElement(context, { key: moves[0].from, plan }, signal);
+}
+
+/** Divides moves into batches that are small enough to share a transaction. */
+export async function inBatches(context: QueueContext, moves: readonly Move[], signal: AbortSignal): Promise<Move[][]> {
+  const stats = moves.length > 1 ? await Promise.all(moves.map(({ from }) => statOf(context, from, signal))) : [];
+  const batches: Move[][] = [];
+  let room = 0;
+  for (const [i, move] of moves.entries()) {
+    const bytes = 2 * (OPERATION_BYTES + move.from.length) + (stats[i]?.dataLength ?? 0);
+    if (bytes > room) {
+      batches.push([]);
+      room = SHARED_BYTES;
+    }
+    batches.at(-1)!.push(move);
+    room -= bytes;
+  }
+  return batches;
 }

@@ -4,9 +4,6 @@ import type { Clock } from '../../seams/clock.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import type { Claim } from './claim.ts';
 
-/** The shortest wait for an element's time to run out, in ms. Another consumer can hold it beyond that time. */
-const TICK = 1000;
-
 /** An element that a codec has rejected. */
 interface Rejection {
   /** Names repeat. */
@@ -32,6 +29,8 @@ export interface RejectionTerms {
 /** The elements that one codec cannot decode. Its consumer leaves them to others for a limited time. */
 export class Rejections {
   readonly #terms: RejectionTerms;
+  /** When a search last asked what to skip, on the monotonic clock. */
+  #searchedAt = Number.NEGATIVE_INFINITY;
 
   constructor(terms: RejectionTerms) {
     this.#terms = terms;
@@ -46,8 +45,10 @@ export class Rejections {
   get pause(): number {
     const { codec, clock, timeout } = this.#terms;
     let first = Number.POSITIVE_INFINITY;
-    for (const { at, codecs } of this.#all?.values() ?? []) if (codecs.has(codec)) first = Math.min(first, at);
-    return Math.max(first + timeout - clock.now(), TICK);
+    // An element that the last search did not skip is held by another consumer, and its release causes an event.
+    for (const { at, codecs } of this.#all?.values() ?? [])
+      if (codecs.has(codec) && at + timeout > this.#searchedAt) first = Math.min(first, at);
+    return Math.max(first + timeout - clock.now(), 0);
   }
 
   /** Records that the codec has rejected an element. Returns false if its time has run out. */
@@ -69,7 +70,7 @@ export class Rejections {
     if (all === undefined) return () => false;
     for (const name of all.keys()) if (!entries.has(name)) all.delete(name);
     if (all.size === 0) runtimeOf(source).all(Rejected).delete(path);
-    const now = clock.now();
+    const now = (this.#searchedAt = clock.now());
     return (name) => {
       const rejection = all.get(name);
       return rejection !== undefined && now < rejection.at + timeout && rejection.codecs.has(codec);

@@ -1,7 +1,10 @@
-import type { EntryKind } from '../locks/entries.ts';
+import { firstOf } from '../../io/async/waits.ts';
+import type { EntryKind, QueueEntry } from '../locks/entries.ts';
 import { Ticket } from '../locks/ticket.ts';
 import { cleanUpInBackground } from '../runtime/cleanup.ts';
 import { ignoring } from '../runtime/retry.ts';
+import { nextSlice } from '../runtime/slices.ts';
+import { failWhenStopped } from '../runtime/stopped.ts';
 import { withWaitOptions } from '../runtime/waits.ts';
 import { ChangeDetector } from '../runtime/watches/change-detector.ts';
 import { whenDeleted } from '../runtime/watches/watched-state.ts';
@@ -25,13 +28,14 @@ export interface QueuedAttempt<T> {
   readonly watched: readonly string[];
   /** Resolves to undefined if there is nothing to get yet. */
   readonly attempt: () => Promise<T | undefined>;
-  /** How long to wait for a change before the next attempt, in ms. @default no limit */
-  readonly pause?: () => number | undefined;
+  /** Waits for `changed`, or until time alone can let an attempt succeed. @default waits for `changed` */
+  readonly idle?: (changed: (signal: AbortSignal) => Promise<void>, signal: AbortSignal) => Promise<void>;
 }
 
 /**
- * Retries until an attempt succeeds. Clients form a wait queue and only its head watches for changes, which avoids a
- * thundering herd.
+ * Retries until an attempt succeeds. Clients form a wait queue and only its head reacts to a change at once, which
+ * avoids a thundering herd. The others watch nothing but their predecessor while the head has time to act. Then they
+ * make one attempt, and sleep until the next change. So a busy queue sends them few events, and an idle one costs nothing.
  */
 export async function retryInQueue<T>(ticket: QueueContext, queued: QueuedAttempt<T>, signal: AbortSignal): Promise<T> {
   for (;;) {
@@ -42,37 +46,61 @@ export async function retryInQueue<T>(ticket: QueueContext, queued: QueuedAttemp
 
 /** Resolves to undefined if the ticket was deleted. */
 async function waitWithTicket<T>(
-  { session, clock }: QueueContext,
-  { waitQueue, watched, attempt, pause }: QueuedAttempt<T>,
+  context: QueueContext,
+  { waitQueue, watched, attempt, idle = (changed, own) => changed(own) }: QueuedAttempt<T>,
   signal: AbortSignal,
 ): Promise<T | undefined> {
-  /** Resolves to undefined if the wait timed out. */
-  const waited = (ms: number | undefined, wait: (signal: AbortSignal) => Promise<void>): Promise<true | undefined> =>
-    withWaitOptions({ clock }, { signal, timeout: ms }, (own) => wait(own.signal)).then(
-      () => true,
-      ignoring('OPERATION_TIMEOUT'),
-    );
+  const { session, clock } = context;
   const ticket = await Ticket.take(session, waitQueue, `${uniqueId(session, clock.wall())}-${NEXT.mark}`, null, signal);
+  const listBefore = (): Promise<readonly QueueEntry[] | undefined> =>
+    unlessMissing(ticket.before(NEXT, [NEXT.mark], signal));
+  const detect = (paths: readonly string[]): ChangeDetector =>
+    new ChangeDetector(session, paths, ['created', 'childrenChanged']);
+  const sleep = (changed: ChangeDetector, until: AbortSignal): Promise<void> => idle((own) => changed.next(own), until);
   try {
-    for (;;) {
-      const before = await unlessMissing(ticket.before(NEXT, [NEXT.mark], signal));
-      if (before === undefined) return undefined;
-      const last = before.at(-1);
-      if (last === undefined) break;
-      if (
-        await waited(HEAD_TIMEOUT * before.length, (own) => whenDeleted(session, childPath(waitQueue, last.name), own))
-      )
+    let before = await listBefore();
+    while (before !== undefined && before.length > 0) {
+      const hasAdvanced = await advances(context, waitQueue, before, signal);
+      await nextSlice(context);
+      if (hasAdvanced) {
+        before = await listBefore();
         continue;
+      }
+      // A change of the wait queue can shorten this client's timeout, or make it the head.
+      using changed = detect([...watched, waitQueue]);
       const result = await attempt();
       if (result !== undefined) return result;
+      before = await listBefore();
+      if (before?.length)
+        await firstOf(
+          signal,
+          (own) => sleep(changed, own),
+          (own) => failWhenStopped(session, own),
+        );
     }
-    using changed = new ChangeDetector(session, watched, ['created', 'childrenChanged']);
+    if (before === undefined) return undefined;
+    using changed = detect(watched);
     for (;;) {
+      // A new connection wakes all waiters of the session.
+      await nextSlice(context);
       const result = await attempt();
       if (result !== undefined) return result;
-      await waited(pause?.(), (own) => changed.next(own));
+      await sleep(changed, signal);
     }
   } finally {
     cleanUpInBackground(session, ticket.leave());
   }
+}
+
+/** Resolves to whether the last client in `before` leaves within the time that they all have to act. */
+async function advances(
+  { session, clock }: QueueContext,
+  waitQueue: string,
+  before: readonly QueueEntry[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const predecessor = childPath(waitQueue, before.at(-1)!.name);
+  const options = { signal, timeout: HEAD_TIMEOUT * before.length };
+  const leaving = withWaitOptions({ clock }, options, (wait) => whenDeleted(session, predecessor, wait.signal));
+  return (await leaving.then(() => true, ignoring('OPERATION_TIMEOUT'))) ?? false;
 }

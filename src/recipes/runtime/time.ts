@@ -1,10 +1,10 @@
 import type { Session } from '../../api/session.ts';
 import type { Stat } from '../../base/model/records.ts';
 import { CLOCK_SETTLING, CLOCK_TOLERANCE } from '../../base/util/clock-skew.ts';
-import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { type ClockScope, oneIn } from './clock-scope.ts';
 import { retried } from './retry.ts';
-import { runtimeOf } from './runtime.ts';
 
 /*
  * The ensemble's time is what the leader writes into transactions. A session estimates it as an *offset* from its own
@@ -19,6 +19,8 @@ import { runtimeOf } from './runtime.ts';
 
 /** How long a reading is used, in ms. */
 export const READING_LIFETIME = 60_000;
+/** A smaller change of an offset does not count as a step, in ms. */
+const SMALLEST_STEP = 250;
 
 export interface Sighting {
   readonly mtime: number;
@@ -36,6 +38,7 @@ interface Reading {
 const within = ({ least, most }: Reading, offset: number): number => Math.min(Math.max(offset, least), most);
 
 export class TimeEstimate {
+  readonly scope: ClockScope;
   readonly #clock: Clock;
   #offset = Number.NEGATIVE_INFINITY;
   #reading: Reading | undefined;
@@ -43,9 +46,15 @@ export class TimeEstimate {
   /** The offset of the local wall clock at the last reading, and whether the two agreed. */
   #wallOffset = Number.NaN;
   #isWallRight = true;
+  #steps = 0;
+  /** The offsets of the wall clock, of `now` and of the lower bound at the last step. */
+  #atStep = { wall: 0, estimate: 0, bound: 0 };
+  /** Resolves when the reading that {@link share} has started is over. */
+  #shared: Promise<unknown> | undefined;
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  constructor(scope: ClockScope) {
+    this.scope = scope;
+    this.#clock = scope.clock;
   }
 
   /** In ms since 1970; -Infinity without evidence. Add {@link graceOf} to a deadline before comparing the two. */
@@ -56,6 +65,24 @@ export class TimeEstimate {
   /** Whether the last reading is too old, or the local wall clock has been set since. */
   get isStale(): boolean {
     return this.#clock.now() >= this.#staleAt || !this.#isWallSteady;
+  }
+
+  /** When the last reading was sent, by the monotonic clock. */
+  get readAt(): number {
+    return this.#reading?.sentAt ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** A number that grows when the local wall clock or the estimate has moved against the monotonic clock. */
+  countSteps(): number {
+    const now = this.#clock.now();
+    const offsets = { wall: this.#clock.wall() - now, estimate: this.#offset, bound: this.bound('least') - now };
+    const change = (of: keyof typeof offsets): number => Math.abs(offsets[of] - this.#atStep[of]);
+    // The bound also varies with the latency of each reading.
+    if (change('wall') > SMALLEST_STEP || change('estimate') > SMALLEST_STEP || change('bound') > CLOCK_TOLERANCE) {
+      this.#atStep = offsets;
+      this.#steps++;
+    }
+    return this.#steps;
   }
 
   get #isWallSteady(): boolean {
@@ -96,6 +123,17 @@ export class TimeEstimate {
     });
   }
 
+  /** Calls `read` if a reading is needed, and those that other recipes are taking do not change that. */
+  async share(isNeeded: () => boolean, read: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
+    // The reading in flight can be too old for this caller. The next one is not, but it can fail.
+    for (let waits = 0; waits < 2 && this.#shared !== undefined && isNeeded(); waits++)
+      await until(signal, this.#shared);
+    if (!isNeeded()) return;
+    const reading = read();
+    this.#shared ??= reading.catch(() => {}).then(() => (this.#shared = undefined));
+    await reading;
+  }
+
   /** Sets whether {@link bound} uses the local wall clock until the next reading is due. It never affects `now`. */
   rateWall(isRight: boolean): void {
     const now = this.#clock.now();
@@ -105,11 +143,5 @@ export class TimeEstimate {
   }
 }
 
-/** A recipe can have a clock of its own, and offsets from different clocks are not comparable. */
-class Estimates {
-  readonly byClock = new WeakMap<Clock, TimeEstimate>();
-}
-
 /** The estimate that the recipes of a session or a kept session share. */
-export const timeOf = ({ session, clock }: { readonly session: object; readonly clock: Clock }): TimeEstimate =>
-  getOrAdd(runtimeOf(session).one(Estimates).byClock, clock, () => new TimeEstimate(clock));
+export const timeOf = (scope: ClockScope): TimeEstimate => oneIn(scope, TimeEstimate);
