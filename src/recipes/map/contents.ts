@@ -3,14 +3,17 @@ import type { ZabError } from '../../base/model/errors.ts';
 import type { Stat } from '../../base/model/records.ts';
 import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import { detached, type Octets } from '../../base/util/bytes.ts';
+import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeWrite } from '../../tree/tree.ts';
 import type { TreeMirror } from '../mirror/mirror-view.ts';
+import { nextSlice } from '../runtime/slices.ts';
 import type { Sighting, TimeEstimate } from '../runtime/time.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { type Codec, isThenable, octetsDecoder, undecodable } from '../values/codecs.ts';
 import { Deadlines } from './deadlines.ts';
+import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
 import { deadlineIn, type Layout } from './layout.ts';
 
@@ -30,7 +33,7 @@ export type Stamp = Pick<Stat, 'mzxid' | 'mtime'>;
 export type Revision = Stamp & Pick<Stat, 'version'>;
 
 /** The znode that makes a key expire. It applies only if the same transaction wrote the entry. */
-export interface Expiry extends Stamp, Sighting {
+export interface Expiry extends Stamp, Sighting, CountedExpiry {
   /** The stored deadline, by the ensemble's time. */
   readonly deadline: number;
 }
@@ -55,6 +58,8 @@ class Entry<T> implements Revision {
   slot: Slot<T>;
   /** Its expiry znode, whether that applies or not. */
   expiry: Expiry | undefined;
+  /** The expiry under which its value is counted. */
+  counted: Expiry | undefined;
   /** Its last write in the step that is being applied; null for a deletion. */
   pending: ZnodeWrite | null | undefined;
 
@@ -77,9 +82,6 @@ interface Step {
   readonly changes: { readonly path: string; readonly write: ZnodeWrite | undefined }[];
 }
 
-/** Znodes that are loaded in one turn of the event loop. */
-const LOAD_SLICE = 500;
-
 /** Excludes what might be an array index, which is slow as a property name. */
 const isIndexed = (key: string): boolean => typeof key === 'string' && (key.length > 10 || key.charCodeAt(0) > 0x39);
 
@@ -98,6 +100,7 @@ export class Contents<T> {
   readonly #entries = new Map<string, Entry<T>>();
   /** How many of them have a value. */
   #valueCount = 0;
+  readonly #expiring = new ExpiryCounts<Expiry>();
   /** Of all expiry znodes, including those that no longer apply. */
   readonly deadlines = new Deadlines((key) => this.expiries.get(key)!.deadline);
   readonly unreadable = new Map<string, ZabError>();
@@ -174,8 +177,7 @@ export class Contents<T> {
   }
 
   get size(): number {
-    const isGone = (key: string): boolean => this.#entries.get(key)?.stored !== undefined && this.hasExpired(key);
-    return this.#valueCount - this.deadlines.passed(this.time.now).filter(isGone).length;
+    return this.#valueCount - this.#expiring.expiredAt(this.time.now, (expiry) => this.time.graceOf(expiry));
   }
 
   *keys(): Generator<string, undefined> {
@@ -218,10 +220,10 @@ export class Contents<T> {
     for (const parent of [this.#layout.path, this.#layout.internal]) {
       await mirror.ready({ signal });
       const names = mirror.getChildren(parent) ?? [];
-      for (let at = 0; at < names.length; at += LOAD_SLICE) {
-        if (at > 0) await new Promise<void>((resolve) => clock.defer(resolve));
-        await until(signal, mirror.ready({ signal }));
-        for (const name of names.slice(at, at + LOAD_SLICE)) this.#read(childPath(parent, name));
+      for (let at = 0; at < names.length; at += THRESHOLDS.recipeSliceItems) {
+        await nextSlice({ ...this.time.scope, clock });
+        if (signal.aborted || !mirror.isCurrent) await until(signal, mirror.ready({ signal }));
+        for (const name of names.slice(at, at + THRESHOLDS.recipeSliceItems)) this.#read(childPath(parent, name));
         this.apply();
       }
     }
@@ -322,6 +324,9 @@ export class Contents<T> {
   #publish(entry: Entry<T>): void {
     const { key, stored, expiry } = entry;
     const slot = stored !== undefined && isSame(expiry, entry.stamp) ? entry : stored;
+    const counted = slot === entry ? expiry : undefined;
+    this.#expiring.move(entry.counted, counted);
+    entry.counted = counted;
     if (slot === entry && entry.slot === entry) return;
     entry.slot = slot;
     this.#hasWrappers ||= slot === entry;
@@ -356,7 +361,15 @@ export class Contents<T> {
   #expiryIn(write: ZnodeWrite): Expiry {
     const { mzxid, mtime, data } = write;
     if (this.#lastExpiry?.data !== data || !isSame(this.#lastExpiry, write))
-      this.#lastExpiry = { mzxid, mtime, data, deadline: deadlineIn(data, mtime), seenAt: this.time.saw(mtime) };
+      this.#lastExpiry = {
+        mzxid,
+        mtime,
+        data,
+        deadline: deadlineIn(data, mtime),
+        seenAt: this.time.saw(mtime),
+        values: 0,
+        position: 0,
+      };
     return this.#lastExpiry;
   }
 }

@@ -1,4 +1,5 @@
 import { NamedHeap } from '../../io/async/named-heap.ts';
+import type { Steps } from '../runtime/slices.ts';
 
 interface Due {
   /** The key. */
@@ -40,19 +41,21 @@ export class Deadlines {
     this.#heap.add({ name: key, time });
   }
 
-  /** At most `count` keys that are due at `now`. */
-  due(now: number, count: number): string[] {
-    for (;;) {
-      const keys = this.#heap.first(count, ({ time }) => time <= now).map(({ name }) => name);
-      const renewed = keys.filter((key) => this.#deadlineOf(key) > now);
-      if (renewed.length === 0) return keys;
-      for (const name of renewed) this.#heap.add({ name, time: this.#deadlineOf(name) });
-    }
+  /** Moves renewed keys to their deadlines, until the first key is due or has its place after `now`. */
+  *skipRenewed(now: number): Steps {
+    while (this.#heap.top !== undefined && this.#heap.top.time <= now && this.#moveIfRenewed(this.#heap.top.name, now))
+      yield;
   }
 
-  /** All keys that are due at `now` or postponed. */
-  passed(now: number): string[] {
-    const due = this.due(now, Number.POSITIVE_INFINITY);
-    return this.#postponed.size === 0 ? due : [...new Set([...due, ...this.#postponed])];
+  /** Those of the first `count` keys that are due at `now`. */
+  due(now: number, count: number): string[] {
+    const keys = this.#heap.first(count, ({ time }) => time <= now).map(({ name }) => name);
+    return keys.filter((key) => !this.#moveIfRenewed(key, now));
+  }
+
+  #moveIfRenewed(key: string, now: number): boolean {
+    const time = this.#deadlineOf(key);
+    if (time > now) this.#heap.add({ name: key, time });
+    return time > now;
   }
 }

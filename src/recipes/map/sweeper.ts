@@ -3,9 +3,12 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import { sleep } from '../../io/async/waits.ts';
+import type { Clock } from '../../seams/clock.ts';
+import { type AlarmTerms, setAlarm, WHEN_STALE } from '../runtime/alarms.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { hasCode, isUnknown } from '../runtime/retry.ts';
+import { inSlices } from '../runtime/slices.ts';
 import { READING_LIFETIME } from '../runtime/time.ts';
 import { randomOf } from '../runtime/waits.ts';
 import type { Attempt } from './attempt.ts';
@@ -20,8 +23,8 @@ import type { MapWrite } from './planner.ts';
 const BATCH = 1000;
 /** Maps wait a random time up to this after a deadline, in ms, so that usually only one of them writes. */
 const SPREAD = 250;
-/** The longest timer, in ms, because the wall clock can jump. */
-const LONGEST_WAIT = 1000;
+/** A map watches another one delete a batch for between one and two times this long, in ms. */
+const RIVAL_PAUSE = 500;
 /** The pause after a failure, in ms. */
 const RETRY_PAUSE = 10_000;
 
@@ -59,8 +62,8 @@ export interface SweeperHost<T, Input> {
 export class Sweeper<T, Input> {
   readonly #host: SweeperHost<T, Input>;
   readonly #deadlines: Deadlines;
-  #timer: TimerHandle | null = null;
-  /** The first deadline when the timer was set. */
+  #cancelAlarm: (() => void) | undefined;
+  /** The first deadline when the alarm was set. */
   #planned: number | undefined;
   /** By the monotonic clock. */
   #pausedUntil = Number.NEGATIVE_INFINITY;
@@ -76,46 +79,52 @@ export class Sweeper<T, Input> {
     return this.#sweep(Number.POSITIVE_INFINITY);
   }
 
-  /** Sets the timer again if the next deadline has changed. */
+  /** Sets the alarm again if the next deadline has changed. */
   review(): void {
     if (this.#deadlines.next !== this.#planned) this.plan();
   }
 
-  /** Sets the timer. It runs only while the map is current, so it never keeps a process alive on its own. */
+  /** Sets the alarm. It runs only while the map is current, so it never keeps a process alive on its own. */
   plan(): void {
-    const { clock, source, closing, parts } = this.#host;
-    if (this.#timer !== null) clock.clearTimer(this.#timer);
-    this.#timer = null;
+    const { clock, closing, parts } = this.#host;
+    const { time } = parts.contents;
+    this.#cancelAlarm?.();
     this.#planned = this.#deadlines.next;
     if (this.#planned === undefined || this.#isSweeping || closing.aborted || !this.#host.isCurrent()) return;
-    const wait = this.#planned + randomOf(source()).below(SPREAD) - parts.contents.time.now;
-    const pause = this.#pausedUntil - clock.now();
-    this.#timer = clock.setTimer(Math.max(0, pause, Math.min(wait, LONGEST_WAIT)), () => {
-      this.#timer = null;
-      void this.#sweep(parts.contents.time.now);
+    this.#cancelAlarm = setAlarm(time.scope, this.#alarmFor(this.#planned), () => {
+      if (clock.now() < this.#pausedUntil) this.plan();
+      else void this.#sweep(time.now);
     });
+  }
+
+  #alarmFor(deadline: number): AlarmTerms {
+    const { clock, source, parts } = this.#host;
+    const wait = Math.max(this.#pausedUntil - clock.now(), this.#untilNear(deadline));
+    if (wait > 0) return { after: wait };
+    return { after: deadline + randomOf(source()).below(SPREAD) - parts.contents.time.now, reads: WHEN_STALE };
+  }
+
+  /** How long a deadline remains too far away to need readings, in ms. */
+  #untilNear(deadline: number): number {
+    const { clock, parts } = this.#host;
+    return deadline - READING_LIFETIME - Math.max(parts.contents.time.now, clock.wall());
   }
 
   /** Does nothing unless a key might be due at `estimate`, or a stale estimate is about to decide on one. */
   async #sweep(estimate: number): Promise<void> {
     const { source, parts, clock, closing } = this.#host;
     const { time } = parts.contents;
-    // The keys that were renewed move to their new deadlines, so that they cause no reading.
-    this.#deadlines.due(time.now, 1);
-    const first = this.#deadlines.next;
-    const isNear = first !== undefined && first <= Math.max(estimate, clock.wall()) + READING_LIFETIME;
-    let hasWork = first !== undefined && first <= estimate;
+    const read = (): Promise<Now> =>
+      inSession(source(), closing, (session) => time.read(session, parts.layout.internal, closing), true);
     this.#isSweeping = true;
+    this.#cancelAlarm?.();
+    // The keys that were renewed move to their new deadlines, so that they cause no reading.
+    await inSlices(time.scope, this.#deadlines.skipRenewed(time.now));
+    const first = this.#deadlines.next;
+    const hasWork = first !== undefined && first <= estimate;
     try {
-      if (hasWork || (isNear && time.isStale)) {
-        const read = (session: Session): Promise<Now> => time.read(session, parts.layout.internal, closing);
-        const now = await inSession(source(), closing, read, true);
-        hasWork = true;
-        for (let keys = this.#dueAt(now); keys.length > 0; keys = this.#dueAt(now)) {
-          const deletable = keys.filter((key) => !this.#isBlocked(key, now));
-          await Promise.all(byCounter(deletable).map((group) => this.#delete(group, now)));
-        }
-      }
+      if (hasWork) await this.#deleteDue(await read());
+      else if (first !== undefined && this.#untilNear(first) <= 0) await time.share(() => time.isStale, read, closing);
     } catch (error) {
       // A lost session or an unknown outcome needs no pause: the map shows what remains to be deleted.
       if (!isUnknown(error)) this.#pausedUntil = clock.now() + RETRY_PAUSE;
@@ -127,8 +136,28 @@ export class Sweeper<T, Input> {
     this.plan();
   }
 
-  #dueAt(now: Now): string[] {
-    const { expiries } = this.#host.parts.contents;
+  /**
+   * All open maps find the same keys, and their deletions conflict. So in a mass expiry a map that has lost most of a
+   * batch to others only watches, for as long as they make progress.
+   */
+  async #deleteDue(now: Now): Promise<void> {
+    const { source, parts, clock, closing } = this.#host;
+    let hasRival = false;
+    for (let keys = await this.#dueAt(now); keys.length > 0; keys = await this.#dueAt(now)) {
+      if (hasRival && keys.length > BATCH / 2) {
+        await sleep(clock, RIVAL_PAUSE + randomOf(source()).below(RIVAL_PAUSE), closing);
+        hasRival = keys.filter((key) => parts.contents.expiries.has(key)).length < keys.length / 2;
+        continue;
+      }
+      const deletable = keys.filter((key) => !this.#isBlocked(key, now));
+      const counts = await Promise.all(byCounter(deletable).map((group) => this.#delete(group, now)));
+      hasRival = counts.reduce((sum, count) => sum + count, 0) < deletable.length / 2;
+    }
+  }
+
+  async #dueAt(now: Now): Promise<string[]> {
+    const { expiries, time } = this.#host.parts.contents;
+    await inSlices(time.scope, this.#deadlines.skipRenewed(now.mtime));
     return this.#deadlines.due(now.mtime, BATCH).filter((key) => isDue(expiries.get(key), now));
   }
 
@@ -145,26 +174,32 @@ export class Sweeper<T, Input> {
     this.#host.failed(error);
   }
 
-  async #delete(keys: readonly string[], now: Now): Promise<void> {
+  /** Resolves to the number of keys that this map has deleted. */
+  async #delete(keys: readonly string[], now: Now): Promise<number> {
     const { parts, submit } = this.#host;
+    let count = 0;
     const body = (attempt: Attempt): void => {
       const draft = attempt.draftOf(parts);
+      count = 0;
       for (const key of keys) {
         if (!isDue(parts.contents.expiries.get(key), now) || draft.isWritten(key)) continue;
         // Without a deadline, a client that did not know of the expiry has replaced or deleted the entry.
         if (parts.contents.deadlineOf(key) === undefined) draft.dropExpiry(key);
         else draft.delete(key);
+        count++;
       }
     };
     try {
       await submit({ key: counterIndexOf(keys[0]), isBackground: true, body });
+      return count;
     } catch (error) {
       const codes = ['BAD_ARGUMENTS', 'NOT_EMPTY', 'NO_AUTH'];
       if (!(error instanceof ZabError) || !codes.includes(error.code)) throw error;
       // The transaction is too large, or one entry cannot be deleted. That must not keep the others.
       const half = keys.length >> 1;
-      if (half > 0) for (const part of [keys.slice(0, half), keys.slice(half)]) await this.#delete(part, now);
-      else this.#postpone(keys[0], now, error);
+      if (half > 0) return (await this.#delete(keys.slice(0, half), now)) + (await this.#delete(keys.slice(half), now));
+      this.#postpone(keys[0], now, error);
+      return 0;
     }
   }
 }
