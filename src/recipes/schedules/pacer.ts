@@ -19,11 +19,8 @@ export interface Step {
   readonly now: number;
 }
 
-/** The longest sleep, in ms, because the wall clock can jump meanwhile. */
-const MAX_SLEEP = 60_000;
-/** The maximum age of the last clock poll when a job starts, and while it waits, in ms. */
+/** The maximum age of the last clock poll when a job starts, in ms. */
 const POLL_TO_START = 60_000;
-const POLL_TO_WAIT = 600_000;
 /** The schedule waits for a `last` up to this far in the future, in ms. A later one came from a wrong clock. */
 const MAX_AHEAD = 30_000;
 
@@ -46,11 +43,11 @@ export class Pacer {
   /** Resolves when `last` must be replaced, or to undefined after a wait. Without `mayWait` it is replaced at once. */
   async nextStep(times: Timetable, last: number, mayWait: boolean, signal: AbortSignal): Promise<Step | undefined> {
     const next = times.next(last);
-    let now = await this.#poll.now(POLL_TO_WAIT, signal);
+    let now = await this.#poll.roughly(signal);
     if (!isWaiting(last, next, now)) now = await this.#poll.now(now < last ? 0 : POLL_TO_START, signal);
     if (isWaiting(last, next, now)) {
       if (!mayWait) return { time: Math.max(last, now), isDue: false, accounted: last, now };
-      return void (await sleep(this.#clock, Math.min(next - now, MAX_SLEEP), signal));
+      return void (await this.#poll.wait(next - now, signal));
     }
     const jumpTo = (time: number): Step => ({ time, isDue: false, accounted: time, now });
     // A new schedule begins with its next time.
@@ -69,7 +66,7 @@ export class Pacer {
 
   /** Waits out the backoff of a run, and resolves to the time. A wrong clock cannot prolong the wait. */
   async backOff({ ended = 0, delay = 0 }: OpenRun, signal: AbortSignal): Promise<number> {
-    const left = Math.min(ended + delay - (await this.#poll.now(POLL_TO_WAIT, signal)), delay);
+    const left = Math.min(ended + delay - (await this.#poll.roughly(signal)), delay);
     if (left > 0) await sleep(this.#clock, left, signal);
     return this.#poll.now(POLL_TO_START, signal);
   }
