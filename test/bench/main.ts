@@ -17,6 +17,7 @@ import { pauses } from './pauses.ts';
 import { port } from './port.ts';
 import { queue } from './queue.ts';
 import { exceeded, line, type Row, type Settings } from './report.ts';
+import { scale } from './scale.ts';
 import { silent } from './silent.ts';
 import { single } from './single.ts';
 import { testEnsemble } from './test-ensemble.ts';
@@ -44,6 +45,7 @@ const ROWS: readonly Row[] = [
   pauses,
   queue,
   map,
+  scale,
   changes,
   testEnsemble,
 ];
