@@ -51,12 +51,13 @@ export interface MapTransaction<T, Input = T> {
   in<Other, OtherInput>(map: {
     transaction(body: (tx: MapTransaction<Other, OtherInput>) => void): unknown;
   }): MapTransaction<Other, OtherInput>;
-  /** Appends an element to a queue unless its id is in use, and returns whether it does. That counts as a read. */
+  /** Appends an element to a queue unless its id is in use, and returns true if it does and false otherwise. That counts as a read. */
   put<Element, ElementInput>(
     queue: Queue<Element, ElementInput>,
     element: [ElementInput][ElementInput extends unknown ? 0 : never],
     options: PutWithIdOptions,
-  ): boolean;
+    // biome-ignore lint/suspicious/noExplicitAny: programs of earlier releases use the result as `void`
+  ): any;
   /** Appends an element to a queue. If the queue is full, the transaction rejects with QUOTA_EXCEEDED. */
   put<Element, ElementInput>(
     queue: Queue<Element, ElementInput>,
