@@ -124,7 +124,8 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    * waits for them, closes those sessions, hands over leadership and stops.
    *
    * Resolves within `timeout` ms (by default 5000), also without a quorum or if a job ignores its signal. The last
-   * quarter of it, at most one second, is reserved for closing and stopping. Further calls join the first one.
+   * quarter of it is reserved for closing and stopping, but at most one second unless there are hundreds of jobs.
+   * Further calls join the first one.
    */
   shutdown(options?: { readonly timeout?: number | undefined }): Promise<void>;
   /**

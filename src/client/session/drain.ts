@@ -15,6 +15,10 @@ class Running {
   readonly #waiters: (() => void)[] = [];
   #count = 0;
 
+  get count(): number {
+    return this.#count;
+  }
+
   enter(): () => void {
     this.#count++;
     return () => {
@@ -54,6 +58,11 @@ export class Drain {
   /** Aborted by {@link interrupt}. */
   get overdue(): AbortSignal {
     return this.#overdue.signal;
+  }
+
+  /** The number of jobs, holds and loops that have not ended. */
+  get size(): number {
+    return this.#jobs.count;
   }
 
   /** The drain of the node. That of a kept session follows it. */

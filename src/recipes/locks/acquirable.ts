@@ -1,11 +1,13 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../base/model/errors.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { admitted } from '../runtime/call-admission.ts';
 import { awaitCleanupBriefly } from '../runtime/cleanup.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
+import { currentJob } from '../runtime/job.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
 import { checkSession } from '../runtime/options.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
@@ -67,7 +69,10 @@ export abstract class Acquirable<H extends Held = Hold> {
       // Work that outlasts its fence has been given up, and so must not delay a shutdown.
       const stop = onAbort(ended, finished);
       try {
-        return await work(hold);
+        const result = await work(hold);
+        const interruption = ZnodeHold.interruptionOf(hold);
+        if (interruption instanceof ZabError) currentJob()?.gaveUp?.(interruption);
+        return result;
       } finally {
         stop();
         const releasing = hold.release();

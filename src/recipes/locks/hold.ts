@@ -59,6 +59,9 @@ export class ZnodeHold implements Hold {
   readonly #leave: () => Promise<void>;
   readonly #znode: HeldZnodes;
   readonly #stops: (() => void)[] = [];
+  #hasSharedSignal = false;
+  /** Whether the signal was aborted by nothing but the release. */
+  #hasEndedCleanly = false;
 
   /**
    * The session must just have been `confirmed`. `leave` deletes the znode. `isReusable` says that a later holder might
@@ -98,6 +101,7 @@ export class ZnodeHold implements Hold {
   }
 
   get signal(): AbortSignal {
+    this.#hasSharedSignal = true;
     this.#znode.watch();
     return this.#doubt.native;
   }
@@ -109,6 +113,7 @@ export class ZnodeHold implements Hold {
 
   async release(): Promise<void> {
     const finished = delayShutdown(this.#session);
+    this.#hasEndedCleanly ||= !this.#doubt.aborted;
     this.#end(() => goneError(this.#path, 'released'));
     try {
       await awaitCleanup(this.#session, this.#leave());
@@ -124,6 +129,12 @@ export class ZnodeHold implements Hold {
   /** Whether the signal of a hold is aborted. It spares a hold whose signal nobody reads the cost of creating it. */
   static isInDoubt(hold: Held): boolean {
     return (#doubt in hold ? hold.#doubt : hold.signal).aborted;
+  }
+
+  /** The reason for which the work under a hold might have given up. It cannot have done so without the signal. */
+  static interruptionOf(hold: Held): unknown {
+    if (!(#doubt in hold)) return HOLD_PARTS.get(hold)?.map(ZnodeHold.interruptionOf).find(Boolean);
+    return hold.#hasSharedSignal && !hold.#hasEndedCleanly ? hold.#doubt.reason : undefined;
   }
 
   /** Must be called once for each new hold. One from the application's own `Acquirable` can only be released. */

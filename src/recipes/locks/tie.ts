@@ -63,11 +63,18 @@ export class Tie {
   /** The hold cannot be released instead, because its work might go on and have no fencing token. */
   #warnIfKept(session: Session, { signal }: Owner): () => void {
     const clock = clockOf(session);
+    const isLate = signal.aborted;
     let timer: TimerHandle | undefined;
+    const report = (): void =>
+      warn(
+        session,
+        'untied',
+        `${this.#path}: a job that has timed out still holds this. Acquire it with the job as its fence`,
+      );
     const stop = onAbort(signal, () => {
       if (signal.reason === null) return;
-      const text = `${this.#path}: a job that has timed out still holds this. Acquire it with the job as its fence`;
-      timer = clock.setTimer(PATIENCE, () => warn(session, 'untied', text));
+      if (isLate) report();
+      else timer = clock.setTimer(PATIENCE, report);
     });
     return () => {
       stop();

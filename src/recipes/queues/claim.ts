@@ -6,11 +6,9 @@ import { LightSignal } from '../../io/async/abort.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { goneError } from '../locks/hold.ts';
 import { cleanUpInBackground } from '../runtime/cleanup.ts';
-import { messageOf } from '../runtime/exceptions.ts';
-import { hasCode, retried, sentOnce, synced } from '../runtime/retry.ts';
+import { hasCode, retried, synced } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
 import { isUnusable, onAbort, onEnd, sessionEndedError } from '../runtime/waits.ts';
-import { warn } from '../runtime/warnings.ts';
 import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -144,14 +142,9 @@ export class Claim implements Holder {
     this.isPrepaid ||= await writeElement(this.context, { claim: this, plan, bytes }, signal);
   }
 
-  /** Takes back an attempt that has started. It is one request, so that it precedes the close of a session in a hurry. */
-  async refundAttempt(): Promise<void> {
-    const { session } = this.context;
-    const operations: MultiOperation[] = [{ type: 'check', path: this.takenPath }, ...refund(this.path)];
-    await sentOnce(session, undefined, () => session.multi(operations)).catch((error: unknown) => {
-      if (hasCode(error, 'NO_NODE')) return;
-      warn(session, 'refund', `${this.path}: the shutdown might cost this job an attempt: ${messageOf(error)}`);
-    });
+  /** Ends the claim without a request, in a session that is about to close. */
+  leave(): void {
+    this.#lose(this.takenPath, 'released');
   }
 
   /** Removes the element from the queue, together with the `extra` operations. */

@@ -85,8 +85,9 @@ export class ElementDelivery<T> implements Delivery<T> {
   readonly #doubt = new LightSignal();
   readonly #ended = new LightSignal();
   #isOver = false;
-  /** Whether the work can have learnt of an abort, from `signal` or from a hold that it has acquired. */
   #hasSharedSignal = false;
+  /** Why the work might have given up without `signal`, because of a hold that it had acquired. */
+  #interruption: ZabError | undefined;
   /** The attempt to end the delivery that is in flight. */
   #ending: Promise<void> | undefined;
 
@@ -124,7 +125,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     const stopListening = onDoubt(context.session, takenPath, (reason) => this.#doubt.abort(reason));
     const overdue = overdueSignal(session);
     const stopWaiting = onAbort(overdue, () => {
-      this.#hasSharedSignal = true;
+      this.#interruption = overdue?.reason;
       this.#doubt.abort(overdue?.reason);
     });
     const finished = delayShutdown(context.session);
@@ -160,7 +161,8 @@ export class ElementDelivery<T> implements Delivery<T> {
   /** Runs the work on this delivery as a job. `limit` aborts `signal`, and ends the wait for the work. */
   perform<R>(work: () => R, limit?: AbortSignal): Promise<Awaited<R>> {
     limit?.addEventListener('abort', () => this.#doubt.abort(limit.reason));
-    return runJob(this.#claim.context.session, limit, work);
+    const gaveUp = (reason: ZabError): void => void (this.#interruption ??= reason);
+    return runJob({ session: this.#claim.context.session, limit, gaveUp }, work);
   }
 
   /** Releases the holds that are tied to a failed attempt. The claim can last much longer, as during a slow backoff. */
@@ -176,14 +178,15 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   /**
    * Called when the work has returned: removes the element, unless the work ended the delivery, possibly without
-   * awaiting it. Rejects if the work might have given up, which it cannot have done without its signal.
+   * awaiting it. Rejects if the work might have given up, which it cannot have done without a signal.
    */
   async finish(): Promise<void> {
     if (this.#ending !== undefined) return this.#ending;
     if (this.#isOver) return;
     this.#claim.lost.throwIfAborted();
-    if (!this.#doubt.aborted || !this.#hasSharedSignal) return this.done();
-    const { code, message } = this.#doubt.reason as ZabError;
+    const reason = this.#doubt.aborted && this.#hasSharedSignal ? (this.#doubt.reason as ZabError) : this.#interruption;
+    if (reason === undefined) return this.done();
+    const { code, message } = reason;
     const result = 'the work returned after its signal was aborted, so the element was not completed';
     throw new ZabError(code, `${message}; ${result}`, 'not-done', this.#claim.path);
   }

@@ -46,6 +46,10 @@ export const namesOf = (
   callerId: string | undefined,
 ): { readonly id: string; readonly callerId?: string } => (callerId === undefined ? { id } : { id, callerId });
 
+/** How a log line identifies an element. */
+export const forLog = (name: string, callerId: string | undefined): string =>
+  callerId === undefined ? name : `${name} (${JSON.stringify(callerId.slice(0, 100))})`;
+
 /** Znode names exclude many characters, so all but a few UTF-16 code units are escaped. */
 export const indexPath = (parents: QueueParents, id: string): string =>
   childPath(idsOf(parents), `id-${id.replace(/[^\w.:@-]/g, (unit) => `%${unit.charCodeAt(0).toString(16)};`)}`);

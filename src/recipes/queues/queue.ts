@@ -38,7 +38,7 @@ import {
 import { type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
 import { inCallOrder } from './id-order.ts';
-import { namesOf } from './ids.ts';
+import { forLog, namesOf } from './ids.ts';
 import { parentsOf, type QueueParents } from './layout.ts';
 import { submitPut } from './producer.ts';
 import type { Batch, PutResult, QueuePart } from './puts.ts';
@@ -299,8 +299,13 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
       decode: (claim) => this.#decode(claim),
       failed: (error, { entry, callerId }, attempt) => {
         if (this.emit('failed', error, { ...namesOf(entry.name, callerId), attempt })) return;
-        const id = callerId === undefined ? '' : ` (${JSON.stringify(callerId.slice(0, 100))})`;
-        warnOfException(this.#source, this.#path, 'job', `attempt ${attempt} of ${entry.name}${id} failed`, error);
+        warnOfException(
+          this.#source,
+          this.#path,
+          'job',
+          `attempt ${attempt} of ${forLog(entry.name, callerId)} failed`,
+          error,
+        );
       },
       deadLetter: async (claim, why) => this.#reportDeadLetter(claim, await claim.deadLetter(why), why),
       setAside: this.#setAside,
@@ -460,7 +465,13 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   #reportDeadLetter({ callerId }: Claim, id: string, why: Failure, isHeard = false): void {
     if (!this.emit('deadLetter', { ...namesOf(id, callerId), attempts: why.attempts, error: why.error }) && !isHeard)
-      warnOfUnheard(this.#source, this.#path, 'deadLetter', `an element became the dead letter ${id}`, why.error);
+      warnOfUnheard(
+        this.#source,
+        this.#path,
+        'deadLetter',
+        `an element became the dead letter ${forLog(id, callerId)}`,
+        why.error,
+      );
   }
 
   /** A take `isIdempotent`: its claims end with the session, and it moves a due element only if that is still there. */

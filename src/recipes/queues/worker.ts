@@ -15,6 +15,7 @@ import { checkedWait, onAbort } from '../runtime/waits.ts';
 import type { Claim } from './claim.ts';
 import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
+import { refundAttempt } from './refunds.ts';
 import { USAGES } from './usages.ts';
 
 /*
@@ -209,7 +210,7 @@ export class Worker<T> {
     // their slots, and one claim refills them all.
     claim.context.clock.defer(() => this.#starting.delete(claim) && this.#wake());
     let refunding: Promise<void> | undefined;
-    const refund = (): Promise<void> => (refunding ??= delivery.ifHeld(() => claim.refundAttempt()));
+    const refund = (): Promise<void> => (refunding ??= delivery.ifHeld(() => refundAttempt(claim)));
     try {
       await this.#call(claim, delivery, attempt, refund);
       this.#vacate(claim);
@@ -220,7 +221,8 @@ export class Worker<T> {
       if (refunding === undefined && !isDueToShutdown(claim.context.session, error))
         return await delivery.ifHeld(() => this.#retry(claim, delivery, attempt, error));
       await awaitRecord(claim.context.session, refund(), undefined);
-      await delivery.release();
+      if (overdueSignal(claim.context.session)?.aborted) claim.leave();
+      else await delivery.release();
     }
   }
 

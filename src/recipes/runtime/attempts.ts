@@ -50,6 +50,8 @@ export function timeLimit(clock: Clock, timeout: number, path: string): Deadline
 /** Rounds `delay` up to an integer. Throws BAD_ARGUMENTS if it is invalid. */
 export function checkedDelay(delay: number, name = 'the delay'): number {
   if (typeof delay === 'number' && delay >= 0 && delay <= 1e12) return Math.ceil(delay);
+  if (typeof delay === 'number' && delay > 0)
+    throw badArgument(`${name} must be a duration of at most 10^12 ms, not ${delay}`);
   throw badArgument(`${name} must be a non-negative number of ms, not ${show(delay)}`);
 }
 

@@ -15,7 +15,7 @@ export function messageOf(error: unknown, depth = 0): string {
   try {
     if (typeof error !== 'object' || error === null) return String(error);
     const { name, message, cause, errors } = error as Partial<AggregateError>;
-    if (typeof message !== 'string') return JSON.stringify(error) ?? String(error);
+    if (typeof message !== 'string') return JSON.stringify(error)?.replace(/^{}$/, '') || String(error);
     const inner: unknown = cause ?? errors?.[0];
     const own = message || String(name);
     const more = inner === undefined || depth === MAX_CAUSES ? '' : messageOf(inner, depth + 1);

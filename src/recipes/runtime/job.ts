@@ -1,3 +1,4 @@
+import type { ZabError } from '../../base/model/errors.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
 import { asyncHooks } from '../../base/util/detached.ts';
 import { type Drain, ShutdownError } from '../../client/session/drain.ts';
@@ -20,6 +21,13 @@ export interface Owner {
   readonly drain: Drain | undefined;
   /** Aborted when the owner must stop or has ended. A job's reason is its timeout error, or null if it had none. */
   readonly signal: AbortSignal;
+  /** Tells a job that its work under a lock has returned after that lock's signal was aborted. */
+  readonly gaveUp?: (reason: ZabError) => void;
+}
+
+interface JobTerms extends Pick<Owner, 'gaveUp'> {
+  readonly session: object;
+  readonly limit: AbortSignal | undefined;
 }
 
 const jobs = acrossCopies('jobs', () => {
@@ -31,10 +39,10 @@ const jobs = acrossCopies('jobs', () => {
 export const currentJob = (): Owner | undefined => jobs.storage?.getStore() as Owner | undefined;
 
 /** Calls `job`, and settles as it does. Rejects with the reason of `limit` if that is aborted first. */
-export async function runJob<T>(session: object, limit: AbortSignal | undefined, job: () => T): Promise<Awaited<T>> {
+export async function runJob<T>({ session, limit, gaveUp }: JobTerms, job: () => T): Promise<Awaited<T>> {
   const { storage } = jobs;
   const over = new LightSignal();
-  const owner: Owner = { drain: internalsOf(session).drain, signal: over.signal };
+  const owner: Owner = { drain: internalsOf(session).drain, signal: over.signal, gaveUp };
   jobs.running++;
   try {
     const result = storage === undefined ? job() : storage.run(owner, job);

@@ -34,7 +34,7 @@ class ExceptionThrottle extends LogThrottle {
   protected override readonly maxKinds = 100;
 }
 
-/** The frames that tell one exception from another. Messages cannot, because they often contain the job's data. */
+/** The frames that tell one exception from another. Without any, only a message's first word counts, as the rest is often data. */
 const KIND_FRAMES = 3;
 const MAX_MESSAGE = 1000;
 
@@ -48,9 +48,13 @@ export function warnOfException(
 ): void {
   const { logger, clock = systemClock() } = internalsOf(source);
   const stack = stackOf(error, clock);
-  const kind = [path, thrower, ...framesIn(stack ?? '').slice(0, KIND_FRAMES)].join();
-  if (!runtimeOf(source).one(ExceptionThrottle).admits(kind, clock.now())) return;
-  const text = `${path}: ${what}: ${messageOf(error).slice(0, MAX_MESSAGE)}`;
+  const message = messageOf(error).slice(0, MAX_MESSAGE);
+  const place =
+    framesIn(stack ?? '')
+      .slice(0, KIND_FRAMES)
+      .join() || /[a-z]+/i.exec(message)?.[0];
+  if (!runtimeOf(source).one(ExceptionThrottle).admits(`${path} ${thrower} ${place}`, clock.now())) return;
+  const text = `${path}: ${what}: ${message}`;
   if (logger === undefined) emitHostWarning(stack === undefined ? text : `${text}\n${stack}`);
   else logger('warn', text, stack === undefined ? undefined : { stack });
 }

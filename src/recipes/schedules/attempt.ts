@@ -86,7 +86,10 @@ export async function attemptJob(
   };
   const ended = observerOf(clock)?.({ kind: 'run', path, due });
   try {
-    await runJob(session, limit?.signal, () => job(occurrence, attempt));
+    let interruption: unknown;
+    const gaveUp = (reason: unknown): void => void (interruption ??= reason);
+    await runJob({ session, limit: limit?.signal, gaveUp }, () => job(occurrence, attempt));
+    if (interruption !== undefined) return { status: 'interrupted', error: interruption };
     if (!signal.aborted || !(hasSignal || overdue?.aborted)) return { status: 'done' };
   } catch (error) {
     if (!signal.aborted) return { status: isDueToShutdown(session, error) ? 'interrupted' : 'failed', error };

@@ -12,8 +12,9 @@ import type { LocalSession } from './sessions/session.ts';
 import type { Sessions } from './sessions/sessions.ts';
 
 const DEFAULT_TIMEOUT = 5000;
-/** The most time that is reserved for the steps after the recipes, in ms. */
-const MAX_RESERVE = 1000;
+/** The time that is reserved for the steps after the recipes, in ms: the larger of these, up to a quarter of all. */
+const RESERVE = 1000;
+const RESERVE_PER_JOB = 5;
 
 /** The steps that abandon the application's work if they time out. */
 const [JOBS, WRITES] = ['waiting for jobs and locks', 'waiting for writes'];
@@ -81,22 +82,27 @@ export class Shutdown {
 
   async #sequence(timeout: number): Promise<void> {
     const host = this.#host;
-    const end = this.#options.clock.now() + timeout;
-    const reserve = Math.min(timeout / 4, MAX_RESERVE);
+    const { clock } = this.#options;
+    const end = clock.now() + timeout;
+    const reserve = Math.min(timeout / 4, Math.max(RESERVE, RESERVE_PER_JOB * host.sessions.drain.size));
+    let planned = end - reserve;
+    // A step keeps its share of the reserve if a blocked event loop has delayed its start. Otherwise the burst of
+    // aborting many jobs would leave no time to commit what became of them.
+    const after = (share: number): number => Math.max((planned += share * reserve), clock.now() + share * reserve);
     const reason = new ShutdownError();
     const ended = this.#ended.signal;
     if (!ended.aborted) for (const service of host.services) service.shutdownBegun?.();
     const drained = host.sessions.drain.start(reason);
     await this.#step(JOBS, end - reserve, () => drained, ended);
-    await this.#step(INTERRUPTING, end - 0.8 * reserve, () => this.interrupt(), ended);
-    await this.#step(WRITES, end - 0.7 * reserve, () => host.sessions.drain.seal(), ended);
+    await this.#step(INTERRUPTING, after(0.2), () => this.interrupt(), ended);
+    await this.#step(WRITES, after(0.1), () => host.sessions.drain.seal(), ended);
     host.endKeptSession(reason);
     const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => this.#close(one, signal)));
-    await this.#step('closing the sessions', end - 0.5 * reserve, closeAll, ended);
+    await this.#step('closing the sessions', after(0.2), closeAll, ended);
     const prepare: ShutdownStep = (signal) => Promise.all(host.services.map((one) => one.beforeStop?.(signal)));
-    await this.#step('preparing to stop', end - 0.4 * reserve, prepare, ended);
+    await this.#step('preparing to stop', after(0.1), prepare, ended);
     const released = host.stop();
-    await this.#step('handing over leadership', end - 0.3 * reserve, () => released, ended);
+    await this.#step('handing over leadership', after(0.1), () => released, ended);
     host.halt();
     await this.#step('releasing the ports and the data directory', end, () => released);
   }

@@ -63,6 +63,14 @@ test('each place that throws is logged once with its stack, although every job s
   ]);
 });
 
+test('thrown values without a stack are told apart', async () => {
+  const thrown = ['rate limited for 1 s', 'rate limited for 2 s', { status: 401 }, new Response()];
+  await queue.putAll(Object.keys(thrown));
+  void queue.work(({ value }) => Promise.reject(thrown[Number(value)]), { attempts: 1 });
+  await deadLetters(thrown.length);
+  expect(lines).toEqual(['limited for 1', '401', 'Response'].map((part) => expect.stringContaining(part)));
+});
+
 test('many failing queues have a bounded rate, and suppress no other warning', async () => {
   const queues = Array.from({ length: 120 }, (_, i) => new Queue(node.session, `/customers/${i}`, { codec }));
   await Promise.all(queues.map((one) => one.put('a')));

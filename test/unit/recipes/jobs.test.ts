@@ -3,7 +3,7 @@ import { type Hold, int, keepSession, Lock, Queue, Schedule, SharedMap, text } f
 import { detached } from '../../../src/base/util/detached.ts';
 import { sleep } from '../../../src/io/async/waits.ts';
 import { aborted } from './activities.ts';
-import { PATH, QueueBed } from './queue-bed.ts';
+import { numbered, PATH, QueueBed } from './queue-bed.ts';
 
 /* The edges of what work-endings.test.ts tabulates. */
 
@@ -148,7 +148,74 @@ describe('the shutdown of a schedule', () => {
   });
 });
 
+describe('a shutdown that interrupts many jobs', () => {
+  async function startMany() {
+    const signals: AbortSignal[] = [];
+    await run(queueAt().putAll(numbered(299)));
+    await start(({ signal }) => signals.push(signal) && aborted(signal), { concurrency: 300 });
+    await bed.sim.until(() => signals.length === 300);
+    return signals;
+  }
+
+  it('gives them back in a few transactions, with a longer reserve', async () => {
+    const [signal] = await startMany();
+    const before = node(2).tree.lastZxid.low;
+    const stopped = node().shutdown({ timeout: 10_000 });
+    await bed.sim.advance(8600);
+    expect(signal.aborted).toBe(true);
+    await run(stopped);
+    expect(node(2).tree.lastZxid.low - before).toBeLessThan(10);
+    expect(await attemptsElsewhere()).toEqual(Array(300).fill(1));
+  });
+
+  it('closes its session although the aborts block the event loop past its timeout', async () => {
+    const [signal] = await startMany();
+    signal.addEventListener('abort', () => bed.sim.pause(1, 1500));
+    const { id } = node().session;
+    await run(node().shutdown());
+    expect(bed.sim.treeOf(1).getEphemerals(id, '/')).toEqual([]);
+  });
+});
+
+describe('work that returns when its lock is deleted', () => {
+  async function deleteLock() {
+    await bed.sim.until(() => node(2).tree.getChildren('/lock')?.length === 1);
+    await bed.sim.advance(100);
+    await run(node(2).session.deleteTree('/lock'));
+    await bed.sim.advance(2000);
+  }
+
+  it.each<[string, (hold: Hold) => unknown, number]>([
+    ['fails its job', ({ signal }) => aborted(signal), 1],
+    ['completes a job that never looked', () => pause(1000), 0],
+  ])('%s', async (_, work, setAside) => {
+    await start(() => lockAt('/lock').run(work));
+    await deleteLock();
+    expect(await run(queueAt().counts())).toMatchObject({ entries: 0, setAside });
+  });
+
+  it('interrupts its run', async () => {
+    const schedule = new Schedule(node().session, '/runs', { every: 10_000 });
+    schedule.run(() => lockAt('/lock').run(({ signal }) => aborted(signal))).catch(() => {});
+    await deleteLock();
+    expect(await run(schedule.lastRun())).toMatchObject({ status: 'interrupted' });
+  });
+});
+
+it('a job that releases its lock early is complete', async () => {
+  await start(() => lockAt('/lock').run((hold) => hold.signal.aborted || hold.release()));
+  expect(await attemptsElsewhere()).toEqual([]);
+});
+
 describe('a job that times out', () => {
+  it('causes a warning if it gets an untied lock afterwards', async () => {
+    const { lines, session } = await loggedSession();
+    const late = () => pause(1000).then(() => new Lock(session, '/lock').run(() => {}));
+    await start(late, { timeout: 500 }, new Queue(session, PATH, { codec: text }));
+    await bed.sim.advance(1500);
+    expect(lines).toContainEqual(expect.stringContaining('still holds'));
+  });
+
   it('leaves the wait queue of a tied lock', async () => {
     await run(lockAt('/lock', 2).acquire());
     let error: unknown;
