@@ -6,6 +6,7 @@ import { type ListenerErrors, logListenerErrors, silent } from '../../client/ses
 import type { Logger } from '../../seams/logger.ts';
 import { systemClock } from '../../seams/system-clock.ts';
 import { observerOf } from './activity.ts';
+import { orElse } from './errors.ts';
 import { framesIn, messageOf, stackOf } from './exceptions.ts';
 import { runtimeOf } from './runtime.ts';
 
@@ -34,7 +35,7 @@ class ExceptionThrottle extends LogThrottle {
   protected override readonly maxKinds = 100;
 }
 
-/** The frames that tell one exception from another. Without any, only a message's first word counts, as the rest is often data. */
+/** How many frames tell one exception from another. Without any, its type does: messages often have a job's data. */
 const KIND_FRAMES = 3;
 const MAX_MESSAGE = 1000;
 
@@ -48,13 +49,11 @@ export function warnOfException(
 ): void {
   const { logger, clock = systemClock() } = internalsOf(source);
   const stack = stackOf(error, clock);
-  const message = messageOf(error).slice(0, MAX_MESSAGE);
+  const frames = framesIn(stack ?? '');
   const place =
-    framesIn(stack ?? '')
-      .slice(0, KIND_FRAMES)
-      .join() || /[a-z]+/i.exec(message)?.[0];
+    frames.length > 0 ? frames.slice(0, KIND_FRAMES) : orElse(() => Object.prototype.toString.call(error), '');
   if (!runtimeOf(source).one(ExceptionThrottle).admits(`${path} ${thrower} ${place}`, clock.now())) return;
-  const text = `${path}: ${what}: ${message}`;
+  const text = `${path}: ${what}: ${messageOf(error).slice(0, MAX_MESSAGE)}`;
   if (logger === undefined) emitHostWarning(stack === undefined ? text : `${text}\n${stack}`);
   else logger('warn', text, stack === undefined ? undefined : { stack });
 }

@@ -63,7 +63,7 @@ test('each place that throws is logged once with its stack, although every job s
   ]);
 });
 
-test('thrown values without a stack are told apart', async () => {
+test('thrown values without a stack are told apart by their type', async () => {
   const thrown = ['rate limited for 1 s', 'rate limited for 2 s', { status: 401 }, new Response()];
   await queue.putAll(Object.keys(thrown));
   void queue.work(({ value }) => Promise.reject(thrown[Number(value)]), { attempts: 1 });
