@@ -8,6 +8,7 @@ import {
   Queue,
   Schedule,
   SharedMap,
+  SharedValue,
 } from 'zab-ensemble/recipes';
 import { explore, type Program, type Simulation } from 'zab-ensemble/testing';
 import { aborted } from '../activities.ts';
@@ -71,20 +72,24 @@ async function application(program: Program, life: Life, broke: (text: string) =
   };
   for (const [what, call] of Object.entries(writes)) void repeat(what, true, call);
   for (const [what, call] of Object.entries(jobs)) void repeat(what, false, call);
-  // The updates of one key take longer than the jobs need to end.
-  const burst = [...Object.entries(writes), ...Array(30).fill(['update', writes.update])];
-  return () => {
-    for (const [what, call] of burst)
-      call().catch((error: Error) => broke(`CallsSucceed: a last ${what} of ${server}: ${error.message}`));
-  };
+  // This update takes longer than the jobs of the queue need to end.
+  const value = new SharedValue(session, `/slow/${server}`, { codec: int, initial: 0 });
+  const slow = () => value.update((count) => sleep(1500).then(() => count + 1));
+  const burst = [...Object.entries(writes), ...Array(30).fill(['update', writes.update]), ['slow update', slow]];
+  return () =>
+    Promise.all(
+      burst.map(([what, call]) =>
+        call().catch((error: Error) => broke(`CallsSucceed: a last ${what} of ${server}: ${error.message}`)),
+      ),
+    );
 }
 
 async function deploy(sim: Simulation, turn: () => void): Promise<void> {
   const { chance } = sim;
-  const lives = new Map<number, Life & { lastWrites?: () => unknown }>();
+  const lives = new Map<number, Life & { lastWrites?: () => Promise<unknown> }>();
   const broken: string[] = [];
   sim.spawn(async (program) => {
-    const life: Life & { lastWrites?: () => unknown } = { isEnding: false, hasOwnLock: false };
+    const life: Life & { lastWrites?: () => Promise<unknown> } = { isEnding: false, hasOwnLock: false };
     lives.set(program.server, life);
     life.lastWrites = await application(program, life, (text) => broken.push(text), turn);
   });
@@ -99,8 +104,10 @@ async function deploy(sim: Simulation, turn: () => void): Promise<void> {
     life.isEnding = true;
     if (chance.chance(0.5)) sim.crash(id);
     else {
-      sim.machine(id).after(0, 'requests', () => life.lastWrites!());
+      let hasWritten = false;
+      sim.machine(id).after(0, 'requests', () => life.lastWrites!().then(() => (hasWritten = true)));
       await sim.shutdown(id);
+      if (!hasWritten) broken.push(`CallsSucceed: ${id} has ended before its last writes`);
     }
     await sim.advance(chance.between(0, 2000));
     sim.restart(id);
