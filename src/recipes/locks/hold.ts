@@ -146,8 +146,7 @@ export class ZnodeHold implements Hold {
     } else if (HOLD_PARTS.has(hold)) {
       for (const part of HOLD_PARTS.get(hold)!) ZnodeHold.tie(part, tie);
     } else if (tie.ended !== undefined) {
-      const stop = onAbort(tie.ended, () => void hold.release().catch(() => {}));
-      onAbort(hold.lost, stop);
+      onAbort(hold.lost, tie.releaseAtEnd(hold));
     }
   }
 

@@ -53,6 +53,13 @@ export class Tie {
     return stops;
   }
 
+  /** Like {@link watchHold}, for a hold that the application has implemented. */
+  releaseAtEnd(hold: { release(): Promise<void> }): () => void {
+    const failed = (error: unknown): void =>
+      warn(this.#source, 'cleanup', `a hold could not be released at the end of its fence: ${messageOf(error)}`);
+    return onAbort(this.ended, () => void hold.release().catch(failed));
+  }
+
   #watch(source: object, tell: (reason: unknown) => void, end: () => void): (() => void)[] {
     const signal = this.#signal;
     const stops = signal === undefined ? [] : [onAbort(signal, () => tell(signal.reason)), onAbort(this.ended, end)];

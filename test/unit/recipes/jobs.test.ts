@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Hold, int, keepSession, Lock, Queue, Schedule, SharedMap, text } from 'zab-ensemble/recipes';
+import { Acquirable, type Hold, int, keepSession, Lock, Queue, Schedule, SharedMap, text } from 'zab-ensemble/recipes';
 import { detached } from '../../../src/base/util/detached.ts';
 import { sleep } from '../../../src/io/async/waits.ts';
 import { aborted } from './activities.ts';
@@ -205,6 +205,17 @@ describe('work that returns when its lock is deleted', () => {
 it('a job that releases its lock early is complete', async () => {
   await start(() => lockAt('/lock').run((hold) => hold.signal.aborted || hold.release()));
   expect(await attemptsElsewhere()).toEqual([]);
+});
+
+it("the application's own hold is released with its fence, and a failure of that is reported", async () => {
+  const { lines, session } = await loggedSession();
+  const { signal } = new AbortController();
+  class Own extends Acquirable {
+    list = async () => [];
+    enter = async () => ({ signal, lost: signal, release: () => Promise.reject(new Error('stuck')) }) as never;
+  }
+  await run(new Lock(session, '/lock').run((fence) => new Own(session).acquire({ fence })));
+  expect(lines).toContainEqual(expect.stringContaining('end of its fence: stuck'));
 });
 
 describe('a job that times out', () => {
