@@ -15,7 +15,7 @@ import type { FileSystem, LockNotes } from '../../seams/file-system.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import type { Sockets } from '../../seams/sockets.ts';
-import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
+import { type Address, formatAddress, placeholderHost } from '../../server/membership/instance-address.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
 import type { Guided, Place } from '../../server/node/guidance.ts';
 import { randomServerId } from '../../server/node/joining/join.ts';
@@ -567,7 +567,7 @@ class Instance {
     if (members.some((server) => server.id === id))
       return { ...common, ...identity, servers: members, configVersion: versionOf(config) };
     // The entry of a dead member might still have this instance's address. The guidance supplies the real one.
-    const own = { ...specOf(id, { ...address, host: 'localhost.' }), role: 'observer' } as const;
+    const own = { ...specOf(id, { ...address, host: placeholderHost(members) }), role: 'observer' } as const;
     return { ...common, ...identity, servers: [...members, own] };
   }
 

@@ -5,6 +5,7 @@ import { toHex } from '../../base/util/bytes.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Recovered, RecoverySink, Storage } from '../../seams/storage.ts';
+import { placeholderHost } from '../../server/membership/instance-address.ts';
 import { type ConfigServer, configText, EnsembleConfig } from '../../zab/ensemble-config.ts';
 import { FORCED_EPOCHS, formatIdentity, type IdentityRecord, parseIdentity } from '../../zab/identity.ts';
 
@@ -107,8 +108,9 @@ function absentMembers(
   ensemble: EnsembleConfig,
 ): ConfigServer[] {
   const { quorumPort, electionPort } = ensemble.servers[0];
-  // This spelling collides with no real entry. The address of a standalone server is made up.
-  const known = isInstance ? [{ id, host: 'localhost.', quorumPort, electionPort }] : standalone ? [] : servers;
+  const host = placeholderHost(ensemble.servers);
+  // The address of a standalone server is made up.
+  const known = isInstance ? [{ id, host, quorumPort, electionPort }] : standalone ? [] : servers;
   return known.filter((member) => !ensemble.servers.some(({ id }) => id === member.id));
 }
 

@@ -19,6 +19,17 @@ export const formatAddress = ({ host, port }: Address): string => `${host.includ
 /** Excludes the characters that would change the meaning of a configuration line. */
 export const isHost: Check = (value) => typeof value === 'string' && /^[\w.:%-]{1,255}$/.test(value);
 
+/**
+ * The host of an instance's entry until the instance corrects its address. It differs from the hosts of `members`,
+ * which can have the same ports, and can include another placeholder.
+ */
+export function placeholderHost(members: readonly { readonly host: string }[]): string {
+  const taken = new Set(members.map(({ host }) => host.toLowerCase()));
+  let host = 'localhost.';
+  for (let i = 2; taken.has(host); i++) host = `${i}.localhost.`;
+  return host;
+}
+
 type List = string | readonly string[];
 /** The option `discover`. */
 export type DiscoverySource = List | (() => List | Promise<List>);

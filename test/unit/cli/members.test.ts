@@ -4,6 +4,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePortRanges, loopbackServers } from '../../../examples/support/ports.ts';
 import type { EnsembleNode, ServerSpec } from '../../../src/index.ts';
 import { createEnsembleNode } from '../../../src/index.ts';
+import { checksumOf } from '../../../src/io/storage/checksums.ts';
+import { INSTANCE_FILE } from '../../../src/io/storage/layout.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { run } from './server-process.ts';
@@ -224,7 +226,8 @@ test('a removed static member survives with the address in its file', { timeout:
   await expectOneEnsemble([3]);
 });
 
-test('a fleet starts again from an instance whose vote had moved', { timeout: LIMIT }, async () => {
+/** A stopped fleet of four. The instance with the index `at` had shut down before, so it is not a member. */
+async function fleetWithMovedVote() {
   const ports = await freePortRanges(4, 3);
   const discover = ports.map((port) => `127.0.0.1:${port}`);
   const instance = async (i: number, name = i): Promise<EnsembleNode> => {
@@ -237,7 +240,11 @@ test('a fleet starts again from an instance whose vote had moved', { timeout: LI
   await fleet[at].session.create('/before', 'kept');
   await fleet[at].shutdown();
   await Promise.all(running.splice(0).map((node) => node.stop()));
+  return { ports, instance, fleet, at };
+}
 
+test('a fleet starts again from an instance whose vote had moved', { timeout: LIMIT }, async () => {
+  const { ports, instance, fleet, at } = await fleetWithMovedVote();
   const plan = await run('members', dataDirOf(at));
   const [now, then] = plan.stdout.split('With --force it restarts with only these members:');
   expect(now).not.toContain(`server.${fleet[at].id}=`);
@@ -252,4 +259,22 @@ test('a fleet starts again from an instance whose vote had moved', { timeout: LI
     host: '127.0.0.1',
     quorumPort: ports[at] + 1,
   });
+});
+
+test('instances join that found the survivor before it had corrected its address', { timeout: LIMIT }, async () => {
+  const { instance, at } = await fleetWithMovedVote();
+  const { stdout } = await run('members', dataDirOf(at), '--force');
+  const [, lines, id] = /only these members:\n(.*version=\w+).*new ensemble id is (\w+)/s.exec(stdout)!;
+  const ensemble = { id, config: lines.replaceAll(' ', '') };
+  const recordOf = (i: number) => join(dataDirOf(i), INSTANCE_FILE);
+  const { name } = JSON.parse((await readFile(recordOf(at), 'utf8')).split('\n')[0]);
+  // One of them has the ports of the survivor's placeholder, as every instance does in a fleet of containers.
+  const others = [0, 1, 2, 3].filter((i) => i !== at);
+  for (const i of others) {
+    const json = JSON.stringify({ name, id: 10 + i, ensemble });
+    await mkdir(dataDirOf(10 + i));
+    await writeFile(recordOf(10 + i), `${json}\n${checksumOf(json)}\n`);
+  }
+  const nodes = await Promise.all([instance(at), ...others.map((i) => instance(i, 10 + i))]);
+  for (const node of nodes) expect(await node.session.exists('/before')).not.toBeNull();
 });
