@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePortRanges, loopbackServers } from '../../../examples/support/ports.ts';
 import type { EnsembleNode, ServerSpec } from '../../../src/index.ts';
-import { createEnsembleNode } from '../../../src/index.ts';
-import { checksumOf } from '../../../src/io/storage/checksums.ts';
-import { INSTANCE_FILE } from '../../../src/io/storage/layout.ts';
+import { createEnsembleNode, systemClock } from '../../../src/index.ts';
+import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
+import { InstanceFile } from '../../../src/operations/fleet/instance-file.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { run } from './server-process.ts';
@@ -13,6 +13,7 @@ import { run } from './server-process.ts';
 /* Servers that are left when most of an ensemble is lost. */
 
 const LIMIT = 120_000;
+const FLEET = 'forced';
 
 let folder: string;
 let running: EnsembleNode[];
@@ -231,7 +232,13 @@ async function fleetWithMovedVote() {
   const ports = await freePortRanges(4, 3);
   const discover = ports.map((port) => `127.0.0.1:${port}`);
   const instance = async (i: number, name = i): Promise<EnsembleNode> => {
-    const node = await createEnsembleNode({ dataDir: dataDirOf(name), discover, host: '127.0.0.1', port: ports[i] });
+    const node = await createEnsembleNode({
+      name: FLEET,
+      dataDir: dataDirOf(name),
+      discover,
+      host: '127.0.0.1',
+      port: ports[i],
+    });
     running.push(node);
     return node;
   };
@@ -266,14 +273,15 @@ test('instances join that found the survivor before it had corrected its address
   const { stdout } = await run('members', dataDirOf(at), '--force');
   const [, lines, id] = /only these members:\n(.*version=\w+).*new ensemble id is (\w+)/s.exec(stdout)!;
   const ensemble = { id, config: lines.replaceAll(' ', '') };
-  const recordOf = (i: number) => join(dataDirOf(i), INSTANCE_FILE);
-  const { name } = JSON.parse((await readFile(recordOf(at), 'utf8')).split('\n')[0]);
   // One of them has the ports of the survivor's placeholder, as every instance does in a fleet of containers.
   const others = [0, 1, 2, 3].filter((i) => i !== at);
   for (const i of others) {
-    const json = JSON.stringify({ name, id: 10 + i, ensemble });
     await mkdir(dataDirOf(10 + i));
-    await writeFile(recordOf(10 + i), `${json}\n${checksumOf(json)}\n`);
+    await new InstanceFile(nodeFileSystem(), systemClock(), dataDirOf(10 + i)).write({
+      name: FLEET,
+      id: 10 + i,
+      ensemble,
+    });
   }
   const nodes = await Promise.all([instance(at), ...others.map((i) => instance(i, 10 + i))]);
   for (const node of nodes) expect(await node.session.exists('/before')).not.toBeNull();
