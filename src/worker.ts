@@ -63,6 +63,7 @@ async function run(start: ThreadStart): Promise<void> {
   const audit = start.audit === 'application' ? lines.audit : start.audit === 'log';
   const { hangTimeout, form } = start;
   const plan = planReplicaThread({ ...(await optionsOf(start)), logger, audit }, form, NODE_JS, warn);
+  lines.account = plan.resolved.account;
   if (start.search !== undefined) return search(start.search, { ...plan.seams, logger });
   const memory = FORMS[form].hasBudget ? hostMemoryMeter(false) : undefined;
   assembleReplicaThread(withDirectoryCheck(plan, warn), {

@@ -126,21 +126,21 @@ export interface PortableNodeOptions {
   /**
    * Backpressure for in-process sessions: the maximum number of calls in flight. Further calls reject with OVERLOADED.
    *
-   * @default 100000
+   * @default 100000; fewer if memory is short
    */
   readonly maxOutstanding?: number | undefined;
   /**
    * The maximum total size of the in-flight writes of in-process sessions, in bytes. Further writes reject with
    * OVERLOADED. A session with nothing in flight can exceed this limit and `maxOutstanding`, up to twice their value.
    *
-   * @default 536870912
+   * @default 536870912; less if memory is short
    */
   readonly maxOutstandingBytes?: number | undefined;
   /**
    * The maximum backlog for one follower or observer before it is disconnected, in bytes. It also limits the backlog
    * for the server's own disk.
    *
-   * @default 268435456
+   * @default 268435456; less if memory is short
    */
   readonly maxLearnerBacklog?: number | undefined;
   /** Logs a warning if a write to the transaction log takes at least this long, in ms. @default 1000 */

@@ -2,6 +2,7 @@
 
 import type { Session } from '../api/session.ts';
 import { detached } from '../base/util/detached.ts';
+import { MemoryAccount } from '../base/util/memory-account.ts';
 import { checkedOptions, warnIneffective } from '../base/validation/rules.ts';
 import { connectSession as uncheckedConnect } from '../client/remote/connect.ts';
 import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/remote/options.ts';
@@ -11,7 +12,11 @@ import type { Sockets } from '../seams/sockets.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
 import { CONNECT_RULES, CONNECT_SESSION_RULES } from '../server/options/tables.ts';
+import { hostMemory } from './host-memory.ts';
 import { nodeSockets } from './net/sockets.ts';
+
+/** The recipes of all network sessions share it. */
+let account: MemoryAccount | undefined;
 
 /** Options of {@link connect}. */
 export interface ConnectOptions extends Omit<PortableConnectOptions, 'sockets' | 'clock' | 'random'> {
@@ -53,7 +58,8 @@ export async function connect<Procedures = any>(
     random = systemRandom(),
     ...rest
   } = checked;
-  return detached(() => uncheckedConnect(servers, { ...rest, sockets, clock, random }));
+  account ??= new MemoryAccount(hostMemory());
+  return detached(() => uncheckedConnect(servers, { ...rest, sockets, clock, random }, account));
 }
 
 /**

@@ -8,6 +8,7 @@ import { hashOf } from './digest.ts';
 import { withAbsolutePaths } from './disk/absolute-path.ts';
 import { hostEnvironment } from './environment.ts';
 import { fileStorage } from './file-storage.ts';
+import { hostMemory } from './host-memory.ts';
 import { nodeSockets } from './net/sockets.ts';
 import { hostProcessMeter } from './process-meter.ts';
 import { uncheckedTransport } from './tcp-transport.ts';
@@ -20,6 +21,7 @@ export const NODE_JS: Platform = {
     return URL.canParse(address) ? address : undefined;
   },
   seamsOf,
+  memory: hostMemory,
 };
 
 /**

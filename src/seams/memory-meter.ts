@@ -24,4 +24,6 @@ export interface MemoryMeter {
   start(collected: () => void): MemoryLimits;
   stop(): void;
   use(): MemoryUse;
+  /** Runs a full garbage collection. */
+  collect(): void;
 }

@@ -70,6 +70,8 @@ export interface ZabConfig {
   readonly finalizeWait: number;
   /** Roughly how many bytes of a synchronisation are sent or applied in one turn of the event loop. */
   readonly sliceBytes: number;
+  /** Whether a learner has the memory for a tail of this many bytes. */
+  readonly canHold: (bytes: number) => boolean;
   /** The epoch that a restore would start now. A member might have accepted it during a failed restore. */
   readonly clockEpoch?: () => number;
   readonly ensemble: EnsembleConfig;

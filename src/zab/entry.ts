@@ -23,8 +23,18 @@ const HEADER_BYTES = 32;
  */
 export const fingerprintOf = ({ bytes }: LogEntry): string => toHex(bytes.subarray(0, HEADER_BYTES));
 
-/** Consecutive entries that follow a position in the log. */
-export interface LogRange extends Iterable<LogEntry> {
+/** What the objects of an entry take besides its bytes, if it has no `txn`. */
+const OBJECT_BYTES = 256;
+
+/** The memory that a learner needs to hold an entry, in bytes. */
+export const memoryOf = ({ bytes }: LogEntry): number => OBJECT_BYTES + bytes.length;
+
+/**
+ * Consecutive entries that follow a position in the log. They can be iterated once, with null for as long as the next
+ * one has not been read.
+ */
+export interface LogRange extends Iterable<LogEntry | null> {
+  readonly first: LogEntry | undefined;
   /** The zxid of the last entry, or the position itself if there is none. */
   readonly last: Long;
 }

@@ -11,7 +11,7 @@ import {
 import { assert, InvariantError } from '../base/util/assert.ts';
 import { Fifo } from '../base/util/fifo.ts';
 import { THRESHOLDS } from '../base/util/thresholds.ts';
-import { fingerprintOf, type LogEntry } from './entry.ts';
+import { fingerprintOf, type LogEntry, memoryOf } from './entry.ts';
 import type { EmptyMode } from './extension.ts';
 import { LoggedConfigs } from './logged-configs.ts';
 
@@ -51,7 +51,7 @@ export class History {
   heardEpoch = 0;
   /**
    * Request a snapshot from the next leader, because the last one requested a truncation to a zxid that is not in the
-   * log.
+   * log, or sent a DIFF that is too large for the memory.
    */
   wantsSnapshot = false;
   /** How this server takes part in elections while it is {@link empty}. */
@@ -64,6 +64,8 @@ export class History {
    */
   loadedConfigs = new LoggedConfigs();
   readonly tail = new Fifo<LogEntry>();
+  /** The memory that the tail takes, in bytes. */
+  tailMemory = 0;
   /** Bounded by `recentLimit` and in bytes. The newest entry stays, whatever its size. */
   readonly #recent = new Fifo<LogEntry>();
   #recentBytes = 0;
@@ -78,7 +80,10 @@ export class History {
   readonly #epochChanges = new Fifo<readonly [last: Long, first: Long]>();
   #promisedEpoch = 0;
 
-  constructor(readonly recentLimit: number) {}
+  constructor(
+    readonly recentLimit: number,
+    readonly recentShare = Number.POSITIVE_INFINITY,
+  ) {}
 
   /** Starts from a recovered store whose whole log has been applied. */
   reset(lastZxid: Long, fingerprint?: string): void {
@@ -88,6 +93,7 @@ export class History {
     this.lastLogged = lastZxid;
     this.lastCommitted = lastZxid;
     this.tail.clear();
+    this.tailMemory = 0;
     this.#recent.clear();
     this.#recentBytes = 0;
     this.#recentBase = lastZxid;
@@ -142,6 +148,7 @@ export class History {
     if (!this.canAppend(entry))
       throw new InvariantError(`log gap: ${formatZxid(entry.zxid)} after ${formatZxid(this.lastLogged)}`);
     this.tail.push(entry);
+    this.tailMemory += memoryOf(entry);
     this.lastLogged = entry.zxid;
   }
 
@@ -149,6 +156,7 @@ export class History {
   commitNext(): LogEntry {
     const entry = this.tail.shift();
     assert(entry !== undefined, 'commit without a logged entry');
+    this.tailMemory -= memoryOf(entry);
     if (compareZxid(entry.zxid, this.lastCommitted) <= 0) {
       throw new InvariantError(
         `commit out of order: ${formatZxid(entry.zxid)} after ${formatZxid(this.lastCommitted)}`,
@@ -168,6 +176,7 @@ export class History {
     );
     let keep = 0;
     while (keep < this.tail.length && compareZxid(this.tail.at(keep).zxid, zxid) <= 0) keep++;
+    for (let i = keep; i < this.tail.length; i++) this.tailMemory -= memoryOf(this.tail.at(i));
     this.tail.truncate(keep);
     this.lastLogged = keep === 0 ? this.lastCommitted : this.tail.at(keep - 1).zxid;
     assert(zxidEquals(this.lastLogged, zxid), `truncation point ${formatZxid(zxid)} is not in the log`);
@@ -220,7 +229,8 @@ export class History {
     this.#recent.push(entry);
     this.#recentBytes += entry.bytes.length;
     if (this.#recent.length > this.recentLimit) this.#forgetOldest();
-    while (this.#recentBytes > THRESHOLDS.commitLogBytes && this.#recent.length > 1) this.#forgetOldest();
+    const maxBytes = Math.min(THRESHOLDS.commitLogBytes, this.recentShare);
+    while (this.#recentBytes > maxBytes && this.#recent.length > 1) this.#forgetOldest();
   }
 
   #forgetOldest(): void {

@@ -253,7 +253,7 @@ export class Peer implements ZabContext {
       else if (this.#slowLeadership.isStalled(role))
         this.restartElection('no quorum has acknowledged a proposal within syncLimit');
     } else if (role.kind !== 'stopped' && isOverdue && isFull)
-      this.restartElection('pending disk writes exceed maxLearnerBacklog');
+      this.restartElection('pending disk writes exceed maxLearnerBacklog or the memory for them');
     this.#settle();
   }
 

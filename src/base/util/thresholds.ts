@@ -75,6 +75,8 @@ export const THRESHOLDS = {
   commitLogBytes: 8 << 20,
   /** A learner that misses more of the log gets a snapshot. */
   logSyncBytes: 64 << 20,
+  /** The leader holds this much of the log at a time for one learner. */
+  logPieceBytes: 1 << 20,
   /** Znodes in a slice of a snapshot for a learner. */
   syncSliceZnodes: 500,
   /** Transactions in a slice of a synchronisation: about a millisecond of work. */
@@ -112,6 +114,10 @@ export const THRESHOLDS = {
 
   // ---- backpressure ----
 
+  /** The largest memory account (memory-account.ts). A small account lowers many of the other sizes in this file. */
+  accountBytes: Number.POSITIVE_INFINITY,
+  /** Backlogs are checked after this many bytes of commits, because the writes of one tick can fill a container. */
+  backlogCheckBytes: 128 * 1024,
   /** The leader proposes nothing more while this much is uncommitted. */
   proposalWindowBytes: 4 << 20,
   /** After this many ms of proposing the leader lets the event loop run. */

@@ -1,5 +1,6 @@
 import type { Session } from '../../api/session.ts';
 import { type Outcome, TlsError, ZabError } from '../../base/model/errors.ts';
+import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { Timer } from '../../io/async/timer.ts';
 import { checkOptions } from '../session/arguments.ts';
@@ -12,7 +13,7 @@ import { RemoteSession } from './remote-session.ts';
  * Opens or resumes a network session with the given sockets, clock and random numbers. `connect` in nodejs/connect.ts
  * documents `servers` and the errors. The outcome of a CONNECTION_LOSS is `not-done` if no server was reached.
  */
-export function connectSession(servers: string, options: ConnectOptions): Promise<Session> {
+export function connectSession(servers: string, options: ConnectOptions, account?: MemoryAccount): Promise<Session> {
   return new Promise((resolve, reject) => {
     checkOptions('connect', options);
     const resolved = resolveConnectOptions(servers, options);
@@ -23,7 +24,7 @@ export function connectSession(servers: string, options: ConnectOptions): Promis
       openTimer.clear();
       unlistenToAbort(signal, abort);
     };
-    const session = new RemoteSession(resolved, (error) => {
+    const session = new RemoteSession({ ...resolved, account }, (error) => {
       settled();
       if (error === null) resolve(session);
       else fail(resolve, reject, error);

@@ -3,6 +3,7 @@ import type { SessionOptions } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Acl } from '../../base/model/records.ts';
 import { MAX_INT } from '../../base/util/integer.ts';
+import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import { integerOption } from '../../base/validation/values.ts';
 import { CLIENT_SCOPE } from '../../io/auth/client-secret.ts';
 import type { SaslLogin } from '../../io/auth/sasl-client.ts';
@@ -95,6 +96,7 @@ export interface ConnectOptions extends SessionOptions {
 }
 
 export interface ResolvedConnectOptions extends ConnectString {
+  readonly account?: MemoryAccount;
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly random: Random;

@@ -76,6 +76,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
       maxRequestBytes: options.maxRequestBytes,
       transparentFailover: false,
       logger: options.logger,
+      account: options.account,
       listenerFailed: logListenerErrors(options.logger),
     });
     this.#options = options;

@@ -19,6 +19,7 @@ import { type Outcome, ZabError } from '../../base/model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../../base/model/records.ts';
 import { hostProcess } from '../../base/util/host-process.ts';
 import { monotonicNow } from '../../base/util/host-timers.ts';
+import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
@@ -87,6 +88,7 @@ export interface BaseSessionOptions {
   readonly transparentFailover: boolean;
   readonly drain?: Drain;
   readonly contact?: Contact;
+  readonly account?: MemoryAccount;
   readonly isStopped?: SessionInternals['isStopped'];
   readonly hasZnode?: SessionInternals['hasZnode'];
   readonly peek?: SessionInternals['peek'];
@@ -139,6 +141,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       logger: unlessSilent(options.logger),
       lease: this.lease,
       contact: options.contact,
+      account: options.account,
       isStopped: options.isStopped,
       hasZnode: options.hasZnode,
       peek: options.peek,

@@ -142,6 +142,12 @@ export const overloaded = (path?: string): ZabError =>
     path,
   );
 
+/** `pending` says what has used up a share of the memory account. */
+export function outOfMemory(pending: string, path: string | undefined): ZabError {
+  const why = `${pending} are pending, and this process has no memory for more; nothing was sent`;
+  return new ZabError('OVERLOADED', `OVERLOADED: ${why}. Await some first, or add memory`, 'not-done', path);
+}
+
 const RECOVERY_ADVICE: Readonly<Record<CallKindCode, string>> = {
   [CallKind.create]:
     "the znode may or may not have been created; after reconnecting, check whether it exists (if it is sequential, among the parent's children) before retrying",

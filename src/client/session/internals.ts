@@ -1,5 +1,6 @@
 import type Long from 'long';
 import type { Watcher } from '../../api/watches.ts';
+import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
@@ -25,6 +26,8 @@ export interface SessionInternals {
   readonly lease: LeaseTerms;
   /** The contact of the session's replica with its leader. A node has one too, and a network session has none. */
   readonly contact?: Contact;
+  /** The memory account of the session's node, or that of the network sessions of this process. */
+  readonly account?: MemoryAccount;
   /** The age of what the session reads and watches, in ms. */
   staleness(): number;
   /** Whether new holds must wait for the holders from before a restore or a forced membership. */

@@ -1,5 +1,6 @@
 import { allocBytes } from '../../base/util/bytes.ts';
 import { clearArray } from '../../base/util/clear-array.ts';
+import { Fifo } from '../../base/util/fifo.ts';
 import { Inbox } from '../../base/util/inbox.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
@@ -43,7 +44,7 @@ export interface TcpQuorumLinkOptions {
 /**
  * A quorum link over a socket, with double buffering. Messages are encoded immediately into one buffer, which is
  * written at the end of the turn or with an urgent message. While that write is in flight, messages go into the other
- * buffer. So there is one write at a time, and no write allocates memory. A large buffer is written over several turns,
+ * buffer. So there is one write at a time, and only a backlog allocates memory. A large buffer is written over several turns,
  * because a leader that encrypts megabytes for each of many observers in one turn misses its heartbeats.
  */
 export class TcpQuorumLink implements QuorumLink, SocketHandler {
@@ -66,6 +67,9 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   #handler: QuorumLinkHandler | null = null;
   #out = new JuteWriter(OUT_BYTES);
   #spare = new JuteWriter(OUT_BYTES);
+  /** The buffers that were filled before `#out`. One buffer would need twice its memory each time that it grows. */
+  readonly #filled = new Fifo<JuteWriter>();
+  #filledBytes = 0;
   /** The bytes at the end of `#spare` that the network has not taken yet, and those of them in the current write. */
   #inFlight = 0;
   #writing = 0;
@@ -111,17 +115,24 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   }
 
   get buffered(): number {
-    return this.#inFlight + this.#out.pos;
+    return this.#inFlight + this.#filledBytes + this.#out.pos;
   }
 
   send(message: QuorumMessage, isUrgent = false): void {
     if (this.#closed) return;
+    if (this.#out.pos >= THRESHOLDS.linkWriteBytes) this.#setAside();
     const before = this.#out.pos;
     encodeQuorumMessage(this.#out, message);
     this.bytesSent += this.#out.pos - before;
     if (!this.#connected || this.#inFlight > 0) return;
     if (isUrgent) this.#flush();
     else if (!this.#flushDue) this.#flushLater();
+  }
+
+  #setAside(): void {
+    this.#filled.push(this.#out);
+    this.#filledBytes += this.#out.pos;
+    this.#out = new JuteWriter(Math.ceil(1.125 * THRESHOLDS.linkWriteBytes));
   }
 
   close(reason: string): void {
@@ -137,6 +148,8 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     if (this.#closed) return;
     this.#closed = true;
     this.#stopConnectTimer();
+    this.#filled.clear();
+    this.#filledBytes = 0;
     this.#socket.destroy();
     const handler = this.#handler;
     if (!this.#connected && handler !== null) this.#dialled(reason);
@@ -192,9 +205,10 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
 
   readonly #flush = (): void => {
     this.#flushDue = false;
-    const out = this.#out;
-    if (this.#closed || this.#inFlight > 0 || out.pos === 0) return;
-    this.#out = this.#spare;
+    if (this.#closed || this.#inFlight > 0 || this.#out.pos === 0) return;
+    const out = this.#filled.shift() ?? this.#out;
+    if (out === this.#out) this.#out = this.#spare;
+    else this.#filledBytes -= out.pos;
     this.#spare = out;
     this.#inFlight = out.pos;
     this.#write();

@@ -6,20 +6,24 @@ import type { FileCalls } from './file-calls.ts';
 
 /**
  * Runs each call synchronously and replies in order. A cloned error would lose its code. The program is a string, so
- * that it needs no file next to the library and no loader.
+ * that it needs no file next to the library and no loader. It returns every buffer, because it allocates too little
+ * to collect its garbage before that has reached 64 MB.
  */
 const PROGRAM = `
 Promise.all([import('node:fs'), import('node:worker_threads')]).then(([fs, { parentPort }]) => {
   parentPort.on('message', ([name, ...args]) => {
     try {
       const value = fs[name + 'Sync'](...args);
-      if (name === 'read') parentPort.postMessage([null, value, args[1]], [args[1].buffer]);
+      if (name === 'read' || name === 'write') parentPort.postMessage([null, value, args[1]], [args[1].buffer]);
       else parentPort.postMessage([null, value]);
     } catch ({ message, code }) {
       parentPort.postMessage([{ message, code }]);
     }
   });
 });`;
+
+/** A returned buffer of up to this size is used for the next call. */
+const KEPT_BYTES = 1 << 20;
 
 type Reply = readonly [
   failure: { readonly message: string; readonly code?: string } | null,
@@ -34,23 +38,37 @@ type Callback = (error: Error | null, value?: unknown, bytes?: Uint8Array) => vo
  */
 export function startIoThread(name: string): FileCalls {
   const thread = new IoThread(name);
+  let spare: Uint8Array | undefined;
+  const take = (length: number): Uint8Array => {
+    const bytes = spare !== undefined && spare.length >= length ? spare : allocBytes(length);
+    spare = undefined;
+    return bytes;
+  };
+  const keep = (bytes: Uint8Array | undefined): void => {
+    if (bytes !== undefined && bytes.length <= KEPT_BYTES) spare = bytes;
+  };
   const plain =
     (call: keyof FileCalls) =>
     (...args: unknown[]): void =>
       thread.call([call, ...args.slice(0, -1)], args.at(-1) as Callback);
   return {
     read(fd, into, at, length, position, done) {
-      const target = allocBytes(length);
+      const target = take(length);
       const copy: Callback = (error, count, bytes) => {
         if (bytes !== undefined) into.set(bytes.subarray(0, count as number), at);
+        keep(bytes);
         done(error, count as number);
       };
       thread.call(['read', fd, target, 0, length, position], copy, target);
     },
     write(fd, bytes, at, length, position, done) {
-      const copy = allocBytes(length);
+      const copy = take(length);
+      const written: Callback = (error, count, returned) => {
+        keep(returned);
+        done(error, count as number);
+      };
       copy.set(bytes.subarray(at, at + length));
-      thread.call(['write', fd, copy, 0, length, position], done as Callback, copy);
+      thread.call(['write', fd, copy, 0, length, position], written, copy);
     },
     open: plain('open'),
     ftruncate: plain('ftruncate'),

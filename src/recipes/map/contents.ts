@@ -16,6 +16,7 @@ import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
 import { deadlineIn, type Layout } from './layout.ts';
+import type { LoadGuard } from './load-guard.ts';
 
 /** The change of one key of a {@link SharedMap}. */
 export interface MapChange<T> {
@@ -215,7 +216,7 @@ export class Contents<T> {
   }
 
   /** Reads what the mirror already has. Concurrent changes arrive as events. */
-  async load(clock: Clock, signal: AbortSignal): Promise<void> {
+  async load(clock: Clock, signal: AbortSignal, guard?: LoadGuard): Promise<void> {
     const mirror = this.#mirror;
     for (const parent of [this.#layout.path, this.#layout.internal]) {
       await mirror.ready({ signal });
@@ -223,7 +224,12 @@ export class Contents<T> {
       for (let at = 0; at < names.length; at += THRESHOLDS.recipeSliceItems) {
         await nextSlice({ ...this.time.scope, clock });
         if (signal.aborted || !mirror.isCurrent) await until(signal, mirror.ready({ signal }));
-        for (const name of names.slice(at, at + THRESHOLDS.recipeSliceItems)) this.#read(childPath(parent, name));
+        for (const name of names.slice(at, at + THRESHOLDS.recipeSliceItems)) {
+          const bytes = this.#read(childPath(parent, name));
+          if (guard?.isDueAfter(bytes) !== true) continue;
+          this.apply();
+          guard.check(this.#entries.size);
+        }
         this.apply();
       }
     }
@@ -249,11 +255,16 @@ export class Contents<T> {
     step.changes.push({ path, write });
   }
 
-  #read(path: string): void {
+  /** Returns the size of the znode's data. */
+  #read(path: string): number {
     const znode = this.#mirror.getData(path);
-    if (znode === undefined) return this.collect(path, this.#mirror.lastZxid, undefined);
-    const { version, mzxid, mtime, czxid } = znode.stat;
+    if (znode === undefined) {
+      this.collect(path, this.#mirror.lastZxid, undefined);
+      return 0;
+    }
+    const { version, mzxid, mtime, czxid, dataLength } = znode.stat;
     this.collect(path, this.#mirror.lastZxid, { data: znode.octets, version, mzxid, mtime, czxid });
+    return dataLength;
   }
 
   #applyStep({ zxid, changes }: Step): void {

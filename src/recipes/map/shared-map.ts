@@ -36,6 +36,7 @@ import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';
 import { checkKey, Layout } from './layout.ts';
+import { LoadGuard } from './load-guard.ts';
 import type { MapCall, MapWrite } from './planner.ts';
 import { MapPlanner } from './planner.ts';
 import { PutAnswers } from './put-answers.ts';
@@ -86,8 +87,8 @@ export interface SharedMapEvents<T> {
  * and local, and never show part of a transaction. Values are frozen, because all readers share them.
  *
  * A write is applied exactly once, and resolves when this map shows it. If it is cancelled in flight, or the session
- * ends before the reply, it rejects with the outcome `unknown`. Past 100,000 pending writes, or 512 MiB of their
- * values, it rejects with OVERLOADED.
+ * ends before the reply, it rejects with the outcome `unknown`. Past 100,000 pending writes, 512 MiB of their values or
+ * the memory that the process has for them, it rejects with OVERLOADED.
  *
  * `T` is the type that is read, and `Input` the type that is written: see {@link Codec}.
  */
@@ -153,7 +154,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /**
    * Opens the map at `path`, and resolves when it has every entry that was committed before the call. Given a node, it
    * reads that node's tree and writes through `node.session`. With a `KeptSession` it survives session expiry; with a
-   * plain session it stops when the session ends.
+   * plain session it stops when the session ends. Rejects with QUOTA_EXCEEDED if the values do not fit into the memory.
    */
   static async open<T, Input = T>(
     source: EnsembleNode | Session | KeptSession,
@@ -173,7 +174,10 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
 
   async #load(signal: AbortSignal): Promise<void> {
     const [contents, sweeper] = [this.#contents, this.#sweeper];
-    await contents.load(this.#subject.clock, signal);
+    // A kept session knows its account only once it has a session.
+    if (!this.#mirror.isCurrent) await this.#mirror.ready({ signal });
+    const memory = internalsOf(this.#source()).account?.host;
+    await contents.load(this.#subject.clock, signal, memory && new LoadGuard(memory, this.path));
     await this.sync({ signal });
     const [first] = contents.unreadable.values();
     if (first !== undefined) {

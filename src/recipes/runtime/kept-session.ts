@@ -2,6 +2,7 @@ import type { KeptSession, KeptSessionEvents, WaitOptions } from '../../api/kept
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { detached } from '../../base/util/detached.ts';
+import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
@@ -58,6 +59,7 @@ export function keepSession<Procedures = any>(
 
 /** What the kept session of a node shares with that node. */
 interface Owner {
+  readonly account: MemoryAccount;
   readonly drain: Drain;
   readonly random: Random;
   readonly logger: Logger;
@@ -96,7 +98,11 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     this.#max = max;
     this.#drain = owner?.drain ?? new Drain();
     const logger = (): Logger | undefined => unlessSilent(this.#logger);
+    const account = (): MemoryAccount | undefined => owner?.account ?? internalsOf(this.current ?? {}).account;
     this[INTERNALS] = {
+      get account() {
+        return account();
+      },
       get logger() {
         return logger();
       },

@@ -30,6 +30,8 @@ import { ConnectionStats } from './stats.ts';
  * the connection.
  */
 const MAX_SKIPPED_FRAME = 64 << 20;
+/** A connection with at most this many bytes of input is never closed for lack of memory. */
+const MODEST_INPUT = 16 * 1024;
 /** The state in every event of a server (docs/internals/protocol/encoding.md#events-and-states). */
 const SYNC_CONNECTED = 3;
 const NO_PASSWORD = new Uint8Array(16);
@@ -53,6 +55,8 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   readonly #reader = new JuteReader(NO_PASSWORD);
   #state: ClientState = 'new';
   #oldClient = false;
+  /** This connection's part of the limiter's `unread`. */
+  #countedInput = 0;
   /** Reading pauses while the port is at capacity, the client is not reading, or its session is being opened. */
   #paused = false;
   /** Whether the client has sent anything since the last {@link takeActivity}. */
@@ -119,6 +123,8 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     if (this.#state === 'open') this.#markActive();
     this.#host.stats.bytesReceived += chunk.length;
     this.#input.push(chunk);
+    if (this.#input.length > MODEST_INPUT && this.#host.limiter.isOverwhelmed)
+      return this.close('the server has no memory for more large requests');
     this.#advance();
   }
 
@@ -165,7 +171,13 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     }
     if (this.#state === 'closed') return;
     this.#input.keep();
+    this.#countInput();
     this.#out.uncork(corked);
+  }
+
+  #countInput(): void {
+    this.#host.limiter.unread += this.#input.length - this.#countedInput;
+    this.#countedInput = this.#input.length;
   }
 
   /** Whether the next frame can be processed. Pauses reading if not. */
@@ -401,5 +413,6 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   #drop(): void {
     this.#requests.clear();
     this.#input.clear();
+    this.#countInput();
   }
 }

@@ -48,7 +48,7 @@ export type PortListener = (name: 'client' | 'secureClient', port: number) => vo
 export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly clock: Clock;
   readonly turn: LoopTurn;
-  readonly pool = new OutputPool();
+  readonly pool: OutputPool;
   readonly limiter: RequestLimiter;
   readonly stats: PortStats;
   readonly authentication: Authentication;
@@ -96,8 +96,9 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.stats = new PortStats(options.metrics);
     this.maxFrame = options.maxRequestBytes;
     this.turn = new LoopTurn(options.clock, () => this.reads.update());
-    this.limiter = new RequestLimiter(options.clock, port.globalOutstandingLimit);
-    this.reads = new ClientReads(replica.control, replica.access, events, options.metrics);
+    this.limiter = new RequestLimiter(options.clock, port.globalOutstandingLimit, options.account);
+    this.pool = new OutputPool(options.account);
+    this.reads = new ClientReads(replica.control, replica.access, events, options);
     this.sessions = new ClientSessions(options, this, replica);
     this.report = new PortReport(options, replica.control, this);
   }

@@ -9,6 +9,7 @@ import type { ReadRequest, SetWatchesRequest } from '../../io/wire/client-reques
 import type { JuteWriter } from '../../io/wire/jute.ts';
 import { inner } from '../../tree/paths.ts';
 import { WatchTable } from '../../tree/watches.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
 import type { Client, ReadService } from './client.ts';
 import { Reads } from './reads.ts';
@@ -27,12 +28,12 @@ export class ClientReads implements ReadService, TreeWatcher {
   readonly #metrics: ServerMetrics;
   #wasWatching = false;
 
-  constructor(control: ReplicaControl, access: Access, tree: TreeEvents, metrics: ServerMetrics) {
+  constructor(control: ReplicaControl, access: Access, tree: TreeEvents, { metrics, account }: ResolvedOptions) {
     this.#metrics = metrics;
     this.#control = control;
     this.#access = access;
     this.#tree = tree;
-    this.#reads = new Reads(() => control.tree, access, this.watches);
+    this.#reads = new Reads(() => control.tree, access, this.watches, account.share('listings'));
     tree.add(this);
   }
 

@@ -24,10 +24,17 @@ export class ListingCache {
   /** By slot, the most recently used last. */
   readonly #listings = new Map<number, Listing>();
   readonly #tree: ZnodeTree;
+  readonly #share: number;
   #bytes = 0;
 
-  constructor(tree: ZnodeTree) {
+  /** `share` is the cache's part of the memory account, in bytes. */
+  constructor(tree: ZnodeTree, share: number) {
     this.#tree = tree;
+    this.#share = share;
+  }
+
+  get #maxBytes(): number {
+    return Math.min(THRESHOLDS.listingCacheBytes, this.#share);
   }
 
   /** Writes the names of the children of the znode in `slot`. */
@@ -40,8 +47,7 @@ export class ListingCache {
     }
     const from = w.pos;
     writeNames(w, this.#tree.table.childNames(slot));
-    if (w.pos - from <= THRESHOLDS.listingCacheBytes)
-      this.#put(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
+    if (w.pos - from <= this.#maxBytes) this.#put(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
   }
 
   #take(slot: number): Listing | undefined {
@@ -56,7 +62,7 @@ export class ListingCache {
     this.#listings.set(slot, listing);
     this.#bytes += ENTRY_OVERHEAD + listing.bytes.length;
     for (const oldest of this.#listings.keys()) {
-      if (this.#bytes <= THRESHOLDS.listingCacheBytes) return;
+      if (this.#bytes <= this.#maxBytes) return;
       this.#take(oldest);
     }
   }

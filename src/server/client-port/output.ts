@@ -1,3 +1,4 @@
+import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { JuteWriter } from '../../io/wire/jute.ts';
 import type { ByteSocket } from '../../seams/sockets.ts';
@@ -12,13 +13,24 @@ const OUT_BYTES = 4 * 1024;
  * nothing to send at a time.
  */
 export class OutputPool {
+  readonly #account: MemoryAccount;
   readonly #idle: JuteWriter[] = [];
   #idleBytes = 0;
   /** The unsent bytes of all connections. */
   waiting = 0;
 
+  constructor(account: MemoryAccount) {
+    this.#account = account;
+  }
+
   get isCongested(): boolean {
-    return this.waiting > THRESHOLDS.portTotalBacklog;
+    return this.waiting > THRESHOLDS.portTotalBacklog || !this.#account.fits('clientReplies', this.waiting);
+  }
+
+  /** The most unsent bytes of one connection. Each client can ask for one reply, and there can be any number of them. */
+  get backlogLimit(): number {
+    if (!this.isCongested) return THRESHOLDS.portBacklog;
+    return this.#account.endangers('clientReplies', this.waiting) ? OUT_BYTES : THRESHOLDS.portHighWater;
   }
 
   take(): JuteWriter {
@@ -29,7 +41,8 @@ export class OutputPool {
 
   release(writer: JuteWriter): void {
     const { length } = writer.buf;
-    if (length > THRESHOLDS.portKeptBytes || this.#idleBytes + length > THRESHOLDS.portIdleBytes) return;
+    const maxIdle = Math.min(THRESHOLDS.portIdleBytes, this.#account.share('idleBuffers'));
+    if (length > THRESHOLDS.portKeptBytes || this.#idleBytes + length > maxIdle) return;
     this.#idleBytes += length;
     writer.reset();
     this.#idle.push(writer);
@@ -84,7 +97,7 @@ export class Output implements Flushable {
 
   /** Whether the backlog is so large that the connection must be closed. */
   get isOverLimit(): boolean {
-    return this.buffered > (this.#pool.isCongested ? THRESHOLDS.portHighWater : THRESHOLDS.portBacklog);
+    return this.buffered > this.#pool.backlogLimit;
   }
 
   get isEmpty(): boolean {

@@ -50,10 +50,12 @@ export class Reads<W extends ReadingSession> {
   readonly #tree: () => ZnodeTree;
   readonly #access: Access;
   readonly #watches: WatchTable<W>;
+  readonly #listingShare: number;
   /** Weak, so that a replaced tree is freed. */
   readonly #listings = new WeakMap<ZnodeTree, ListingCache>();
 
-  constructor(tree: () => ZnodeTree, access: Access, watches: WatchTable<W>) {
+  constructor(tree: () => ZnodeTree, access: Access, watches: WatchTable<W>, listingShare: number) {
+    this.#listingShare = listingShare;
     this.#tree = tree;
     this.#access = access;
     this.#watches = watches;
@@ -135,7 +137,7 @@ export class Reads<W extends ReadingSession> {
   }
 
   #listingsOf(tree: ZnodeTree): ListingCache {
-    const listings = this.#listings.get(tree) ?? new ListingCache(tree);
+    const listings = this.#listings.get(tree) ?? new ListingCache(tree, this.#listingShare);
     this.#listings.set(tree, listings);
     return listings;
   }

@@ -1,3 +1,4 @@
+import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { deferOnce } from '../../io/async/defer-once.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -17,17 +18,27 @@ export class RequestLimiter {
   /** The number of pending requests. */
   requests = 0;
   #bytes = 0;
+  /** The bytes that all connections have received and not yet taken as requests. */
+  unread = 0;
+  readonly #account: MemoryAccount;
   readonly #maxRequests: number;
   readonly #waiting = new Set<PausedConnection>();
   readonly #wakeLater: () => void;
 
-  constructor(clock: Clock, maxRequests: number) {
+  constructor(clock: Clock, maxRequests: number, account: MemoryAccount) {
+    this.#account = account;
     this.#wakeLater = deferOnce(clock, this.#wake);
     this.#maxRequests = maxRequests;
   }
 
   get isFull(): boolean {
-    return this.requests >= this.#maxRequests || this.#bytes >= THRESHOLDS.portRequestBytes;
+    if (this.requests >= this.#maxRequests || this.#bytes >= THRESHOLDS.portRequestBytes) return true;
+    return !this.#account.fits('clientRequests', this.#bytes);
+  }
+
+  /** Whether so many connections have their one request, whole or in part, that the process runs out of memory. */
+  get isOverwhelmed(): boolean {
+    return this.#account.endangers('clientRequests', this.#bytes + this.unread);
   }
 
   enter(bytes: number): void {

@@ -154,6 +154,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #settler = new CallSettler();
   readonly #ready = new ReadyCalls();
   #session: KeptNodeSession | null = null;
+  #unwatchMemory: (() => void) | undefined;
   #lastCxid = 0;
   #starting: Promise<void> | null = null;
   readonly #life = new NodeLifecycle();
@@ -340,6 +341,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     };
     try {
       this.#options.processMeter.start((ms) => this.#blocked(ms));
+      this.#unwatchMemory = this.#options.account.host?.watch();
       this.#budget.start();
       this.#opening.begin(this.#services, this.#serviceHost);
       this.#engine.start(done);
@@ -429,6 +431,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#life.end(cause);
     this.#opening.cancel();
     this.#budget.stop();
+    this.#unwatchMemory?.();
     this.alarms?.setOutage(false);
     if (isRunning) this.#options.audit?.server('serverStop', 'invoked');
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');

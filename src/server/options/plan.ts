@@ -4,6 +4,7 @@ import type { JoinOptions } from '../../api/join-options.ts';
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import type { HostMemory } from '../../base/util/memory-account.ts';
 import { checkedOptions, type Warn } from '../../base/validation/rules.ts';
 import { badOption } from '../../base/validation/values.ts';
 import { type ClientAddress, parseConnectString } from '../../client/remote/address.ts';
@@ -54,6 +55,7 @@ export interface Platform {
   readonly urlOf: UrlOf;
   /** The seams that the options name, and the runtime's own for the others. */
   seamsOf(options: AnyOptions): Seams;
+  memory(): HostMemory;
 }
 
 export interface Seams
@@ -182,7 +184,8 @@ function planNode(options: EnsembleNodeOptions, form: Form, platform: Platform):
   const seams = platform.seamsOf(local);
   const admin = options.admin && resolveAdmin(options.admin);
   const prometheus = options.prometheus && resolvePrometheus(options.prometheus);
-  return { options, seams, thread, admin, prometheus, resolved: resolveOptions({ ...local, ...seams }, form) };
+  const resolved = resolveOptions({ ...local, ...seams }, form, platform.memory());
+  return { options, seams, thread, admin, prometheus, resolved };
 }
 
 const hasThread = ({ thread = false }: AnyOptions): boolean => thread !== false;

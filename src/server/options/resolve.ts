@@ -4,6 +4,7 @@ import type { Procedure } from '../../api/procedures.ts';
 import { ServerMetrics } from '../../base/metrics/server-metrics.ts';
 import { longOf, ZXID_NONE } from '../../base/model/zxid.ts';
 import { MAX_INT } from '../../base/util/integer.ts';
+import { type HostMemory, MemoryAccount } from '../../base/util/memory-account.ts';
 import { withMethods } from '../../base/validation/rules.ts';
 import { badOption, integerOption } from '../../base/validation/values.ts';
 import { Audit } from '../../client/session/audit.ts';
@@ -51,6 +52,9 @@ export interface ResolvedOptions extends ReplicaSettings {
   readonly processMeter: ProcessMeter;
   /** Undefined: what the memory can hold, if the node measures that. */
   readonly memoryBudget: number | undefined;
+  readonly account: MemoryAccount;
+  /** A limit that the application has set applies as it is. The account can lower only a default. */
+  readonly isSet: Readonly<Record<'maxOutstanding' | 'maxOutstandingBytes' | 'maxLearnerBacklog', boolean>>;
   /** initLimit * tickTime */
   readonly initTime: number;
   /** syncLimit * tickTime */
@@ -99,7 +103,11 @@ function seam<T extends object>(kind: keyof typeof SEAM_METHODS, value: T | unde
  * Validates `options` and fills in the defaults. Throws a ZabError with code BAD_OPTIONS that names the option, the
  * rule and the value.
  */
-export function resolveOptions(options: PortableNodeOptions, form: Form = 'member'): ResolvedOptions {
+export function resolveOptions(
+  options: PortableNodeOptions,
+  form: Form = 'member',
+  memory?: HostMemory,
+): ResolvedOptions {
   const id = integerOption('id', options.id, 0, MAX_SERVER_ID);
   const servers = resolveServers(options.servers);
   const self = servers.find((server) => server.id === id);
@@ -130,6 +138,12 @@ export function resolveOptions(options: PortableNodeOptions, form: Form = 'membe
     processMeter: options.processMeter === undefined ? NO_METER : seam('processMeter', options.processMeter),
     ...settings,
     memoryBudget: resolveBudget(options.memoryBudget),
+    account: new MemoryAccount(memory),
+    isSet: {
+      maxOutstanding: typeof options.maxOutstanding === 'number',
+      maxOutstandingBytes: typeof options.maxOutstandingBytes === 'number',
+      maxLearnerBacklog: typeof options.maxLearnerBacklog === 'number',
+    },
     initTime: settings.initLimit * settings.tickTime,
     syncTime: settings.syncLimit * settings.tickTime,
     ensembleId: options.ensembleId,

@@ -2,7 +2,6 @@ import Long from 'long';
 import { Op } from '../../base/model/codes.ts';
 import type { Request, TxnHeader } from '../../base/model/records.ts';
 import { LongMap } from '../../base/util/long-map.ts';
-import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { Packet, type QuorumMessage, type SessionTouch } from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
@@ -12,6 +11,8 @@ import { type GateHost, LEADER_FLOW, ProposalGate } from './proposal-gate.ts';
 import { RequestWindow } from './request-window.ts';
 
 export interface BackpressureHost extends Omit<GateHost, 'pass'> {
+  /** How many bytes of writes this server can have in flight as a learner. */
+  requestWindow(): number;
   /** The session's client is alive. */
   touch(touch: SessionTouch): void;
   /** A request of the session enters the protocol. If this server leads, the session must live for its timeout. */
@@ -34,7 +35,7 @@ export class Backpressure {
     this.#peer = peer;
     this.#host = host;
     this.#gate = new ProposalGate(clock, { ...host, pass: (message, from) => this.#pass(message, from) });
-    this.#window = new RequestWindow((message) => this.#pass(message, null));
+    this.#window = new RequestWindow((message) => this.#pass(message, null), host.requestWindow);
   }
 
   /** The number of requests waiting for capacity or time. */
@@ -103,16 +104,16 @@ export class Backpressure {
 
   /**
    * No client is waiting for this session's responses any more. Its queued writes no longer count against the client
-   * port's limit, so they are dropped if the queue exceeds that limit.
+   * port's limit, so they are dropped if the queue exceeds that limit, `maxBytes`.
    */
-  abandon(sessionId: Long): void {
+  abandon(sessionId: Long, maxBytes: number): void {
     const isItsWrite = ({ message, from = null }: { message: SessionMessage; from?: LinkToken | null }): boolean =>
       from === null &&
       message.type === Packet.REQUEST &&
       message.request.sessionId.equals(sessionId) &&
       changesZnodes(message.request);
     for (const { queue } of [this.#gate, this.#window]) {
-      if (queue.bytes > THRESHOLDS.portRequestBytes && queue.has(sessionId)) queue.remove(isItsWrite);
+      if (queue.bytes > maxBytes && queue.has(sessionId)) queue.remove(isItsWrite);
     }
   }
 

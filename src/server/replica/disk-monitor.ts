@@ -1,9 +1,9 @@
 import type { SnapshotSource } from '../../base/model/records.ts';
 import { Fifo } from '../../base/util/fifo.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
-import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { writeTimeoutOf } from '../../zab/election/withdrawal.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
+import { ReplicationLimits } from './replication-limits.ts';
 
 interface PendingWrite {
   readonly what: string;
@@ -15,6 +15,7 @@ interface PendingWrite {
 /** Monitors writes that complete in the order in which they start, and reports one that is overdue. */
 export class DiskMonitor {
   readonly #options: ResolvedOptions;
+  readonly #limits: ReplicationLimits;
   readonly #now: () => number;
   readonly #pending = new Fifo<PendingWrite>();
   readonly #warnings = new LogThrottle();
@@ -25,20 +26,22 @@ export class DiskMonitor {
   bytes = 0;
   /** How long the overdue write had taken at the last {@link check}, ms; 0 if there was none. */
   overdue = 0;
+  /** Set from when the memory account has no room for `bytes` until the disk has caught up. */
+  isOverdrawn = false;
 
   /** `now` is a time that does not count pauses of this process. */
   constructor(options: ResolvedOptions, now: () => number) {
     this.#options = options;
+    this.#limits = new ReplicationLimits(options);
     this.#now = now;
   }
 
   /**
-   * Whether more than `maxLearnerBacklog` of committed transactions are waiting: the other servers continue without
-   * this disk, and memory grows as fast as they write. The allowance is the most that a leader keeps uncommitted.
+   * Whether too many committed transactions are waiting: the other servers continue without this disk, and memory grows
+   * as fast as they write.
    */
   get isOverrun(): boolean {
-    const { maxLearnerBacklog, maxRequestBytes } = this.#options;
-    return this.bytes > maxLearnerBacklog + THRESHOLDS.proposalWindowBytes + 2 * maxRequestBytes;
+    return this.bytes > this.#options.maxLearnerBacklog + this.#limits.inFlight || this.isOverdrawn;
   }
 
   /** When the oldest write began that has not completed; Infinity if there is none. */
@@ -49,11 +52,13 @@ export class DiskMonitor {
   begin(what: string, bytes = 0): void {
     this.#pending.push({ what, bytes, since: this.#now() });
     this.bytes += bytes;
+    this.isOverdrawn ||= this.#limits.isDiskOverdrawn(this.bytes);
   }
 
   end(): void {
     const bytes = this.#pending.shift()?.bytes ?? 0;
     this.bytes -= bytes;
+    this.isOverdrawn &&= this.bytes > this.#limits.inFlight;
     if (bytes > 0) this.#hasStored = true;
   }
 

@@ -15,6 +15,8 @@ export interface LogQuery {
   readonly path: string;
   readonly after: Long;
   readonly upTo: Long;
+  /** The batch ends with the transaction that takes it past this size. */
+  readonly maxBytes: number;
 }
 
 /** The first part of the response to a {@link LogQuery}. It can be sent to another thread. */
@@ -42,11 +44,13 @@ export function* txnsIn({ bytes }: LogBatch): Generator<Uint8Array, void> {
 class BatchWriter {
   readonly #filter: PathFilter;
   readonly #writer = new JuteWriter(1024);
+  readonly #maxBytes: number;
   #last: Long;
   #examinedBytes = 0;
   #skipped = 0;
 
-  constructor({ path, after }: LogQuery) {
+  constructor({ path, after, maxBytes }: LogQuery) {
+    this.#maxBytes = maxBytes;
     this.#filter = new PathFilter(path, true);
     this.#last = after;
   }
@@ -61,7 +65,7 @@ class BatchWriter {
       this.#skipped = 0;
     } else this.#skipped++;
     const limit = THRESHOLDS.changeBatchBytes;
-    return this.#writer.pos < limit && this.#examinedBytes < EXAMINED_BATCHES * limit;
+    return this.#writer.pos < Math.min(limit, this.#maxBytes) && this.#examinedBytes < EXAMINED_BATCHES * limit;
   };
 
   get batch(): LogBatch {

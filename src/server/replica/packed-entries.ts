@@ -2,18 +2,19 @@ import type Long from 'long';
 import { followsInHistory } from '../../base/model/zxid.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { JuteReader, JuteWriter } from '../../io/wire/jute.ts';
-import { LogEntry, type LogRange } from '../../zab/entry.ts';
+import { LogEntry } from '../../zab/entry.ts';
 
 /** The zxid and the length before each entry. */
 const HEAD_BYTES = 12;
 
 /**
- * A part of the log, stored as bytes. Hundreds of thousands of long-lived objects would cause repeated garbage
+ * A piece of the log, stored as bytes. Many thousands of long-lived objects would cause repeated garbage
  * collection pauses on the leader.
  */
-export class PackedEntries implements LogRange {
+export class PackedEntries {
   readonly #blocks: JuteWriter[] = [];
   last: Long;
+  bytes = 0;
 
   /** The first entry has to follow `after`. */
   constructor(after: Long) {
@@ -24,6 +25,7 @@ export class PackedEntries implements LogRange {
   add({ zxid, bytes }: LogEntry): boolean {
     if (!followsInHistory(this.last, zxid)) return false;
     this.last = zxid;
+    this.bytes += HEAD_BYTES + bytes.length;
     const block = this.#blockFor(HEAD_BYTES + bytes.length);
     block.long(zxid);
     block.int(bytes.length);

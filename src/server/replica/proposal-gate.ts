@@ -6,8 +6,8 @@ import type { LinkToken } from '../../zab/outbox.ts';
 import { FairQueue, isSync, type SessionMessage, sizeOfMessage } from './fair-queue.ts';
 
 export interface GateHost {
-  /** The size of the transactions that are proposed but not yet applied. */
-  uncommittedBytes(): number;
+  /** Whether there is memory for another proposal. */
+  hasRoom(): boolean;
   /** Hands a message to the leader. `from` is null for this process. */
   pass(message: SessionMessage, from: LinkToken | null): void;
   /** A new turn of the event loop has started, so {@link ProposalGate.advance} can continue. */
@@ -86,7 +86,7 @@ export class ProposalGate {
   }
 
   get #isOpen(): boolean {
-    return !this.#isPaused && this.#host.uncommittedBytes() < THRESHOLDS.proposalWindowBytes;
+    return !this.#isPaused && this.#host.hasRoom();
   }
 
   #release(waiting: WaitingRequest): void {

@@ -124,8 +124,8 @@ export class ReplicaState implements StateMachine {
    */
   apply(entry: LogEntry, applying: (header: TxnHeader) => boolean): { txn: Txn; result: TxnResult | null } {
     const txn = (entry.txn as Txn | undefined) ?? decodeTxn(entry.bytes);
-    // The entry stays in the recent history, which would carry all operations of a multi into the old generation.
-    if (txn.body.type === Op.multi) entry.txn = undefined;
+    // The entry stays in the recent history and in backlogs, which count only its bytes.
+    entry.txn = undefined;
     const { clientId, type } = txn.header;
     if (this.incoming !== null) {
       this.incoming.apply(txn, false);

@@ -11,10 +11,11 @@ import { deferOnce } from '../../io/async/defer-once.ts';
 import type { LogLevel } from '../../seams/logger.ts';
 import type { Done } from '../../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../../seams/transport.ts';
+import { footprintOf } from '../../tree/footprint.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import type { StateMachine } from '../../zab/context.ts';
 import { EnsembleConfig } from '../../zab/ensemble-config.ts';
-import type { LogEntry } from '../../zab/entry.ts';
+import { type LogEntry, memoryOf } from '../../zab/entry.ts';
 import { History } from '../../zab/history.ts';
 import { type ElectionMessage, Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { type Action, Outbox } from '../../zab/outbox.ts';
@@ -33,7 +34,7 @@ import { LinkHandler, type LinkOwner } from './link-handler.ts';
 import { LinkPacer, type Slicing } from './link-pacer.ts';
 import { Links } from './links.ts';
 import { type LogBatchDone, type LogQuery, readBatch } from './log-batches.ts';
-import { PackedEntries } from './packed-entries.ts';
+import { LogStream } from './log-stream.ts';
 import { Persistence } from './persistence.ts';
 import { Pings } from './pings.ts';
 import { ProtocolTime } from './protocol-time.ts';
@@ -41,6 +42,7 @@ import { ReleaseWait } from './release-wait.ts';
 import { Repair } from './repair.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
 import { ReplicaState } from './replica-state.ts';
+import { type LinkBacklog, ReplicationLimits } from './replication-limits.ts';
 import { type RestoreDone, Restorer, type SavedState } from './restore.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
@@ -63,9 +65,6 @@ import { WriteLoop } from './write-loop.ts';
  * - Drains never nest. A hook can submit a request, whose effects join the running drain. Otherwise a watch listener
  *   that writes could see a later transaction applied in the middle of the one that it is being told about.
  */
-
-/** Limit on queued request bytes from a learner that has no request window: Apache ZooKeeper or an earlier release. */
-const MAX_FORWARDED = 1 << 30;
 
 /** What the hooks have been told. It follows the protocol's state at the end of each drain. */
 interface Published {
@@ -100,6 +99,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #state: ReplicaState;
   readonly #peer: Peer;
   readonly #backpressure: Backpressure;
+  readonly #limits: ReplicationLimits;
+  readonly #logStreams = new Map<QuorumLink, LogStream>();
   readonly #pacer: LinkPacer;
   readonly #streams: SnapshotStreams;
   readonly #schedule: SnapshotSchedule;
@@ -132,6 +133,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   /** The callbacks of `stop`; null once the transport and the storage are released. */
   #awaitingRelease: (() => void)[] | null = [];
   #nextMaintenance = 0;
+  /** The bytes of commits since the backlogs were checked. */
+  #unchecked = 0;
   /** What the threads of this process can hold, as far as they measure it. */
   readonly #capacities = { node: Number.POSITIVE_INFINITY, application: Number.POSITIVE_INFINITY };
   /** See {@link ExtensionHost.limitBudget}. */
@@ -144,7 +147,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const { hooks, slicing } = wiring;
     this.#options = options;
     this.#hooks = hooks;
-    this.#history = new History(options.commitLogCount);
+    this.#history = new History(options.commitLogCount, options.account.share('recentHistory'));
+    this.#limits = new ReplicationLimits(options);
     this.#replicaMetrics = new ReplicaMetrics(options);
     const ensemble = new EnsembleConfig(options.id, options.servers, options.configVersion, options.reconfigEnabled);
     this.#ensemble = ensemble;
@@ -169,7 +173,10 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       memberIds: () => ensemble.servers.map(({ id }) => id),
     });
     this.#backpressure = new Backpressure(this.#peer, options.clock, {
-      uncommittedBytes: () => this.#state.uncommittedBytes,
+      hasRoom: () =>
+        this.#state.uncommittedBytes < this.#limits.proposalWindow(this.#peer.learners.size) &&
+        !this.#writes.isOverdrawn,
+      requestWindow: () => this.#limits.requestWindow(ensemble.servers.length - 1),
       touch: (touch) => this.#state.touch([touch]),
       promise: (sessionId, from) => this.#state.promise(sessionId, from, this.#peer.now),
       wake: () => this.#step(() => this.#backpressure.advance()),
@@ -303,7 +310,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   abandon(sessionId: Long): void {
-    this.#backpressure.abandon(sessionId);
+    const maxBytes = Math.min(THRESHOLDS.portRequestBytes, this.#options.account.limit('clientRequests'));
+    this.#backpressure.abandon(sessionId, maxBytes);
   }
 
   restore(state: SavedState, done: RestoreDone): void {
@@ -485,6 +493,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       return this.#fail(error);
     }
     this.#drain();
+    if (this.#writes.isOverdrawn) this.#step(() => this.#reportDisk());
     if (wasPinged) this.#pings.publish();
   }
 
@@ -573,7 +582,14 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     writes.check();
     this.#snapshots.check();
     this.#peer.checkProgress(writes.takeProgress());
-    this.#peer.diskChecked(writes.overdue > 0, writes.bytes > this.#options.maxLearnerBacklog, writes.isOverrun);
+    this.#reportDisk();
+  }
+
+  /** Without memory for its disk's backlog, a leader proposes nothing more. A learner can only leave, and cannot wait. */
+  #reportDisk(): void {
+    const { overdue, bytes, isOverdrawn, isOverrun } = this.#writes;
+    const isOverdue = overdue > 0 || (isOverdrawn && this.#peer.kind !== 'leading');
+    this.#peer.diskChecked(isOverdue, isOverdrawn || bytes > this.#options.maxLearnerBacklog, isOverrun);
   }
 
   #openSavedSnapshot(): SnapshotSource {
@@ -589,20 +605,35 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   /** Closes the links of servers that read too slowly or send too much, before their messages exhaust memory. */
   #dropSlow(): void {
-    for (const { link } of [...this.#links.values()]) {
-      const reason = this.#excess(link);
-      if (reason === undefined) continue;
-      this.#closeLink(link, reason);
-      this.#peer.linkClosed(link, reason);
+    for (const backlog of this.#backlogs) {
+      const reason = this.#limits.excessOf(backlog);
+      if (reason !== undefined) this.#drop(backlog.link, reason);
+    }
+    this.#dropOverdrawn();
+  }
+
+  #dropOverdrawn(): void {
+    this.#unchecked = 0;
+    if (this.#peer.learners.size === 0) return;
+    for (const { link, queued, requests } of this.#limits.overdrawn(this.#backlogs, footprintOf(this.tree))) {
+      const reason = `it lags by ${queued + requests} bytes, and this server has no more memory for backlogs`;
+      if (this.#warnings.admits('overdrawn', this.#peer.now))
+        this.#log('warn', `server ${this.#peer.learners.get(link)?.serverId} must synchronise again: ${reason}`);
+      this.#drop(link, reason);
     }
   }
 
-  #excess(link: QuorumLink): string | undefined {
-    const limit = this.#options.maxLearnerBacklog;
-    const waiting = link.buffered + this.#peer.waitingBytes(link);
-    if (waiting > limit) return `${waiting} bytes are queued for it, more than maxLearnerBacklog (${limit})`;
-    const requests = this.#backpressure.bytesOf(link);
-    return requests > MAX_FORWARDED ? `${requests} bytes of its requests are waiting to be proposed` : undefined;
+  get #backlogs(): (LinkBacklog & { readonly link: QuorumLink })[] {
+    return [...this.#links.values()].map(({ link }) => ({
+      link,
+      queued: link.buffered + this.#peer.waitingBytes(link),
+      requests: this.#backpressure.bytesOf(link),
+    }));
+  }
+
+  #drop(link: QuorumLink, reason: string): void {
+    this.#closeLink(link, reason);
+    this.#peer.linkClosed(link, reason);
   }
 
   // ---- effects ----
@@ -623,6 +654,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
         this.#apply();
         this.#act();
         this.#publish();
+        if (this.#unchecked >= THRESHOLDS.backlogCheckBytes && !this.#life.hasEnded) this.#dropOverdrawn();
         if (this.serving && !this.#life.hasEnded) this.#backpressure.advance();
       } while (!this.#out.empty && !this.#life.hasEnded);
     } catch (error) {
@@ -695,6 +727,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   #applyOne(entry: LogEntry): void {
+    this.#unchecked += memoryOf(entry);
     const hidden = this.#state.incoming !== null;
     const { txn, result } = this.#state.apply(entry, this.#applying);
     this.#replicaMetrics.applied(txn);
@@ -738,9 +771,10 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       case 'closeLink':
         return this.#closeLink(action.link as QuorumLink, action.reason, action.level);
       case 'streamSnapshot':
+        this.#logStreams.delete(action.link as QuorumLink);
         return this.#streams.start(action.link as QuorumLink, () => this.#state.openSnapshot());
       case 'nextSlice':
-        return this.#pacer.pace(action.link as QuorumLink, () => this.#step((peer) => peer.nextSlice(action.link)));
+        return this.#pacer.pace(action.link as QuorumLink, () => this.#nextSlice(action.link as QuorumLink));
       case 'sentDiff':
         return this.#options.metrics.diffs.add();
       case 'readLog':
@@ -809,21 +843,34 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     for (const extension of this.#extensions) extension.closed(link, closedBy);
     this.#backpressure.forget(link);
     this.#streams.cancel(link);
+    this.#logStreams.delete(link);
     this.#pacer.wake(link);
     this.#learnerMetrics.closed(link);
   }
 
   #readLog(link: QuorumLink, after: Long, upTo: Long): void {
-    const entries = new PackedEntries(after);
-    const take = (entry: LogEntry): boolean => {
-      this.#peer.streamProgress(link);
-      return entries.add(entry);
-    };
-    this.#options.storage.readLog(after, upTo, THRESHOLDS.logSyncBytes, take, (error) => {
+    const { storage, account } = this.#options;
+    const entries = new LogStream(storage, after);
+    const progressed = (): void => this.#peer.streamProgress(link);
+    if (this.#links.has(link)) this.#logStreams.set(link, entries);
+    // The learner is taken to have as much memory as this server, and needs half of it for the entries that follow.
+    entries.scan(upTo, account.limit('learners') / 2, progressed, (error) => {
       if (error !== null)
         this.#log('info', `cannot read the log for ${link.remote}, sending a snapshot instead: ${error.message}`);
       this.#step((peer) => peer.logRead(link, error === null ? entries : null));
     });
+  }
+
+  #nextSlice(link: QuorumLink): void {
+    const send: Done = (error) =>
+      this.#step((peer) => {
+        if (error === null) peer.nextSlice(link);
+        else if (this.#links.has(link)) this.#drop(link, `cannot read the rest of its DIFF: ${error.message}`);
+      });
+    const entries = this.#logStreams.get(link);
+    if (entries === undefined) return send(null);
+    if (entries.isOver) this.#logStreams.delete(link);
+    entries.refill(send);
   }
 
   // ---- externally visible state ----

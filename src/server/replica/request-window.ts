@@ -32,11 +32,13 @@ class SessionWrites extends Fifo<InFlightWrite> {
 export class RequestWindow {
   readonly queue = new FairQueue<{ readonly message: SessionMessage }>();
   readonly #send: (message: SessionMessage) => void;
+  readonly #maxBytes: () => number;
   readonly #inFlight = new LongMap<SessionWrites>();
   #bytes = 0;
   #writes = 0;
 
-  constructor(send: (message: SessionMessage) => void) {
+  constructor(send: (message: SessionMessage) => void, maxBytes: () => number) {
+    this.#maxBytes = maxBytes;
     this.#send = send;
   }
 
@@ -72,7 +74,7 @@ export class RequestWindow {
   }
 
   get #hasCapacity(): boolean {
-    return this.#bytes < THRESHOLDS.requestWindowBytes && this.#writes < THRESHOLDS.requestWindowWrites;
+    return this.#bytes < this.#maxBytes() && this.#writes < THRESHOLDS.requestWindowWrites;
   }
 
   #pass(message: SessionMessage): void {

@@ -26,6 +26,7 @@ export function zabConfigOf(options: ResolvedOptions, ensemble: EnsembleConfig, 
     earlyCommit: options.earlyCommit,
     finalizeWait: options.finalizeWait,
     sliceBytes,
+    canHold: (bytes) => options.account.fits('learners', bytes),
     clockEpoch: () => clockEpoch(options.clock.wall()),
     ensemble,
   };

@@ -1,5 +1,6 @@
 import type { AuditLog } from '../../api/audit.ts';
 import { Fifo } from '../../base/util/fifo.ts';
+import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import type { Logger } from '../../seams/logger.ts';
 import { serializeFields } from './error-record.ts';
 import type { ToApplication } from './link.ts';
@@ -11,6 +12,8 @@ const MAX_UNREAD_CHARS = 16 << 20;
 
 /** Sends the lines of the log and of the audit log to the application. */
 export class PostedLines {
+  /** Set once the options of the node are resolved, which needs the logger. */
+  account: MemoryAccount | undefined;
   readonly #post: (message: ToApplication) => void;
   /** The length of each unread line. */
   readonly #unread = new Fifo<number>();
@@ -36,7 +39,8 @@ export class PostedLines {
   }
 
   #send(message: ToApplication, length: number): void {
-    if (this.#unread.length >= MAX_UNREAD || this.#unreadChars >= MAX_UNREAD_CHARS) {
+    const hasMemory = this.account?.fits('lines', this.#unreadChars) ?? true;
+    if (this.#unread.length >= MAX_UNREAD || this.#unreadChars >= MAX_UNREAD_CHARS || !hasMemory) {
       this.#lost++;
       return;
     }

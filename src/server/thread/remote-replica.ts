@@ -25,6 +25,7 @@ import { fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } fr
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { ReplicaHooks, ReplicaReport } from '../replica/hooks.ts';
 import type { LogBatch, LogBatchDone, LogQuery } from '../replica/log-batches.ts';
+import { ReplicationLimits } from '../replica/replication-limits.ts';
 import { RequestWindow } from '../replica/request-window.ts';
 import type { RestoreDone, SavedState } from '../replica/restore.ts';
 import { SizeRange } from '../replica/size-range.ts';
@@ -73,7 +74,7 @@ export class RemoteReplica implements Engine, Guided {
   #announced = { zxid: Long.UZERO, znodes: 0 };
   /** Syncs in flight. Those of one session complete in order. */
   readonly #syncs = new LongMap<Fifo<Request>>();
-  readonly #window = new RequestWindow((message) => this.#packets.add(message));
+  readonly #window: RequestWindow;
   /** Reads of the log in flight, by id. */
   readonly #reads = new Map<number, LogBatchDone>();
   #lastRead = 0;
@@ -93,6 +94,12 @@ export class RemoteReplica implements Engine, Guided {
 
   constructor(options: ResolvedOptions, hooks: ReplicaHooks, parts: RemoteReplicaParts) {
     this.#options = options;
+    const limits = new ReplicationLimits(options);
+    // The application gets the window of a learner in an ensemble of three.
+    this.#window = new RequestWindow(
+      (message) => this.#packets.add(message),
+      () => limits.requestWindow(2),
+    );
     this.#hooks = hooks;
     this.#parts = parts;
     this.contact = new Contact(options.clock);

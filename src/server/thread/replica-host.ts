@@ -11,6 +11,7 @@ import type { Service } from '../node/service.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { HolderHost, ReplicaHooks } from '../replica/hooks.ts';
 import type { LogQuery } from '../replica/log-batches.ts';
+import { ReplicationLimits } from '../replica/replication-limits.ts';
 import { errorRecord } from './error-record.ts';
 import { GuestSessions } from './guest-sessions.ts';
 import type { ApplicationLink, PacketsMessage, ToReplica } from './link.ts';
@@ -62,6 +63,9 @@ export class ReplicaHost {
     const { link, engine, services, memory, hangTimeout = Number.POSITIVE_INFINITY, lines } = parts;
     // A single transaction is no backlog, however large.
     const maxUnread = parts.maxUnread ?? Math.max(MAX_UNREAD, 2 * options.maxRequestBytes);
+    const limits = new ReplicationLimits(options);
+    const fits = (unread: number): boolean =>
+      unread <= maxUnread && (unread <= limits.inFlight || options.account.fits('feed', unread));
     this.#hangTimeout = hangTimeout;
     this.#link = link;
     this.#lines = lines;
@@ -69,7 +73,7 @@ export class ReplicaHost {
     this.#feed = new StateFeed(
       (message) => link.post(message),
       options.clock,
-      maxUnread,
+      fits,
       () => this.#engine,
     );
     const newEngine = (hooks: ReplicaHooks): Engine => {
@@ -153,8 +157,8 @@ export class ReplicaHost {
     }
   }
 
-  #readBatch(id: number, { path, after, upTo }: LogQuery): void {
-    this.#engine.readBatch({ path, after: Long.fromValue(after), upTo: Long.fromValue(upTo) }, (error, batch) =>
+  #readBatch(id: number, { after, upTo, ...rest }: LogQuery): void {
+    this.#engine.readBatch({ ...rest, after: Long.fromValue(after), upTo: Long.fromValue(upTo) }, (error, batch) =>
       this.#feed.notify({ kind: 'batch', id, error: error && errorRecord(error), batch }),
     );
   }

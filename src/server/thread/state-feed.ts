@@ -26,7 +26,7 @@ interface RoleState {
 
 /**
  * Replicates the replica's state to the application's thread: first a snapshot in slices, then every transaction. If
- * the application leaves more than `maxUnread` bytes unread, the feed stops, as if the replica had lost its quorum.
+ * the application leaves more bytes unread than `fits` allows, the feed stops, as if the replica had lost its quorum.
  * Once the application has caught up, it gets a new snapshot.
  */
 export class StateFeed {
@@ -36,7 +36,7 @@ export class StateFeed {
   isAwaited: (sessionId: Long) => boolean = () => true;
   readonly #post: (message: ToApplication) => void;
   readonly #clock: Clock;
-  readonly #maxUnread: number;
+  readonly #fits: (unread: number) => boolean;
   readonly #control: () => ReplicaControl;
   readonly #packets: PacketOutput;
   readonly #writer = new JuteWriter(1024);
@@ -61,10 +61,15 @@ export class StateFeed {
   /** Set while transactions are held back. */
   #holdTimer: TimerHandle | null = null;
 
-  constructor(post: (message: ToApplication) => void, clock: Clock, maxUnread: number, control: () => ReplicaControl) {
+  constructor(
+    post: (message: ToApplication) => void,
+    clock: Clock,
+    fits: (unread: number) => boolean,
+    control: () => ReplicaControl,
+  ) {
     this.#post = post;
     this.#clock = clock;
-    this.#maxUnread = maxUnread;
+    this.#fits = fits;
     this.#control = control;
     this.#packets = new PacketOutput((bytes) => this.#send(bytes));
   }
@@ -206,7 +211,7 @@ export class StateFeed {
     // A snapshot has its own backpressure, so its bytes do not count.
     const waiting =
       this.#tree === 'shown' ? this.allBytes - Math.max(this.readBytes, this.#snapshotEnd) : this.#backlogBytes;
-    if (waiting <= this.#maxUnread) return;
+    if (this.#fits(waiting)) return;
     this.#dropTree();
     this.#update();
   }

@@ -217,7 +217,7 @@ export class LearnerHandle {
   }
 
   /** Allows {@link sendSlice} to send the queued messages, after `first`. */
-  release(first: Iterable<QuorumMessage> = []): void {
+  release(first: Iterable<QuorumMessage | null> = []): void {
     (this.#backlog ?? this.hold()).release(first);
   }
 

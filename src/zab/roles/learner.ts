@@ -651,6 +651,12 @@ export abstract class Learner {
       this.#received.last = entry.zxid;
       return;
     }
+    if (this.#phase === 'synchronisation') {
+      // A DIFF stays in memory until UPTODATE, whereas the entries after a snapshot are applied as they arrive.
+      if (!this.ctx.config.canHold(history.tailMemory))
+        return this.#retryWithSnapshot('its DIFF is too large for the memory of this server');
+      entry.txn = undefined;
+    }
     history.append(entry);
     out.append(entry);
     if (this.acknowledging) this.logged(entry);

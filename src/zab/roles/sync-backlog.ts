@@ -21,7 +21,7 @@ export class SyncBacklog {
   readonly #send: (message: QuorumMessage) => void;
   readonly #added = new Fifo<QuorumMessage>();
   /** Null until it is released. */
-  #first: Iterator<QuorumMessage, undefined> | null = null;
+  #first: Iterator<QuorumMessage | null, undefined> | null = null;
 
   constructor(send: (message: QuorumMessage) => void) {
     this.#send = send;
@@ -40,8 +40,8 @@ export class SyncBacklog {
     this.send(size);
   }
 
-  /** Allows sending: `first`, then the messages that were added. */
-  release(first: Iterable<QuorumMessage>): void {
+  /** Allows sending: `first`, then the messages that were added. A null in `first` ends a slice early. */
+  release(first: Iterable<QuorumMessage | null>): void {
     this.#first = first[Symbol.iterator]();
   }
 
@@ -49,7 +49,9 @@ export class SyncBacklog {
   send(bytes: number): boolean {
     if (this.#first === null) return false;
     for (let left = bytes; left > 0; ) {
-      const message = this.#first.next().value ?? this.#nextAdded();
+      const { value } = this.#first.next();
+      if (value === null) return false;
+      const message = value ?? this.#nextAdded();
       if (message === undefined) return true;
       left -= sizeOf(message);
       this.#send(message);

@@ -38,11 +38,12 @@ interface LeaderState {
   readonly serving: boolean;
 }
 
-/** The PROPOSAL and COMMIT packets for the committed entries after a zxid. */
-function* asCommitted(after: Long, ...parts: Iterable<LogEntry>[]): Generator<QuorumMessage, void> {
+/** The PROPOSAL and COMMIT packets for the committed entries after a zxid. Null is passed on: see LogRange. */
+function* asCommitted(after: Long, ...parts: Iterable<LogEntry | null>[]): Generator<QuorumMessage | null, void> {
   for (const entries of parts) {
     for (const entry of entries) {
-      if (compareZxid(entry.zxid, after) <= 0) continue;
+      if (entry === null) yield null;
+      if (entry === null || compareZxid(entry.zxid, after) <= 0) continue;
       yield { type: Packet.PROPOSAL, entry };
       yield { type: Packet.COMMIT, zxid: entry.zxid };
     }
@@ -110,7 +111,7 @@ export class LearnerSync {
     if (entries === null || !zxidEquals(entries.last, memoryFrom)) return this.#snap(handle);
     let fingerprint: string | undefined;
     if (handle.extension?.previous !== undefined) {
-      const [first] = entries;
+      const { first } = entries;
       if (first === undefined || !zxidEquals(first.zxid, handle.lastZxid)) return this.#snap(handle);
       fingerprint = fingerprintOf(first);
     }
@@ -124,7 +125,12 @@ export class LearnerSync {
     this.sendSlice(handle);
   }
 
-  #diff(handle: LearnerHandle, upTo: Long, fingerprint: string | undefined, ...parts: Iterable<LogEntry>[]): void {
+  #diff(
+    handle: LearnerHandle,
+    upTo: Long,
+    fingerprint: string | undefined,
+    ...parts: Iterable<LogEntry | null>[]
+  ): void {
     const { out } = this.#ctx;
     out.act({ kind: 'sentDiff' });
     out.send(handle.link, { type: Packet.DIFF, zxid: upTo, ...this.#host.extend(handle, { fingerprint }) });
@@ -154,7 +160,7 @@ export class LearnerSync {
     out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();
     if (this.#leader.serving) return this.#forwardOutstanding(handle);
-    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message);
+    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message!);
   }
 
   #forwardOutstanding(handle: LearnerHandle): void {

@@ -7,6 +7,15 @@ const window = 'src/server/replica/request-window.ts';
 /** Faults in the queues in front of the leader. */
 export const backpressureMutants: readonly Mutant[] = [
   {
+    name: 'backpressure: a DIFF ends with the first piece of the log',
+    why: 'a learner gets every entry before NEWLEADER, also while the leader waits for its disk',
+    file: 'src/zab/roles/sync-backlog.ts',
+    find: 'if (value === null) return false;',
+    replace: 'if (value === null) return true;',
+    seeds: 200,
+    plan: 'tiny-sizes',
+  },
+  {
     name: 'backpressure: first come, first served',
     why: 'a flood delays another session by one round (docs/operations/deployment.md#load)',
     file: queue,

@@ -90,7 +90,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     name: 'SNAP without the tail of a new leader',
     why: 'the snapshot ends at the last commit, but the new leader’s history does not',
     file: 'src/zab/sync/learner-sync.ts',
-    find: '    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message);\n',
+    find: '    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message!);\n',
     replace: '',
     seeds: 10,
     plan: 'lagging-voters',

@@ -37,6 +37,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   lastCounter: [5, 40, 150],
   commitLogBytes: [1, 1000],
   logSyncBytes: [1, 2000],
+  logPieceBytes: [1, 500],
   syncSliceZnodes: [1, 3],
   syncSliceBytes: [1, 500],
   informPauseMs: [0, 10, 1000],
@@ -50,6 +51,8 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   linkPieceBytes: [17, 300],
   linkLatePieceBytes: [7, 100],
   linkKeptBytes: [0],
+  backlogCheckBytes: [1, 2000],
+  accountBytes: [30_000, 300_000],
   proposalWindowBytes: [2000, 5000],
   proposalTurnMs: [0],
   requestWindowBytes: [2000, 5000],
@@ -90,6 +93,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
  */
 const DISRUPTIVE = [
   'lastCounter',
+  'accountBytes',
   'portBacklog',
   'portTotalBacklog',
   'feedHighWater',
@@ -149,6 +153,8 @@ export function tinySizes(seed: number): RunOptions {
     reconfigEnabled: faults === drawChanges,
     maxLearnerBacklog: chance.pick([undefined, 20_000]),
     maxOutstanding: chance.pick([undefined, undefined, 5]),
+    // No backlog overdraws the account before it exceeds two requests.
+    maxRequestBytes: chance.fork('requests').pick([undefined, 8192]),
     snapSizeLimitInKb: chance.fork('snapshots').pick([undefined, 1, 8]),
   };
   const simulation = chance.chance(0.2) ? { threadLatency: [0.01, 5] as const } : {};

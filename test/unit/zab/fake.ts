@@ -149,6 +149,7 @@ export class FakeContext implements ZabContext {
       earlyCommit: true,
       finalizeWait: 20,
       sliceBytes: shape.sliceBytes ?? 65536,
+      canHold: () => true,
       ensemble,
     };
   }

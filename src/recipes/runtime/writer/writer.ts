@@ -7,6 +7,7 @@ import { runtimeOf } from '../runtime.ts';
 import { acceptWrite } from '../shutdown.ts';
 import { CommonLane, type Key, Lane } from './lane.ts';
 import { Latency } from './latency.ts';
+import { PendingWrites } from './pending-writes.ts';
 import { SHARED_BYTES } from './plan.ts';
 import { type Planner, Round, type RoundHost } from './round.ts';
 import type { WriteCall } from './write-call.ts';
@@ -61,6 +62,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     reading: new Chain<Lane<Call>>(),
   };
   readonly #idle: (() => void) | undefined;
+  #all: PendingWrites | undefined;
   #pending = 0;
   #bytes = 0;
   #rounds = 0;
@@ -88,13 +90,25 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
     if (this.#pending >= MAX_CALLS) throw this.#overloaded(`${MAX_CALLS} writes`);
     if (this.#pending > 0 && this.#bytes + call.bytes > MAX_BYTES)
       throw this.#overloaded(`${MAX_BYTES} bytes of writes`);
-    const finished = call.write.isBackground ? undefined : acceptWrite(this.planner.source());
+    // Background writes complete jobs and delete expired keys, so refusing them would free no memory.
+    const source = call.write.isBackground ? undefined : this.planner.source();
+    const all = source && (this.#all ??= PendingWrites.of(source));
+    try {
+      all?.check(this.#pending, this.#bytes, this.planner.path);
+    } catch (error) {
+      // A writer that was created for this call must not stay in the runtime.
+      this.#checkIdle();
+      throw error;
+    }
+    const finished = source && acceptWrite(source);
+    all?.add(call.bytes);
     this.#pending++;
     this.#bytes += call.bytes;
     this.#append(call);
     call.start((wasCancelled) => {
       this.#pending--;
       this.#bytes -= call.bytes;
+      all?.remove(call.bytes);
       const lane = this.#remove(call);
       if (wasCancelled) lane?.round?.cancelled();
       this.planner.ended?.(call);

@@ -29,7 +29,7 @@ const ITEM_WORK = 400;
 export interface StreamHost {
   readonly node: Pick<EnsembleNode, 'serving' | 'ensembleId' | 'sync'>;
   readonly replica: Pick<ReplicaControl, 'tree' | 'readBatch'>;
-  readonly options: Pick<ResolvedOptions, 'id' | 'clock' | 'logger' | 'maxRequestBytes'>;
+  readonly options: Pick<ResolvedOptions, 'id' | 'clock' | 'logger' | 'maxRequestBytes' | 'account'>;
   /** Set once the node has stopped. */
   ended(): { readonly cause: Error | null } | null;
 }
@@ -73,7 +73,12 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     this.#path = path;
     this.#options = options;
     this.#filter = new PathFilter(path, true);
-    this.#live = new LiveBuffer(this.#filter);
+    this.#live = new LiveBuffer(this.#filter, (bytes) => host.options.account.fits('changes', bytes * this.#parts));
+  }
+
+  /** The buffer and the batch of each stream get equal parts of one share. */
+  get #parts(): number {
+    return 2 * Math.max(1, this.#registry.size);
   }
 
   // ---- the consumer ----
@@ -258,7 +263,8 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     if (compareZxid(this.#cursor, upTo) > 0)
       throw this.#lost(`the history of this ensemble ends at ${formatZxid(upTo)}`);
     let response: [error: Error | null, batch?: LogBatch] | undefined;
-    replica.readBatch({ path: this.#path, after: this.#cursor, upTo }, (...given) => {
+    const maxBytes = this.#host.options.account.limit('changes') / this.#parts;
+    replica.readBatch({ path: this.#path, after: this.#cursor, upTo, maxBytes }, (...given) => {
       response = given;
       this.wake();
     });

@@ -30,11 +30,14 @@ export class LiveBuffer {
   /** The last transaction that it has examined. */
   to: Long = ZXID_NONE;
   readonly #filter: PathFilter;
+  readonly #fits: (bytes: number) => boolean;
   readonly #selections = new Fifo<Selection>();
   #bytes = 0;
   #skipped = 0;
 
-  constructor(filter: PathFilter) {
+  /** `fits` says whether the memory account has room for a buffer of that many bytes. */
+  constructor(filter: PathFilter, fits: (bytes: number) => boolean) {
+    this.#fits = fits;
     this.#filter = filter;
   }
 
@@ -50,7 +53,7 @@ export class LiveBuffer {
     const writes = writesOf(body, closed, this.#filter);
     const isSelected = writes.length > 0 || ++this.#skipped >= THRESHOLDS.changeProgressTxns;
     if (isSelected) {
-      if (this.#bytes > THRESHOLDS.changeBufferBytes) this.restart(this.to);
+      if (this.#bytes > THRESHOLDS.changeBufferBytes || !this.#fits(this.#bytes)) this.restart(this.to);
       const selection = { header, writes };
       this.#selections.push(selection);
       this.#bytes += sizeOf(selection);

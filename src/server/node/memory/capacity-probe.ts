@@ -2,10 +2,16 @@ import { Timer } from '../../../io/async/timer.ts';
 import type { Clock } from '../../../seams/clock.ts';
 import type { MemoryLimits, MemoryMeter, MemoryUse } from '../../../seams/memory-meter.ts';
 import { capacityOf } from './capacity.ts';
+import { LastingUse } from './lasting-use.ts';
 
 /** The memory is measured this often, in ms, and whenever the tree has grown by this part of the capacity. */
 const PERIOD = 1000;
-const STEP = 1 / 32;
+const STEP = 1 / 128;
+/**
+ * The probe collects garbage when the capacity has `fallen` to this part and the tree `fills` this part of it. That takes
+ * at most this part of the `time`. With a larger `heap`, in bytes, the pause could depose a leader.
+ */
+const COLLECTION = { fallen: 0.9, fills: 0.95, time: 1 / 100, heap: 256 << 20 };
 
 export interface ProbeHost {
   /** The tree's footprint. Undefined while a hidden tree might be taking memory too. */
@@ -18,16 +24,22 @@ export interface ProbeHost {
 export class CapacityProbe {
   readonly #meter: MemoryMeter;
   readonly #host: ProbeHost;
+  readonly #clock: Clock;
   readonly #timer: Timer;
+  readonly #lasting = new LastingUse();
   readonly #limits: MemoryLimits;
   #empty: MemoryUse;
   #capacity: number;
   #nextSize = 0;
+  #nextCollection = 0;
+  /** The highest capacity since the tree last grew by a step, and its least size since then. */
+  #best = { size: 0, capacity: 0 };
 
   /** Starts measuring. No tree must have been loaded yet. */
   constructor(meter: MemoryMeter, clock: Clock, host: ProbeHost) {
     this.#meter = meter;
     this.#host = host;
+    this.#clock = clock;
     this.#timer = new Timer(clock);
     this.#limits = meter.start(() => this.#measure(true));
     this.#empty = meter.use();
@@ -38,8 +50,19 @@ export class CapacityProbe {
 
   readonly #tick = (): void => {
     this.#timer.set(PERIOD, this.#tick);
+    this.#collectIfFull();
     this.#measure(false);
   };
+
+  /** A process whose writes are refused allocates little, so V8 would not soon notice that memory has been released. */
+  #collectIfFull(): void {
+    const began = this.#clock.now();
+    if (began < this.#nextCollection || this.#capacity > COLLECTION.fallen * this.#best.capacity) return;
+    if ((this.#host.size() ?? 0) < COLLECTION.fills * this.#capacity || this.#meter.use().heap > COLLECTION.heap)
+      return;
+    this.#meter.collect();
+    this.#nextCollection = began + (this.#clock.now() - began) / COLLECTION.time;
+  }
 
   resized(size: number): void {
     if (size >= this.#nextSize) this.#measure(false);
@@ -52,8 +75,12 @@ export class CapacityProbe {
     const use = this.#meter.use();
     const { heap, buffers } = this.#empty;
     this.#empty = { heap: Math.min(heap, use.heap), buffers: Math.min(buffers, use.buffers) };
-    const capacity = capacityOf(size, use, this.#empty, this.#limits);
+    const capacity = capacityOf(size, this.#lasting.add(this.#clock.now(), size, use), this.#empty, this.#limits);
     this.#capacity = isCollected ? capacity : Math.max(capacity, this.#capacity);
+    const best = this.#best;
+    best.size = Math.min(best.size, size);
+    if (this.#capacity > best.capacity || size > best.size + STEP * best.capacity)
+      this.#best = { size, capacity: this.#capacity };
     this.#nextSize = size + STEP * this.#capacity;
     this.#host.measured(this.#capacity);
   }

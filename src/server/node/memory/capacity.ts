@@ -1,15 +1,16 @@
+import { ACCOUNT } from '../../../base/util/memory-account.ts';
 import type { MemoryLimits, MemoryUse } from '../../../seams/memory-meter.ts';
 
 /**
- * The part of each limit that can be planned. The rest is for the reserve, requests in flight and garbage. V8 ends a
+ * The part of each limit that can be planned. The rest is for the memory account, the reserve and garbage. V8 ends a
  * process whose heap is still 80% full after several collections in quick succession.
  */
 const HEAP_CEILING = 0.7;
-const PROCESS_CEILING = 0.8;
+const PROCESS_CEILING = 1 - ACCOUNT.ofProcess;
 /** A tree below this part of the memory is not what exhausts it, so it is never refused. */
 const FLOOR = 1 / 32;
 /** The memory that a byte of the tree is assumed to take before there is evidence, and the bounds of that factor. */
-const COST = { prior: 4, min: 2, max: 32 };
+export const COST = { prior: 4, min: 2, max: 32 };
 /** The prior counts as much as the evidence of a tree with this part of the memory. */
 const PRIOR_WEIGHT = 1 / 64;
 

@@ -7,6 +7,7 @@ import { ZabError } from '../../../base/model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Request, Stat, SyncRequest, Txn } from '../../../base/model/records.ts';
 import { frozenLong } from '../../../base/model/zxid.ts';
 import { octetsFromBytes, octetsFromText } from '../../../base/util/bytes.ts';
+import type { MemoryAccount } from '../../../base/util/memory-account.ts';
 import type { Access } from '../../../client/session/access.ts';
 import {
   type CallName,
@@ -61,6 +62,7 @@ export interface SessionHost {
   readonly authentication: Authentication;
   readonly audit: Audit | null;
   readonly outstanding: OutstandingCalls;
+  readonly account: MemoryAccount;
   readonly drain: Drain;
   readonly explainQuota: HolderHost['explainQuota'];
   /** Rejects a call that `control` has not accepted. */
@@ -126,6 +128,7 @@ export class LocalSession extends BaseSession {
       listenerFailed,
       drain,
       contact: host.control.contact,
+      account: host.account,
       isStopped: () => host.stopped !== null,
       hasZnode: (path) => host.control.tree.has(path),
       peek: (path) =>

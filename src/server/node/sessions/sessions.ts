@@ -4,6 +4,7 @@ import { Err, Op } from '../../../base/model/codes.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import type { Request, Txn, TxnHeader } from '../../../base/model/records.ts';
 import { LongMap } from '../../../base/util/long-map.ts';
+import type { MemoryAccount } from '../../../base/util/memory-account.ts';
 import { checkedOptions, type Warn } from '../../../base/validation/rules.ts';
 import type { Access } from '../../../client/session/access.ts';
 import { checkedTimeout, checkOptions } from '../../../client/session/arguments.ts';
@@ -86,6 +87,7 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly authentication: Authentication;
   readonly audit: Audit | null;
   readonly outstanding: OutstandingCalls;
+  readonly account: MemoryAccount;
   readonly drain = new Drain();
   readonly explainQuota: SessionHost['explainQuota'];
   stopped: { readonly cause: Error | null } | null = null;
@@ -126,6 +128,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.explainQuota = host.explainQuota;
     this.audit = host.audit;
     this.outstanding = new OutstandingCalls(options);
+    this.account = options.account;
     this.#onState = onState;
   }
 

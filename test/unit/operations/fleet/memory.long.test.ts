@@ -104,3 +104,16 @@ test.each(['stop', 'kill'] as const)(
     expect((await start(0, 64).call('status')).memoryBudgetUsed).toBeLessThan(10_000);
   },
 );
+
+test.each(['node', 'session'] as const)(
+  'a map that does not fit is refused at open: %s',
+  { timeout: 180_000 },
+  async (through) => {
+    const instance = (await fleetOf(1, { memoryBudget: 20e6 })).start(0, 64);
+    await expect(instance.call('openLate', 900, through)).rejects.toThrow(
+      /QUOTA_EXCEEDED \/late: the map was not opened/,
+    );
+    // The refused map has released its memory.
+    expect(await instance.call('openLate', 200, through)).toBe(200);
+  },
+);

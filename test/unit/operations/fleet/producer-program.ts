@@ -37,6 +37,13 @@ const commands = {
     await Promise.all([...map.keys()].map((key) => map.delete(key)));
     await queue.put(VALUES.text);
   },
+  /** Stores that many entries without opening their map, and then opens it. Returns its size. */
+  async openLate(count: number, through: 'node' | 'session'): Promise<number> {
+    await node.session.deleteTree('/late');
+    for (let i = 0; i < count; i++) await node.session.set(`/late/k${i}`, JSON.stringify(VALUES.objects));
+    await using late = await SharedMap.open(through === 'node' ? node : node.session, '/late', { codec: json() });
+    return late.size;
+  },
   /** Writes that many MB and deletes them. */
   async bulge(megabytes: number): Promise<void> {
     for (let i = 0; i < 2 * megabytes; i++) await node.session.set(`/excess/${i}`, Buffer.alloc(500_000, i));

@@ -10,7 +10,7 @@ function rigWith(directories, nameLength) {
     rig.run(create(path));
     for (let i = 0; i < 100; i++) rig.run(create(`${path}/${`${i}`.padStart(nameLength, '0')}`));
   }
-  const cache = new ListingCache(rig.tree);
+  const cache = new ListingCache(rig.tree, Infinity);
   const list = (path) => {
     const w = new JuteWriter();
     cache.write(w, rig.tree.table.find(path), rig.tree.exists(path));

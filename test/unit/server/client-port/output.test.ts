@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { MemoryAccount } from '../../../../src/base/util/memory-account.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
 import type { ByteSocket } from '../../../../src/seams/sockets.ts';
 import { LoopTurn } from '../../../../src/server/client-port/loop-turn.ts';
@@ -19,7 +20,7 @@ test.each([
   const owner = { drained() {}, overflowed() {} };
   const socket = { isSecure, write } as unknown as ByteSocket;
   const output = new Output(
-    new OutputPool(),
+    new OutputPool(new MemoryAccount()),
     new LoopTurn(clock, () => {}),
     socket,
     new ConnectionStats(new PortStats(), 0),

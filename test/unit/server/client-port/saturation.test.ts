@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { MemoryAccount } from '../../../../src/base/util/memory-account.ts';
 import { RequestLimiter } from '../../../../src/server/client-port/request-limiter.ts';
 import { createSimulation } from '../../../../src/testing/simulation.ts';
 
@@ -24,7 +25,7 @@ test.each([
 
 test('a connection resumes after its last reply, while others keep the port at its limit', () => {
   const deferred = [];
-  const limiter = new RequestLimiter({ defer: (task) => deferred.push(task) }, 1);
+  const limiter = new RequestLimiter({ defer: (task) => deferred.push(task) }, 1, new MemoryAccount());
   const [busy, answered] = [1, 2].map(() => ({ queued: 1, resume: vi.fn() }));
   for (const connection of [busy, answered]) {
     limiter.enter(100);

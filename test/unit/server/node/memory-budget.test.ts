@@ -170,8 +170,8 @@ test('the default follows what a byte costs, the heap and the container', () => 
   expect(settled(1, 0, large)).toBe(345);
   expect(settled(6, 0, large)).toBe(99);
   expect(settled(0, 1, large)).toBeGreaterThan(30_000);
-  expect(settled(1, 0, { heap: 4000, process: 500 })).toBe(165);
-  expect(settled(1, 0, { heap: 4000, process: 500, trees: 2 })).toBe(83);
+  expect(settled(1, 0, { heap: 4000, process: 500 })).toBe(153);
+  expect(settled(1, 0, { heap: 4000, process: 500, trees: 2 })).toBe(77);
   // A container that is nearly full without any tree.
   expect(settled(1, 0, { heap: 4000, process: 64 })).toBe(2);
 });

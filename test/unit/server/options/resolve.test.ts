@@ -3,6 +3,7 @@ import type { ServerSpec } from '../../../../src/api/members.ts';
 import type { PortableNodeOptions } from '../../../../src/api/node-options.ts';
 import { ZabError } from '../../../../src/base/model/errors.ts';
 import { ZXID_NONE } from '../../../../src/base/model/zxid.ts';
+import { MemoryAccount } from '../../../../src/base/util/memory-account.ts';
 import { digestId } from '../../../../src/nodejs/digest.ts';
 import { nodeSockets } from '../../../../src/nodejs/net/sockets.ts';
 import { resolveOptions } from '../../../../src/server/options/resolve.ts';
@@ -34,6 +35,8 @@ test('defaults are filled in', () => {
   expect(port).toMatchObject({ plain: null, secure: null });
   expect(rest).toEqual({
     form: 'member',
+    account: new MemoryAccount(),
+    isSet: { maxLearnerBacklog: false, maxOutstanding: false, maxOutstandingBytes: false },
     id: 1,
     configVersion: ZXID_NONE,
     reconfigEnabled: false,

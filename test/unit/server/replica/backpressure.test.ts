@@ -68,7 +68,7 @@ describe('ProposalGate', () => {
     const state = { now: 0, uncommitted: 0, passed: [], deferred: [] };
     const clock = { now: () => state.now, defer: (fn) => state.deferred.push(fn) };
     const gate = new ProposalGate(clock, {
-      uncommittedBytes: () => state.uncommitted,
+      hasRoom: () => state.uncommitted < 4 * MIB,
       wake: () => gate.advance(),
       pass(message) {
         state.passed.push(nameOf(message));
@@ -124,7 +124,10 @@ describe('ProposalGate', () => {
 describe('RequestWindow', () => {
   it('keeps 1,500 small writes in flight, and lets another session overtake the rest of a flood', () => {
     const sent = [];
-    const window = new RequestWindow((message) => sent.push(nameOf(message)));
+    const window = new RequestWindow(
+      (message) => sent.push(nameOf(message)),
+      () => 8 * MIB,
+    );
     for (let cxid = 1; cxid <= 20_000; cxid++) window.add(request(1, cxid));
     window.add(request(2, 1));
     expect(sent).toHaveLength(1500);
@@ -145,7 +148,10 @@ describe('RequestWindow', () => {
     ['malformed', { body: requestBody(multi).subarray(0, 20) }, 1500],
   ])('counts a multi by its parts: %s', (_, form, inFlight) => {
     let sent = 0;
-    const window = new RequestWindow(() => sent++);
+    const window = new RequestWindow(
+      () => sent++,
+      () => 8 * MIB,
+    );
     for (let cxid = 1; cxid <= 2000; cxid++)
       window.add({ type: Packet.REQUEST, request: { ...request(1, cxid, Op.multi).request, ...form } });
     expect(sent).toBe(inFlight);
@@ -156,7 +162,10 @@ describe('RequestWindow', () => {
 
   it('keeps 8 MiB in flight, and sends one more for each that is applied', () => {
     const sent = [];
-    const window = new RequestWindow((message) => sent.push(nameOf(message)));
+    const window = new RequestWindow(
+      (message) => sent.push(nameOf(message)),
+      () => 8 * MIB,
+    );
     for (let cxid = 1; cxid <= 100; cxid++) window.add(request(1, cxid, Op.setData, MIB));
     expect(sent).toHaveLength(8);
     window.applied({ clientId: id(2), cxid: 1 });
@@ -181,7 +190,7 @@ it('the close of an expired session is proposed once, and before its revalidatio
   const backpressure = new Backpressure(
     peer,
     { now: () => 0 },
-    { uncommittedBytes: () => uncommitted, touch: ({ sessionId }) => calls.push(`touch ${sessionId}`) },
+    { hasRoom: () => uncommitted === 0, touch: ({ sessionId }) => calls.push(`touch ${sessionId}`) },
   );
   for (const session of [1, 2, 3]) backpressure.submitMaintenance(request(session, 0, Op.closeSession).request);
   backpressure.submit({ type: Packet.REVALIDATE, sessionId: id(3), timeout: 4000 });

@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import Long from 'long';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { assembleApplication } from '../../../../src/assembly/assemble.ts';
 import { Op } from '../../../../src/base/model/codes.ts';
 import type { Octets } from '../../../../src/base/util/bytes.ts';
+import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import type { WatchEvent } from '../../../../src/index.ts';
 import type { LocalNode } from '../../../../src/server/node/ensemble-node.ts';
 import { resolveOptions } from '../../../../src/server/options/resolve.ts';
@@ -282,3 +283,22 @@ test('the error that ends the replica ends the node', async () => {
   await expect(node.closed).rejects.toMatchObject({ message: 'no space left', code: 'ENOSPC' });
   expect(replica.stops).toBe(1);
 });
+
+test.each([
+  [6, 0],
+  [12, 1],
+])(
+  'an application that leaves %d MB unread in a container of 256 MiB loses its tree %d times',
+  async (count, losses) => {
+    THRESHOLDS.accountBytes = 64 << 20;
+    onTestFinished(() => void Object.assign(THRESHOLDS, { accountBytes: Infinity }));
+    const { node, replica } = await started();
+    let outages = 0;
+    node.on('serving', (serving) => (outages += Number(!serving)));
+    threads.isBlocked = true;
+    for (let i = 0; i < count; i++) replica.elsewhere(create(`/n${i}`, 'x'.repeat(1e6)));
+    threads.free();
+    await eventually('the whole tree', () => node.serving && threads.isLevel());
+    expect(outages).toBe(losses);
+  },
+);

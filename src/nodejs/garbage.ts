@@ -1,0 +1,25 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+const host = globalThis as { gc?: () => void; Bun?: { gc(isSynchronous: boolean): void } };
+let collector: (() => void) | undefined;
+
+/** Runs a full garbage collection in this thread, if the runtime allows that. */
+export function collectGarbage(): void {
+  if (host.Bun !== undefined) return host.Bun.gc(true);
+  collector ??= host.gc ?? exposedCollector();
+  collector?.();
+}
+
+/** V8 gives its collector only to contexts that are created under a flag. The application's own do not get it. */
+function exposedCollector(): (() => void) | undefined {
+  try {
+    setFlagsFromString('--expose-gc');
+    // This is undefined if another thread has just reset the flag. The next collection then tries again.
+    const exposed: (() => void) | undefined = runInNewContext('globalThis.gc');
+    setFlagsFromString('--no-expose-gc');
+    return exposed;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,73 @@
+import type Long from 'long';
+import { followsInHistory, formatZxid, zxidEquals } from '../../base/model/zxid.ts';
+import { THRESHOLDS } from '../../base/util/thresholds.ts';
+import type { Done, Storage } from '../../seams/storage.ts';
+import { type LogEntry, type LogRange, memoryOf } from '../../zab/entry.ts';
+import { PackedEntries } from './packed-entries.ts';
+
+/**
+ * The part of the log that a learner lacks, with one piece in memory at a time. The range is read twice: a DIFF cannot
+ * be taken back, so {@link scan} must first show that the log has all of it.
+ */
+export class LogStream implements LogRange {
+  first: LogEntry | undefined;
+  last: Long;
+  readonly #storage: Pick<Storage, 'readLog'>;
+  /** The entries that have been read and not yet taken; null if there are none. */
+  #piece: PackedEntries | null;
+  /** The last entry of the pieces that have been taken. */
+  #taken: Long;
+
+  constructor(storage: Pick<Storage, 'readLog'>, after: Long) {
+    this.#storage = storage;
+    this.#piece = new PackedEntries(after);
+    this.last = this.#taken = after;
+  }
+
+  /**
+   * Finds {@link last}, and keeps the first piece. It stops before `upTo` at a gap, and when the learner would need more
+   * than `maxMemory` bytes for the entries.
+   */
+  scan(upTo: Long, maxMemory: number, progressed: () => void, done: Done): void {
+    const piece = this.#piece!;
+    let memory = 0;
+    const take = (entry: LogEntry): boolean => {
+      progressed();
+      memory += memoryOf(entry);
+      if (memory > maxMemory || !followsInHistory(this.last, entry.zxid)) return false;
+      this.first ??= entry;
+      this.last = entry.zxid;
+      return isFull(piece) || piece.add(entry);
+    };
+    this.#storage.readLog(this.last, upTo, THRESHOLDS.logSyncBytes, take, done);
+  }
+
+  /** Whether all entries have been taken. */
+  get isOver(): boolean {
+    return zxidEquals(this.#taken, this.last);
+  }
+
+  /** Reads the next piece if the last one has been taken. That fails if the log has been purged since the scan. */
+  refill(done: Done): void {
+    if (this.#piece !== null || this.isOver) return done(null);
+    const after = this.#taken;
+    const piece = new PackedEntries(after);
+    const take = (entry: LogEntry): boolean => piece.add(entry) && !isFull(piece);
+    this.#storage.readLog(after, this.last, Number.MAX_SAFE_INTEGER, take, (error) => {
+      if (error !== null || piece.bytes === 0) return done(error ?? new Error(`the log ends at ${formatZxid(after)}`));
+      this.#piece = piece;
+      done(null);
+    });
+  }
+
+  *[Symbol.iterator](): Generator<LogEntry | null, void> {
+    while (!this.isOver) {
+      while (this.#piece === null) yield null;
+      yield* this.#piece;
+      this.#taken = this.#piece.last;
+      this.#piece = null;
+    }
+  }
+}
+
+const isFull = ({ bytes }: PackedEntries): boolean => bytes >= THRESHOLDS.logPieceBytes;

@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest';
+import { CapacityProbe } from '../../../../src/server/node/memory/capacity-probe.ts';
+
+const MIB = 1 << 20;
+
+/** A heap of 256 MiB with a tree of 16. Sizes are in MiB. */
+function probed() {
+  const state = { size: 0, live: 10, garbage: 0, capacity: 0, forced: 0 };
+  let [now, tick, collected] = [0, () => {}, () => {}];
+  const collect = () => {
+    state.garbage = 0;
+    collected();
+  };
+  const meter = {
+    start(listener) {
+      collected = listener;
+      return { heap: 256 * MIB, process: Infinity, overhead: 0, trees: 1 };
+    },
+    use: () => ({ heap: (state.live + state.garbage) * MIB, buffers: 0 }),
+    collect() {
+      state.forced++;
+      now += 50;
+      collect();
+    },
+  };
+  const clock = { now: () => now, setTimer: (_ms, task) => (tick = task), clearTimer() {} };
+  const probe = new CapacityProbe(meter, clock, {
+    size: () => state.size * MIB,
+    measured: (capacity) => (state.capacity = Math.round(capacity / MIB)),
+  });
+  const pass = (seconds: number) => {
+    for (let i = 0; i < seconds; i++) {
+      now += 1000;
+      tick();
+    }
+  };
+  const grow = (size: number, cost: number) => {
+    state.size += size;
+    state.live += size * cost;
+    probe.resized(state.size * MIB);
+    collect();
+  };
+  grow(16, 1);
+  return { state, pass, grow, collect };
+}
+
+test('memory that the application uses for less than a minute does not move the capacity', () => {
+  const { state, pass, collect } = probed();
+  const { capacity } = state;
+  for (let spike = 0; spike < 3; spike++)
+    for (const [change, seconds] of [
+      [165, 55],
+      [-165, 2],
+    ]) {
+      state.live += change;
+      pass(seconds);
+      collect();
+      expect(state).toMatchObject({ capacity, forced: 0 });
+    }
+});
+
+test('memory that stays in use lowers it, and its release is noticed without waiting for V8', () => {
+  const { state, pass, collect } = probed();
+  const { capacity } = state;
+  state.live += 165;
+  pass(61);
+  collect();
+  expect(state.capacity).toBeLessThan(16);
+  pass(50);
+  expect(state.forced).toBe(10);
+  Object.assign(state, { live: state.live - 165, garbage: 165 });
+  pass(5);
+  expect(state.capacity).toBe(capacity);
+});
+
+test.each([0, 16])('costly data counts at once, also in the place of %d MiB of cheap data', (deleted) => {
+  const { state, grow, pass } = probed();
+  grow(-deleted, 1);
+  while (state.size < state.capacity) grow(0.25, 20);
+  expect(state.live).toBeLessThan(0.75 * 256);
+  pass(10);
+  expect(state.forced).toBe(0);
+});
