@@ -1,0 +1,80 @@
+import { randomBytes } from 'node:crypto';
+import { createInterface } from 'node:readline';
+import { setImmediate as turn } from 'node:timers/promises';
+import { createEnsembleNode, type FleetOptions, type Logger, type ZabError } from '../../../src/index.ts';
+import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
+
+/* An instance for main.ts, with the protocol of test/unit/operations/fleet/instance-program.ts. */
+
+const VALUE = randomBytes(50_000).toString('hex');
+const WRITERS = 8;
+
+const logger: Logger = (level, line) => console.error(`${new Date().toISOString()} ${level}: ${line}`);
+const node = await createEnsembleNode({ ...(JSON.parse(process.argv[2]) as FleetOptions), logger });
+const map = await SharedMap.open(node, '/map', { codec: text });
+const queue = new Queue(node.session, '/jobs', { codec: text });
+
+const concurrently = (task: (i: number) => Promise<unknown>) =>
+  Promise.all(Array.from({ length: WRITERS }, (_, i) => task(i)));
+
+const commands = {
+  status: async () => ({ ...node.metrics(), role: node.role, pid: process.pid }),
+  /** Fills the budget with the entries of a map and with jobs. */
+  async fill(): Promise<void> {
+    await concurrently((i) => map.set(`hot-${i}`, VALUE));
+    await node.session.set('/hot', VALUE);
+    await concurrently(async (i) => {
+      try {
+        for (;;) await (i % 2 ? queue.put(VALUE) : map.set(randomBytes(8).toString('hex'), VALUE));
+      } catch (error) {
+        if ((error as ZabError).code !== 'QUOTA_EXCEEDED') throw error;
+      }
+    });
+  },
+  /** Replaces that many MB of values. */
+  async overwrite(megabytes: number): Promise<void> {
+    await concurrently(async (i) => {
+      for (let n = 0; n < (10 * megabytes) / WRITERS; n++) await map.set(`hot-${i}`, VALUE);
+    });
+  },
+  /** Makes large and small calls without awaiting them. Returns how often each outcome occurred. */
+  async flood(): Promise<Record<string, number>> {
+    const outcomes: Record<string, number> = {};
+    let pending = 0;
+    const count = (outcome: string): void => {
+      outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
+      pending--;
+    };
+    const [done, failed] = [() => count('done'), ({ code }: ZabError) => count(code)];
+    const kinds: [total: number, perTurn: number, call: (i: number) => Promise<unknown>][] = [
+      [3000, 100, () => node.session.setData('/hot', VALUE)],
+      [3000, 100, (i) => map.set(`hot-${i % WRITERS}`, VALUE)],
+      [3000, 100, () => queue.put(VALUE)],
+      [60_000, 2000, () => node.session.setData('/map', '')],
+      [60_000, 2000, (i) => map.delete(`absent-${i}`)],
+    ];
+    for (const [total, perTurn, call] of kinds)
+      for (let i = 1; i <= total; i++) {
+        pending++;
+        call(i).then(done, failed);
+        if (i % perTurn === 0) await turn();
+      }
+    while (pending > 0) await node.sync().catch(() => turn());
+    return outcomes;
+  },
+  /** Shows that the instance has caught up and can coordinate. Returns the number of keys. */
+  async check(): Promise<number> {
+    await new Lock(node.session, '/lock').run(() => map.sync());
+    return map.size;
+  },
+};
+export type Commands = typeof commands;
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const [id, name, ...args] = JSON.parse(line) as [number, keyof Commands, never];
+  (commands[name] as (...args: never[]) => Promise<unknown>)(...args).then(
+    (result) => console.log(JSON.stringify({ id, result })),
+    (error) => console.log(JSON.stringify({ id, error: `${error.code}: ${error.message}` })),
+  );
+}
+await node.shutdown();

@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { parseArgs } from 'node:util';
+import { freePortRanges } from '../../../examples/support/ports.ts';
+import { LimitedFleet } from './fleet.ts';
+
+const USAGE = `npm run limits -- [--instances 3,5] [--thread false,true] [--memory 256] [--only PATTERN] [--node PATH]
+
+Runs fleets whose instances each have a cgroup of --memory MiB, fills their budget with values of 100 KB, and causes faults under load.
+Prints the most memory that any instance has used during each fault, and fails if a process ends. Needs Linux and root.`;
+
+const { values } = parseArgs({
+  options: {
+    instances: { type: 'string', default: '3,5' },
+    thread: { type: 'string', default: 'false,true' },
+    memory: { type: 'string', default: '256' },
+    only: { type: 'string', default: '' },
+    node: { type: 'string', default: process.execPath },
+    verbose: { type: 'boolean' },
+    help: { type: 'boolean' },
+  },
+});
+if (values.help) {
+  console.log(USAGE);
+  process.exit(0);
+}
+
+const MIB = 1 << 20;
+/** A fault lasts for more writes than the memory could hold, in MB. */
+const LOAD = 1.1 * Number(values.memory);
+const inMib = (bytes: number): string => `${Math.round(bytes / MIB)} MiB`;
+
+const FAULTS: Record<string, (fleet: LimitedFleet) => Promise<void>> = {
+  async 'a paused follower'(fleet) {
+    const [leader, ...followers] = await fleet.settled();
+    const minority = followers.slice(0, followers.length / 2);
+    for (const { pid } of minority) process.kill(pid, 'SIGSTOP');
+    await fleet.overwrite(leader.i, LOAD);
+    for (const { pid } of minority) process.kill(pid, 'SIGCONT');
+  },
+  /** Of three instances, the second leaves only after the writes, which need it for their quorum. */
+  async 'two that return'(fleet) {
+    const [leader, first, second, ...rest] = await fleet.settled();
+    for (const { i } of rest.length === 0 ? [first] : [first, second]) await fleet.instances[i].kill();
+    await fleet.overwrite(leader.i, 60);
+    await fleet.instances[second.i].kill();
+    for (const { i } of [first, second]) fleet.start(i);
+    await fleet.overwrite(leader.i, 60);
+  },
+  async 'a hung disk'(fleet) {
+    for (const position of [1, 0]) {
+      const all = await fleet.settled();
+      const resume = fleet.hangDisk(all[position].i);
+      await fleet.overwrite(all[2].i, LOAD);
+      resume();
+    }
+  },
+  async 'a flood of calls'(fleet) {
+    for (const outcomes of await Promise.all(fleet.instances.map((instance) => instance.call('flood')))) {
+      if (values.verbose) console.log(outcomes);
+      assert.ok(outcomes.done > 0 && outcomes.OVERLOADED > 0, JSON.stringify(outcomes));
+    }
+  },
+};
+
+async function run(fleet: LimitedFleet): Promise<void> {
+  await fleet.settled();
+  console.log(`  empty: ${inMib(fleet.peak)}`);
+  // The budget is an estimate, which can rise after a refusal.
+  for (const instance of fleet.instances) await instance.call('fill');
+  const report = async (name: string): Promise<void> => {
+    const [{ memoryBudgetUsed, memoryBudget }] = await fleet.settled();
+    console.log(`  ${name}: ${inMib(fleet.peak)} (tree ${inMib(memoryBudgetUsed)}, budget ${inMib(memoryBudget)})`);
+    fleet.peak = 0;
+  };
+  await report('filling');
+  for (const [name, fault] of Object.entries(FAULTS)) {
+    if (!name.match(values.only)) continue;
+    await fault(fleet);
+    await report(name);
+  }
+}
+
+for (const size of values.instances.split(',').map(Number))
+  for (const thread of values.thread.split(',').map((word) => word === 'true')) {
+    console.log(`${size} instances of ${values.memory} MiB, ${thread ? 'with' : 'without'} thread`);
+    const ports = await freePortRanges(size, 3);
+    const fleet = new LimitedFleet({ ports, thread, memory: Number(values.memory) * MIB, node: values.node });
+    await run(fleet).catch((error) => {
+      console.log(`  FAILED at ${inMib(fleet.peak)}: ${error.message}`);
+      process.exitCode = 1;
+    });
+    if (values.verbose) for (const { log } of fleet.instances) console.error(`${log}\n`);
+    await fleet.close();
+  }
