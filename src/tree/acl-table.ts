@@ -29,7 +29,7 @@ function canonicalText(acl: readonly Acl[]): string {
 }
 
 /** The memory that a list takes in a table, which has it both as objects and as text, in bytes. */
-export const aclBytes = (acl: readonly Acl[] | null): number =>
+const aclBytes = (acl: readonly Acl[] | null): number =>
   acl?.reduce((sum, { scheme, id }) => sum + 64 + 2 * (scheme.length + id.length), 0) ?? 0;
 
 /** Storages and transports receive the table's lists with a snapshot, and can retain those that they load. */
@@ -57,6 +57,11 @@ export class AclTable {
   /** The memory that they take. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** The memory that {@link acquire} would add. The open list is left out, because nearly every tree has it. */
+  costOf(acl: readonly Acl[]): number {
+    return isOpenList(acl) || this.#byText.has(canonicalText(acl)) ? 0 : aclBytes(acl);
   }
 
   /** Returns the key of `acl` and increments its reference count. */

@@ -1,60 +1,54 @@
 import type Long from 'long';
+import type { Acl } from '../base/model/records.ts';
 import { compareZxid } from '../base/model/zxid.ts';
 import type { Octets } from '../base/util/bytes.ts';
+import { clearArray } from '../base/util/clear-array.ts';
+import { Advances } from './budget/advances.ts';
+import {
+  type Change,
+  type Creation,
+  lastingAccount,
+  netChanges,
+  sumOf,
+  transientCharges,
+} from './budget/bookkeeping.ts';
+import { type Account, Reserve } from './budget/reserve.ts';
 import { footprintOf, ZNODE_BYTES } from './footprint.ts';
-import type { PendingZnode } from './outstanding.ts';
+import type { Outstanding, PendingZnode } from './outstanding.ts';
 import { EMBARGO_PATH } from './paths.ts';
-import { CZXID, OWNER, OwnerKind, ownerKind } from './store/row.ts';
+import { OWNER, OwnerKind, ownerKind } from './store/row.ts';
 import type { ZnodeTree } from './tree.ts';
 
-/**
- * How much of the reserve above the budget a write can use (docs/internals/protocol/znodes.md#the-memory-budget). An
- * application cannot shrink the tree without some bookkeeping. The servers know no recipes, so they recognise that by
- * its shape. The shares differ so that a flood of one kind leaves room for the more important ones.
- */
-const Share = { data: 0, record: 1 / 3, structure: 2 / 3, coordination: 1, server: Number.POSITIVE_INFINITY } as const;
-
-/** The reserve is this part of the budget, and at least {@link MIN_RESERVE} bytes. */
-const RESERVE = 1 / 8;
-const MIN_RESERVE = 1 << 20;
-/** The most bytes by which a ticket or a rename, and a record such as that of a failure, grow the tree. */
-const TICKET_BYTES = 512;
-const RECORD_BYTES = 8192;
 /** A znode with this many siblings is an item of a collection. */
 const MANY_SIBLINGS = 1024;
 
-const shareBySize = (bytes: number): number =>
-  bytes <= TICKET_BYTES ? Share.coordination : bytes <= RECORD_BYTES ? Share.record : Share.data;
-
-/** Parents are created empty, or with a limit or a counter. */
-const isBlank = (data: Octets | null): boolean => data === null || (data.length <= 20 && /^\d*$/.test(data));
-
-/** How a znode is created. */
-export type Creation = 'ephemeral' | 'container' | 'sequential' | 'named';
-
 /**
  * Keeps the footprint of the tree, with everything that is proposed, within the memory budget. A transaction is judged
- * as a whole, so one that frees as much as it adds always passes.
+ * as a whole, so one that frees as much data as it adds always passes. An application cannot shrink the tree without
+ * some bookkeeping, which has a reserve (docs/internals/protocol/znodes.md#the-memory-budget).
  */
 export class GrowthLimit {
   readonly #tree: ZnodeTree;
+  readonly #out: Outstanding;
   readonly #budget: () => number;
+  #reserve = new Reserve();
+  #advances: Advances;
   /** The footprint after everything proposed. */
   #size: number;
   /** An earlier transaction and the footprint that was predicted for it, to correct what a prediction omits. */
   #checkpoint: Long | null = null;
   #predicted = 0;
-  /** Where the reserve starts: at the budget, or at the size of a tree that was already larger. */
-  #base = Number.POSITIVE_INFINITY;
-  /** The current transaction: its net growth, its least share, and whether it deletes a znode that it did not create. */
+  /** What the current transaction has done since it was last judged, and the net growth of that. */
+  readonly #changes: Change[] = [];
   #growth = 0;
-  #share: number = Share.server;
-  #deletes = false;
+  #heldBack = 0;
 
   /** `budget` returns bytes, or Infinity. It can change at any time. */
-  constructor(tree: ZnodeTree, budget: () => number) {
+  constructor(tree: ZnodeTree, out: Outstanding, budget: () => number) {
     this.#tree = tree;
+    this.#out = out;
     this.#budget = budget;
+    this.#advances = new Advances(out);
     this.#size = footprintOf(tree);
   }
 
@@ -63,67 +57,106 @@ export class GrowthLimit {
     return this.#growth;
   }
 
-  /** Whether the current transaction must be refused. */
-  get isExceeded(): boolean {
-    const growth = this.#growth;
-    if (growth <= 0) return false;
-    const budget = this.#budget();
-    const after = this.#size + growth;
-    this.#base = Math.max(budget, Math.min(this.#base, this.#size));
-    if (after <= budget) return false;
-    const share = this.#deletes ? Math.max(this.#share, shareBySize(growth)) : this.#share;
-    return share === Share.data || after > this.#base + share * Math.max(MIN_RESERVE, RESERVE * budget);
+  get advances(): Advances {
+    return this.#advances;
   }
 
-  created(path: string, data: Octets | null, how: Creation, parent: PendingZnode): void {
-    const bytes = ZNODE_BYTES + path.length + (data?.length ?? 0);
-    this.#growth += bytes;
-    if (how === 'ephemeral') return this.#limitTo(path === EMBARGO_PATH ? Share.server : shareBySize(bytes));
-    const isParent = how === 'container' || (how === 'named' && parent.children < MANY_SIBLINGS);
-    this.#limitTo(isParent && isBlank(data) ? Share.structure : Share.data);
+  created(path: string, data: Octets | null, acl: readonly Acl[], how: Creation, parent: PendingZnode): void {
+    const bytes = ZNODE_BYTES + path.length + (data?.length ?? 0) + this.#tree.acls.costOf(acl);
+    this.#note({ path, bytes, how: how === 'named' && parent.children >= MANY_SIBLINGS ? 'item' : how, data });
   }
 
   /** `znode` still has its old data. */
-  dataSet(znode: PendingZnode, data: Octets | null): void {
-    const bytes = (data?.length ?? 0) - (znode.data?.length ?? 0);
-    this.#growth += bytes;
-    if (bytes <= 0) return;
-    // Recipes keep their records in the parents of their markers.
-    const isRecord = znode.children > 0 || ownerKind(znode.words[OWNER], znode.words[OWNER + 1]) === OwnerKind.session;
-    this.#limitTo(isBlank(data) || (isRecord && bytes <= RECORD_BYTES) ? Share.structure : Share.data);
+  dataSet({ path, data: old, words }: PendingZnode, data: Octets | null): void {
+    const bytes = (data?.length ?? 0) - (old?.length ?? 0);
+    const isEphemeral = ownerKind(words[OWNER], words[OWNER + 1]) === OwnerKind.session;
+    if (bytes !== 0) this.#note({ path, bytes, how: isEphemeral ? 'ephemeral' : 'set', data });
   }
 
-  aclSet(bytes: number): void {
-    this.#growth += bytes;
-    this.#limitTo(Share.record);
+  aclSet(path: string, acl: readonly Acl[]): void {
+    this.#note({ path, bytes: this.#tree.acls.costOf(acl), how: 'acl', data: null });
   }
 
   /** `znode` still has its data. */
-  deleted({ path, data, words }: PendingZnode, zxid: Long): void {
-    this.#growth -= ZNODE_BYTES + path.length + (data?.length ?? 0);
-    if (words[CZXID] !== zxid.high || words[CZXID + 1] !== zxid.low) this.#deletes = true;
+  deleted({ path, data }: PendingZnode): void {
+    this.#note({ path, bytes: -(ZNODE_BYTES + path.length + (data?.length ?? 0)), how: 'deleted', data });
   }
 
-  #limitTo(share: number): void {
-    if (share < this.#share) this.#share = share;
+  #note(change: Change): void {
+    this.#changes.push(change);
+    this.#growth += change.bytes;
   }
 
-  /** Forgets what the current transaction has done so far. */
-  rollBack(): void {
-    this.#growth = 0;
-    this.#share = Share.server;
-    this.#deletes = false;
+  /** Keeps room for `bytes` that the current transaction might add at its end. Returns false if there is none. */
+  holdBack(bytes: number): boolean {
+    this.#reserve.update(this.#budget(), this.#size);
+    if (this.#size + bytes > this.#reserve.ceiling) return false;
+    this.#heldBack = bytes;
+    return true;
   }
 
-  /** Accepts what the current transaction has done so far. Its next section is judged separately. */
-  keep(): void {
-    this.#size += this.#growth;
+  /** Accepts or forgets what the current transaction has done so far. Its next section is judged separately. */
+  admit(session: Long, isForced = false): boolean {
+    if (this.#changes.length === 0) return true;
+    const budget = this.#budget();
+    this.#reserve.update(budget, this.#size);
+    const fits = !this.#reserve.isUsed && (this.#growth <= 0 || this.#size + this.#growth <= budget);
+    const isAdmitted = fits || this.#book(session, budget, isForced);
+    if (isAdmitted) {
+      this.#size += this.#growth;
+      this.#advances.accepted(session, this.#changes);
+    }
     this.rollBack();
+    return isAdmitted;
   }
 
-  /** The current transaction is proposed as `zxid`. */
-  end(zxid: Long): void {
-    this.keep();
+  /** Enters the changes in the accounts of the reserve, unless they lack room. */
+  #book(session: Long, budget: number, isForced: boolean): boolean {
+    const reserve = this.#reserve;
+    const changes = netChanges(this.#changes);
+    const after = this.#size + this.#growth;
+    // What a transient znode has taken from the reserve returns there, and pays for nothing else.
+    const own = changes.map((change) =>
+      change.bytes > 0 ? change : { ...change, bytes: Math.min(0, change.bytes + reserve.debtFor(change.path)) },
+    );
+    const room = Math.max(0, budget - (this.#size - reserve.transientDebt));
+    const charges = sumOf(own) <= room ? [] : transientCharges(own);
+    const transients = new Set(charges.map(({ path }) => path));
+    const lasting = own.filter(({ path, bytes }) => bytes !== 0 && !transients.has(path));
+    const bytes = sumOf(lasting);
+    const kind = lastingAccount(lasting, this.#out);
+    const allows = (account?: Account): boolean =>
+      reserve.allows(account ? [...charges, { account, bytes: bytes - room }] : charges, after + this.#heldBack);
+    if (bytes <= room) {
+      const isExempt = isForced || charges.length === 0 || (changes.length === 1 && changes[0].path === EMBARGO_PATH);
+      if (!isExempt && !allows()) return false;
+    } else if (kind !== undefined && allows(kind)) {
+      charges.push({ account: kind, bytes: bytes - room });
+    } else if (!isForced) {
+      const advance = this.#advances.offer(session, changes, bytes);
+      if (advance === undefined || !allows(advance.account)) return false;
+      advance.take();
+      charges.push({ account: advance.account, bytes: bytes - room });
+    }
+    for (const change of changes) {
+      if (change.how === 'deleted') reserve.release(change.path, Number.POSITIVE_INFINITY);
+      else if (change.bytes < 0) reserve.release(change.path, -change.bytes);
+    }
+    for (const charge of charges) reserve.charge(charge);
+    reserve.update(budget, after, kind);
+    return true;
+  }
+
+  /** Forgets what the current transaction has done since it was last judged. */
+  rollBack(): void {
+    clearArray(this.#changes);
+    this.#growth = 0;
+  }
+
+  /** The current transaction is proposed as `zxid`, including what was not judged. */
+  end(session: Long, zxid: Long): void {
+    this.admit(session, true);
+    this.#heldBack = 0;
     if (this.#checkpoint !== null) return;
     this.#checkpoint = zxid;
     this.#predicted = this.#size;
@@ -138,6 +171,8 @@ export class GrowthLimit {
 
   reset(): void {
     this.rollBack();
+    this.#reserve = new Reserve();
+    this.#advances = new Advances(this.#out);
     this.#size = footprintOf(this.#tree);
     this.#checkpoint = null;
   }

@@ -25,9 +25,9 @@ import { Fifo } from '../base/util/fifo.ts';
 import { LongMap } from '../base/util/long-map.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
-import { aclBytes } from './acl-table.ts';
+import type { Creation } from './budget/bookkeeping.ts';
 import { listOf } from './closed-paths.ts';
-import { type Creation, GrowthLimit } from './growth-limit.ts';
+import { GrowthLimit } from './growth-limit.ts';
 import { Outstanding, type PendingZnode } from './outstanding.ts';
 import { CONFIG_PATH, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
@@ -35,7 +35,7 @@ import { PreparedCreate, PreparedDigest, PreparedHeader, PreparedSetData, Prepar
 import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
 import type { ProcedureRunner, Write } from './procedure-runner.ts';
 import { ProposedUsage } from './proposed-usage.ts';
-import { type SectionRefusal, SKIPPED, sectionsOf, verdictOf } from './sections.ts';
+import { type SectionRefusal, SKIPPED, sectionsOf, VERDICT_BYTES, verdictOf } from './sections.ts';
 import {
   AVERSION,
   CVERSION,
@@ -171,7 +171,6 @@ export class Preparer {
     this.#tree = tree;
     this.#extendedTypes = options.extendedTypes ?? true;
     this.#usage = options.enforceQuota ? new ProposedUsage(tree) : null;
-    this.#limit = options.budget ? new GrowthLimit(tree, options.budget) : null;
     this.#skipAcl = options.skipAcl ?? false;
     this.#aclRules = options.aclRules ?? PLAIN_RULES;
     this.#digest = options.digest ?? tree.digestOn;
@@ -180,6 +179,7 @@ export class Preparer {
     this.#procedures = options.procedures ?? null;
     this.#reconfigure = options.reconfigure ?? null;
     this.#out = new Outstanding(tree, this.#digest);
+    this.#limit = options.budget ? new GrowthLimit(tree, this.#out, options.budget) : null;
     this.#pending = new PendingTree(tree, this.#out);
     this.#zxid = this.#session = tree.lastZxid;
   }
@@ -203,8 +203,8 @@ export class Preparer {
       this.#err = 0;
       body = this.#prepareOne(record);
     }
+    this.#limit?.end(sessionId, zxid);
     this.#out.end();
-    this.#limit?.end(zxid);
     body ??= { type: Op.error, err: this.#err };
     const digest = this.#digest && body.type !== Op.error ? new PreparedDigest(this.#out.sum.toLong()) : null;
     return new PreparedTxn(new PreparedHeader(sessionId, cxid, zxid, time, body.type), body, digest);
@@ -318,9 +318,7 @@ export class Preparer {
 
   /** Whether a request of one operation exceeds the memory budget. A multi is judged by {@link #endParts}. */
   #isOverBudget(): boolean {
-    if (this.#isInMulti || !this.#limit?.isExceeded) return false;
-    this.#limit.rollBack();
-    return true;
+    return !this.#isInMulti && this.#limit?.admit(this.#session) === false;
   }
 
   // ---- operations ----
@@ -366,7 +364,7 @@ export class Preparer {
     const ephemeral =
       (type === Op.create || type === Op.create2) &&
       (flags === CreateFlag.ephemeral || flags === CreateFlag.ephemeralSequential);
-    this.#limit?.created(path, data, ephemeral ? 'ephemeral' : creationOf(type, flags), parent);
+    this.#limit?.created(path, data, acl, ephemeral ? 'ephemeral' : creationOf(type, flags), parent);
     if (this.#isOverBudget()) return this.#fail(Err.quotaExceeded);
     this.#usage?.add(this.#zxid, path, data?.length ?? 0, 1);
 
@@ -431,7 +429,7 @@ export class Preparer {
     }
     this.#out.touch(change, this.#zxid);
     this.#usage?.add(this.#zxid, change.path, -(change.data?.length ?? 0), -1);
-    this.#limit?.deleted(change, this.#zxid);
+    this.#limit?.deleted(change);
     change.exists = false;
     change.acl = null;
     change.data = null;
@@ -445,7 +443,7 @@ export class Preparer {
     if (acl === null) return this.#fail(Err.invalidAcl);
     const change = this.#findValid(path, Perms.ADMIN);
     if (change === null || !this.#versionOk(change.words[AVERSION], record.version)) return null;
-    this.#limit?.aclSet(Math.max(0, aclBytes(acl) - aclBytes(this.#out.acl(change))));
+    this.#limit?.aclSet(path, acl);
     if (this.#isOverBudget()) return this.#fail(Err.quotaExceeded);
     const version = (change.words[AVERSION] + 1) | 0;
     this.#out.touch(change, this.#zxid);
@@ -495,6 +493,7 @@ export class Preparer {
 
   #closeSession(): CloseSessionTxn {
     this.#setSession(false);
+    this.#limit?.advances.closed(this.#session);
     const paths = this.#out.ephemerals(this.#session);
     for (const path of paths) {
       const change = this.#out.find(path);
@@ -518,8 +517,14 @@ export class Preparer {
     if (size > this.#maxData) return { type: Op.error, err: Err.badArguments };
     const { ops } = record;
     if (ops.length === 0 && !this.#sessionOk()) return { type: Op.error, err: Err.sessionExpired };
+    if (ops.length === 1 && ops[0].op === Op.check && this.#sessionOk())
+      this.#limit?.advances.announce(this.#session, ops[0].path);
     const lengths = sectionsOf(ops, this.#maxData - size);
-    if (lengths !== null && this.#out.find(ops[0].path)?.isOwnedBy(this.#session))
+    if (
+      lengths !== null &&
+      this.#out.find(ops[0].path)?.isOwnedBy(this.#session) &&
+      this.#limit?.holdBack(lengths.length * VERDICT_BYTES) !== false
+    )
       return { type: Op.multi, txns: this.#sections(ops, lengths) };
     const call = this.#procedures === null || ops.length === 0 ? null : parseCall(record);
     return { type: Op.multi, txns: call === null ? this.#parts(ops) : this.#call(call, this.#procedures!) };
@@ -564,16 +569,16 @@ export class Preparer {
 
   #beginParts(): void {
     this.#usage?.keep();
-    this.#limit?.keep();
     this.#hasPartFailed = false;
     this.#isInMulti = true;
+    this.#largestPart = 0;
     this.#largestGrowth = 0;
     this.#out.beginMulti();
   }
 
   /** If the parts together exceed the memory budget, the one that adds the most fails. */
   #endParts(txns: TxnBody[]): void {
-    if (this.#limit?.isExceeded) {
+    if (this.#limit?.admit(this.#session) === false) {
       this.#discardParts();
       txns.fill({ type: Op.error, err: Err.runtimeInconsistency }, this.#largestPart);
       txns[this.#largestPart] = { type: Op.error, err: Err.quotaExceeded };
@@ -642,7 +647,7 @@ export class Preparer {
 }
 
 const creationOf = (type: number, flags: number): Creation =>
-  type === Op.createContainer ? 'container' : isSequential(flags) ? 'sequential' : 'named';
+  type === Op.createContainer ? 'container' : isSequential(flags) ? 'item' : 'named';
 
 function sizeOf(record: MultiOp | SetAclRequest): number {
   return record.path.length + ('data' in record && record.data !== null ? record.data.length : 0);

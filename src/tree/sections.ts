@@ -16,7 +16,7 @@ const MANIFEST = 'zab-ensemble sections ';
 const VERDICT = ' refused ';
 const MAX_SECTIONS = 4096;
 /** The most bytes that one section adds to a verdict. */
-const VERDICT_BYTES = 24;
+export const VERDICT_BYTES = 24;
 
 export interface SectionRefusal {
   readonly section: number;

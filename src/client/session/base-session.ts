@@ -25,6 +25,7 @@ import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import { CONFIG_PATH, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { announced, currentPayer } from './announcements.ts';
 import { type CallName, checkedKind, checkedPath, checkOptions, warnOfOthers } from './arguments.ts';
 import { CallSettler } from './call-settler.ts';
 import { abortError, type Call, CallKind, type CallKindCode, untilAborted } from './calls.ts';
@@ -231,7 +232,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   // ---- writes ----
 
   create(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string; stat: Stat }> {
-    return this.write(CallKind.create, path, options, () =>
+    return this.#store(CallKind.create, path, options, () =>
       createRequest(path, data, options, Op.create2, this.#options.defaultAcl),
     );
   }
@@ -254,7 +255,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
       const request = setRequest(path, data, options, defaultAcl);
       const parentBytes = sizeBound({ ...request, data: null, acl: defaultAcl });
       const bytes = sizeBound(request) + parentsOf(path).length * parentBytes;
-      return this.sets.add(path, this.signalOf(options), bytes, setOperation(path, data, options));
+      return this.#asJob(() => this.sets.add(path, this.signalOf(options), bytes, setOperation(path, data, options)));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -267,7 +268,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected releaseWaiting(_call: Call): void {}
 
   setData(path: string, data: DataInput, options?: VersionOptions): Promise<Stat> {
-    return this.write(CallKind.setData, path, options, () => setDataRequest(path, data, options));
+    return this.#store(CallKind.setData, path, options, () => setDataRequest(path, data, options));
   }
 
   setAcl(path: string, acl: readonly Acl[], options?: VersionOptions): Promise<Stat> {
@@ -277,20 +278,37 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   multi(operations: readonly MultiOperation[], options?: CallOptions): Promise<MultiResult[]> {
     try {
       const ops = multiOps(operations, options, this.#options.defaultAcl);
-      return ops.length === 0 ? this.runLocally('multi', '', options, () => []) : this.writeMulti(ops, options);
+      if (ops.length === 0) return this.runLocally('multi', '', options, () => []);
+      return this.#asJob(() => this.writeMulti(ops, options));
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
   call<Result = unknown>(procedure: string, args?: unknown, options?: CallOptions): Promise<ProcedureResult<Result>> {
-    return this.write(CallKind.procedure, procedure, options, () =>
+    return this.#store(CallKind.procedure, procedure, options, () =>
       procedureRequest(procedure, args, options, this.#options.isInProcess, this.#options.defaultAcl),
     );
   }
 
   sync(path = '/', options?: CallOptions): Promise<void> {
     return this.write(CallKind.sync, path, options, () => syncRequest(path, options));
+  }
+
+  /** {@link write} for a request that can add data. */
+  #store<T>(
+    kind: CallKindCode,
+    path: string,
+    options: CallOptions | undefined,
+    request: () => LeaderRequest,
+  ): Promise<T> {
+    return this.#asJob(() => this.write(kind, path, options, request));
+  }
+
+  /** Tells the leader which job makes a write, if that job is short of space. */
+  #asJob<T>(write: () => T): T {
+    const payer = currentPayer();
+    return payer?.announcesCalls ? announced(this, payer.path, write) : write();
   }
 
   /** Sends the request that `request` builds. If that throws for an invalid argument, the call rejects. */

@@ -99,6 +99,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     const completion: Completion = {
       claim,
       paths: [takenPath],
+      payer: takenPath,
       session: context.session,
       isOver: () => this.#isOver || claim.isLost,
       ended: this.#ended.signal,
@@ -159,10 +160,11 @@ export class ElementDelivery<T> implements Delivery<T> {
   }
 
   /** Runs the work on this delivery as a job. `limit` aborts `signal`, and ends the wait for the work. */
-  perform<R>(work: () => R, limit?: AbortSignal): Promise<Awaited<R>> {
+  perform<R>(work: () => R, limit?: AbortSignal, announcesCalls = false): Promise<Awaited<R>> {
     limit?.addEventListener('abort', () => this.#doubt.abort(limit.reason));
     const gaveUp = (reason: ZabError): void => void (this.#interruption ??= reason);
-    return runJob({ session: this.#claim.context.session, limit, gaveUp }, work);
+    const payer = { path: this.#claim.takenPath, announcesCalls };
+    return runJob({ session: this.#claim.context.session, limit, gaveUp, payer }, work);
   }
 
   /** Releases the holds that are tied to a failed attempt. The claim can last much longer, as during a slow backoff. */

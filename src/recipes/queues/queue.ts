@@ -290,6 +290,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     const host: WorkerHost<T> = {
       path: this.#path,
       source: this.#source,
+      clock: this.#clock,
       claim: (count, attempts, stop) =>
         this.#work(
           { signal: stop },

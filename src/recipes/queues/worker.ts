@@ -2,16 +2,19 @@ import PQueue from 'p-queue';
 import { TransientMap } from '../../base/util/transient-map.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
-import { anySignal } from '../../io/async/waits.ts';
+import { anySignal, sleep } from '../../io/async/waits.ts';
+import type { Clock } from '../../seams/clock.ts';
 import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout, delayAfter, timeLimit } from '../runtime/attempts.ts';
 import { awaitRecord } from '../runtime/cleanup.ts';
-import { storedStackOf } from '../runtime/exceptions.ts';
+import { messageOf, storedStackOf } from '../runtime/exceptions.ts';
 import { isDueToShutdown, shutdownNotice } from '../runtime/job.ts';
 import { mayHold, mayHoldNow } from '../runtime/lease.ts';
 import { refuseLookalikes } from '../runtime/options.ts';
 import { isEnding, isTransient, isUnknown } from '../runtime/retry.ts';
+import { isDueToSpace, LEAST_DELAY, Shortage } from '../runtime/shortage.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
 import { checkedWait, onAbort } from '../runtime/waits.ts';
+import { warn } from '../runtime/warnings.ts';
 import type { Claim } from './claim.ts';
 import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
@@ -26,7 +29,8 @@ import { USAGES } from './usages.ts';
  *
  * An attempt is counted in the ensemble before the handler starts, normally by the claim (taker.ts). If only failures
  * were counted, an element whose handler crashes the process would never use up its attempts, and would crash one worker
- * after another. An attempt that a shutdown interrupts says nothing about the element, and is refunded.
+ * after another. An attempt that a shutdown interrupts, or that is refused for space, says nothing about the element,
+ * and is refunded.
  *
  * Two kinds of element get special treatment. A *suspect* has one attempt left, and its previous one ended without a
  * result, so it might have caused a crash (`#schedule`). A *parked* element has failed but is too large to move, and
@@ -67,6 +71,7 @@ export interface WorkerHost<T> {
   readonly path: string;
   /** The session or kept session. */
   readonly source: object;
+  readonly clock: Clock;
   /** Waits for an element, and claims at most `count`. `attempts` is the worker's limit. */
   claim(count: number, attempts: number, signal: AbortSignal): Promise<Claim[]>;
   decode(claim: Claim): Decoding<T>;
@@ -93,6 +98,7 @@ export class Worker<T> {
   readonly #busy = new TransientMap<Claim, true>();
   /** The busy elements whose handler is about to be called, or was called in this turn of the event loop. */
   readonly #starting = new TransientMap<Claim, true>();
+  readonly #shortage = new Shortage();
   #wake = (): void => {};
   /**
    * Limits the elements in progress. One that was claimed early starts only when an earlier one has left the worker.
@@ -141,8 +147,7 @@ export class Worker<T> {
       while (!stop.aborted) {
         const free = this.#concurrency - this.#busy.size;
         // Short jobs that are about to start will free their slots together, so waiting keeps the batches large.
-        if (free > 0 && this.#starting.size === 0)
-          for (const claim of await this.#host.claim(free, this.#attempts, stop)) start(claim);
+        if (free > 0 && this.#starting.size === 0) for (const claim of await this.#claim(free, stop)) start(claim);
         else await new Promise<void>((resolve) => (this.#wake = resolve));
       }
     } catch (error) {
@@ -154,6 +159,24 @@ export class Worker<T> {
     );
     forget();
     fatal.signal.throwIfAborted();
+  }
+
+  async #claim(count: number, stop: AbortSignal): Promise<Claim[]> {
+    try {
+      return await this.#host.claim(count, this.#attempts, stop);
+    } catch (error) {
+      if (!isDueToSpace(error)) throw error;
+      await this.#awaitSpace('claim an element', error, stop);
+      return [];
+    }
+  }
+
+  /** A worker that ended for lack of space could not free any. */
+  async #awaitSpace(step: string, error: unknown, stop: AbortSignal): Promise<void> {
+    const { source, path, clock } = this.#host;
+    const what = `the worker has no space to ${step}, which stays in the queue, and tries again`;
+    warn(source, `space to ${step} ${path}`, `${path}: ${what}: ${messageOf(error)}`);
+    await sleep(clock, LEAST_DELAY, stop).catch(() => {});
   }
 
   #vacate(claim: Claim): void {
@@ -198,6 +221,14 @@ export class Worker<T> {
       await this.#attempt(claim, new ElementDelivery(claim, decoded.value, this.#host.setAside, stop));
     } catch (error) {
       if (isTooLarge(error)) return this.#park(claim, error);
+      if (isDueToSpace(error)) {
+        await this.#awaitSpace('move an element', error, stop);
+        return await awaitRecord(
+          claim.context.session,
+          claim.giveBack().catch(() => {}),
+          stop,
+        );
+      }
       const isFatal = !isInterruption(error, claim);
       claim.abandon();
       if (isFatal) throw error;
@@ -232,7 +263,7 @@ export class Worker<T> {
     const limit = timeLimit(claim.context.clock, this.#timeout, claim.path);
     const stop = onAbort(overdueSignal(claim.context.session), refund);
     try {
-      await delivery.perform(() => handler(delivery, attempt), limit?.signal);
+      await delivery.perform(() => handler(delivery, attempt), limit?.signal, this.#shortage.lasts(this.#host.clock));
     } finally {
       stop();
       limit?.end();
@@ -241,11 +272,23 @@ export class Worker<T> {
 
   async #retry(claim: Claim, delivery: ElementDelivery<T>, attempt: number, error: unknown): Promise<void> {
     const { session, clock } = claim.context;
+    if (isDueToSpace(error)) return this.#putBack(claim, delivery, error);
     if (attempt >= this.#attempts)
       return delivery.handOn(() => this.#host.deadLetter(claim, failure(attempt, error, storedStackOf(error, clock))));
     const delay = await delayAfter({ session, clock, path: this.#host.path }, this.#backoff, attempt, error);
     // Even without a delay the element moves to the end, so that it cannot starve the others.
     await delivery.ifHeld(() => delivery.handOn(() => claim.delay(delay, attempt)));
+  }
+
+  /** The element moves behind the others, because they might free the space that it needs. */
+  #putBack(claim: Claim, delivery: ElementDelivery<T>, error: unknown): Promise<void> {
+    const { source, path, clock } = this.#host;
+    const delay = this.#shortage.refused(clock);
+    const what = `a job was refused for space, and is repeated in ${delay} ms without using an attempt`;
+    warn(source, `space ${path}`, `${path}: ${what}: ${messageOf(error)}`);
+    // If the move fails, the release of the claim refunds the attempt.
+    claim.isPrepaid = true;
+    return delivery.handOn(() => claim.delay(delay, claim.attempts));
   }
 
   #park(claim: Claim, error: unknown): void {

@@ -35,6 +35,8 @@ export interface Fence {
   readonly drain: Drain | undefined;
   /** Set if the next holder reuses the path. The check then proves something only in the holder's own session. */
   readonly session?: Session;
+  /** The path of a delivery's claim. */
+  readonly payer?: string;
 }
 
 /** By token, so that a copy of a hold works too. */

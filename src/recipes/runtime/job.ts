@@ -1,6 +1,5 @@
 import type { ZabError } from '../../base/model/errors.ts';
-import { acrossCopies } from '../../base/util/across-copies.ts';
-import { asyncHooks } from '../../base/util/detached.ts';
+import { jobs, type Payer } from '../../client/session/announcements.ts';
 import { type Drain, ShutdownError } from '../../client/session/drain.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal } from '../../io/async/abort.ts';
@@ -23,26 +22,23 @@ export interface Owner {
   readonly signal: AbortSignal;
   /** Tells a job that its work under a lock has returned after that lock's signal was aborted. */
   readonly gaveUp?: (reason: ZabError) => void;
+  /** Set for the job of a queue. */
+  readonly payer?: Payer;
 }
 
-interface JobTerms extends Pick<Owner, 'gaveUp'> {
+interface JobTerms extends Pick<Owner, 'gaveUp' | 'payer'> {
   readonly session: object;
   readonly limit: AbortSignal | undefined;
 }
-
-const jobs = acrossCopies('jobs', () => {
-  const Storage = asyncHooks?.AsyncLocalStorage;
-  return { storage: Storage && new Storage(), running: 0 };
-});
 
 /** The job that has made the current call. It might have ended. */
 export const currentJob = (): Owner | undefined => jobs.storage?.getStore() as Owner | undefined;
 
 /** Calls `job`, and settles as it does. Rejects with the reason of `limit` if that is aborted first. */
-export async function runJob<T>({ session, limit, gaveUp }: JobTerms, job: () => T): Promise<Awaited<T>> {
+export async function runJob<T>({ session, limit, gaveUp, payer }: JobTerms, job: () => T): Promise<Awaited<T>> {
   const { storage } = jobs;
   const over = new LightSignal();
-  const owner: Owner = { drain: internalsOf(session).drain, signal: over.signal, gaveUp };
+  const owner: Owner = { drain: internalsOf(session).drain, signal: over.signal, gaveUp, payer };
   jobs.running++;
   try {
     const result = storage === undefined ? job() : storage.run(owner, job);

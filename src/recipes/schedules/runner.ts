@@ -6,8 +6,10 @@ import { awaitRecord } from '../runtime/cleanup.ts';
 import { messageOf, storedStackOf } from '../runtime/exceptions.ts';
 import { isDueToShutdown } from '../runtime/job.ts';
 import { isUnknown } from '../runtime/retry.ts';
+import { isDueToSpace, Shortage } from '../runtime/shortage.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
 import { onAbort } from '../runtime/waits.ts';
+import { warn } from '../runtime/warnings.ts';
 import { type AttemptTerms, attemptJob, type Ending, termOfJobs } from './attempt.ts';
 import type { Pacer } from './pacer.ts';
 import { type LogReading, RunLog } from './run-log.ts';
@@ -60,6 +62,7 @@ export class Runner {
   readonly #termOfJobs: Term;
   readonly #token: string;
   readonly #log: RunLog;
+  readonly #shortage = new Shortage();
   /** The value of `last` that this term knows. It still holds if the znodes are deleted. */
   #last = 0;
 
@@ -147,6 +150,7 @@ export class Runner {
     await this.#await(record(ending)).finally(() => {
       if (ending.status === 'failed') isHandled = host.failed(ending.error, new Date(open.due), open.attempts);
     });
+    if (ending.status === 'failed' && awaitsSpace(open, ending.error)) return;
     if (ending.status === 'failed' && open.attempts >= open.limit && !isHandled) throw ending.error;
   }
 
@@ -161,6 +165,8 @@ export class Runner {
     const { error } = ending;
     if (ending.status === 'interrupted')
       return write(isDueToShutdown(session, error) ? refunded(open) : open, { error: messageOf(error), delay: 0 });
+    if (awaitsSpace(open, error))
+      return write(refunded(open), { error: messageOf(error), delay: this.#shortage.refused(clock) });
     const isLast = open.attempts >= open.limit;
     const delay = isLast ? undefined : await delayAfter({ session, clock, path }, backoff, open.attempts, error);
     return write(open, { error: messageOf(error), stack: storedStackOf(error, clock), delay });
@@ -186,7 +192,7 @@ export class Runner {
   async #commit(found: LogReading, { history, last = found.last, event }: Change): Promise<boolean> {
     let isCertain = true;
     try {
-      if (!(await this.#log.write(found, last, trimmed(history, this.#host.keep)))) return false;
+      if (!(await this.#write(found, last, trimmed(history, this.#host.keep)))) return false;
       this.#last = last;
     } catch (error) {
       if (!isUnknown(error)) throw error;
@@ -195,6 +201,19 @@ export class Runner {
     }
     if (event !== undefined) this.#host.report(...event);
     return isCertain;
+  }
+
+  /** A history that has no space to grow gives up its oldest records, because the job might be what frees space. */
+  async #write(found: LogReading, last: number, history: History): Promise<boolean> {
+    try {
+      return await this.#log.write(found, last, history);
+    } catch (error) {
+      const { closed } = history;
+      if (!isDueToSpace(error) || isUnknown(error) || closed.length === 0) throw error;
+      const { path } = this.#host;
+      warn(this.#session, `space ${path}`, `${path}: the history loses its oldest records: ${messageOf(error)}`);
+      return this.#write(found, last, { ...history, closed: closed.slice(0, -1) });
+    }
   }
 
   /**
@@ -206,6 +225,9 @@ export class Runner {
     return until(stop, write).catch(() => awaitRecord(this.#session, write, stop).then(() => undefined));
   }
 }
+
+/** Whether a failed attempt is repeated without being counted. */
+const awaitsSpace = ({ limit }: OpenRun, error: unknown): boolean => limit > 1 && isDueToSpace(error);
 
 function ended({ history: before }: LogReading, open: OpenRun, result: AttemptResult): Change {
   const history = withResult(before, open, result);

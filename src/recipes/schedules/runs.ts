@@ -18,7 +18,7 @@ export interface ScheduledRun {
   readonly due: Date;
   /** The last due time that this record covers. It differs from `due` only for `missed` and `unknown`. */
   readonly lastDue: Date;
-  /** The number of attempts that were started, without those that a shutdown has given back. */
+  /** The number of attempts that were started, without those given back after a shutdown or a refusal for space. */
   readonly attempts: number;
   /** The `label` of the process that started the last attempt, up to 100 characters. */
   readonly label: string | undefined;
@@ -104,7 +104,7 @@ export function withResult(
   return withOutcome({ ...history, open: undefined }, { status, due, attempts, label, started, ...result });
 }
 
-/** Takes back an attempt that a shutdown has interrupted. A run with one attempt must still start at most once. */
+/** Takes back an attempt that says nothing about the job. A run with one attempt must still start at most once. */
 export const refunded = (open: OpenRun): OpenRun => (open.limit > 1 ? { ...open, attempts: open.attempts - 1 } : open);
 
 export const withOutcome = (history: History, record: RunRecord | undefined): History =>

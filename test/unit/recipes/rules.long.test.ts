@@ -10,6 +10,7 @@ import * as procedures from './rules/procedures.ts';
 import * as queues from './rules/queues.ts';
 import * as sessions from './rules/sessions.ts';
 import * as shares from './rules/shares.ts';
+import * as space from './rules/space.ts';
 import * as transactions from './rules/transactions.ts';
 import * as values from './rules/values.ts';
 
@@ -31,6 +32,7 @@ const rooms = {
   queues,
   sessions,
   shares,
+  space,
   transactions,
   values,
 };

@@ -53,7 +53,8 @@ test('a flood of each kind of bookkeeping ends, and leaves room for the next', (
   expect(flood(() => create('/element-', { flags: CreateFlag.persistentSequential, data: null }))).toBe(0);
   expect(flood((i) => create(`/member-${i}`, ephemeral(4000)))).toBeGreaterThan(50);
   expect(flood((i) => create(`/parent-${i}`, { data: null }))).toBeGreaterThan(500);
-  expect(flood((i) => create(`/ticket-${i}`, ephemeral(20)))).toBeGreaterThan(2000);
+  const ticket = { ...data(20), flags: CreateFlag.ephemeralSequential };
+  expect(flood(() => create('/lock-', ticket))).toBeGreaterThan(2000);
   expect(footprintOf(rig.tree)).toBeLessThanOrEqual(budget.bytes + 2 ** 20);
   expect(rig.err({ op: Op.closeSession }, owner)).toBe(0);
 });

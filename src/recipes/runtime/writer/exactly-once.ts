@@ -3,6 +3,7 @@ import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import type { Stat } from '../../../base/model/records.ts';
 import { compareZxid } from '../../../base/model/zxid.ts';
+import { announced } from '../../../client/session/announcements.ts';
 import { MultiError } from '../../../client/session/results.ts';
 import { manifestOf, refusalsIn, type SectionRefusal } from '../../../tree/sections.ts';
 import { checkFence, type Fence, guardError, guardsOf } from '../fence.ts';
@@ -21,6 +22,8 @@ export interface Conditions extends SendOptions {
   readonly fences?: readonly Fence[];
   /** The lengths of the sections that the last operations form. */
   readonly sections?: readonly number[];
+  /** The path of the claim to announce. */
+  readonly payer?: string;
 }
 
 const LAST_VERSION = 2 ** 31 - 1;
@@ -77,7 +80,7 @@ async function execute(
   session: Session,
   mark: Marker,
   operations: readonly MultiOperation[],
-  { signal, fences = [], sections = [], verify, sending }: Conditions,
+  { signal, fences = [], sections = [], verify, sending, payer }: Conditions,
 ): Promise<SectionRefusal[]> {
   const guards = guardsOf(fences);
   const manifest = sections.length > 1 ? manifestOf(sections) : null;
@@ -98,7 +101,7 @@ async function execute(
     if (!signal?.aborted) sending?.();
     // The next holder can have the same znode, so after a hold has ended only the marker is asked what happened.
     const all = objection === undefined ? [count, ...guards, ...operations] : [{ ...count, data: WITHDRAWN }];
-    return confirming(session, session.multi(all, { signal }));
+    return announced(session, payer, () => confirming(session, session.multi(all, { signal })));
   };
   for (;;) {
     try {

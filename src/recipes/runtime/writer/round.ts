@@ -5,7 +5,7 @@ import { MultiError } from '../../../client/session/results.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import { checkFence } from '../fence.ts';
 import { inSession } from '../in-session.ts';
-import { isRefusal, synced } from '../retry.ts';
+import { hasCode, isRefusal, synced } from '../retry.ts';
 import { isUnusable } from '../waits.ts';
 import { CONFLICT, compareAndSet } from './compare-and-set.ts';
 import type { Lane } from './lane.ts';
@@ -122,6 +122,7 @@ export class Round<Call extends WriteCall> {
       if (this.calls.length > 0 && isUnusable(this.session)) this.calls = [];
       // The refusal of several calls is no fault of all, so each is then tried alone.
       if (isRefusal(error) && this.calls.length > 1) for (const call of this.calls) call.isAlone = true;
+      else if (needsAdvance(this.calls[0], error)) this.calls[0].isAlone = this.calls[0].isAnnounced = true;
       else this.#fail(this.calls.length > 0 ? this.calls : [...this.lanes].flatMap((lane) => lane.items()), error);
     }
   }
@@ -283,6 +284,10 @@ export class Round<Call extends WriteCall> {
     for (const call of calls) call.fail(this.#planner.explain?.(error, call) ?? error);
   }
 }
+
+/** Whether a call that was refused for space can be repeated on the account of its job. */
+const needsAdvance = (call: WriteCall | undefined, error: unknown): boolean =>
+  call?.payer !== undefined && !call.isAnnounced && isRefusal(error) && hasCode(error, 'QUOTA_EXCEEDED');
 
 /** Rejects a call whose fence is known to have ended. */
 function mayWrite(call: WriteCall, session: Session): boolean {

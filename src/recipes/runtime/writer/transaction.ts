@@ -97,7 +97,8 @@ export class Transaction<Call extends WriteCall> {
       for (const section of sections) section.sent?.(this.#outcomeOf(section));
     };
     const lengths = sections.map((section) => section.operations.length);
-    const conditions = { signal, incarnation, fences, sections: lengths, verify, sending };
+    const payer = calls[0]?.isAnnounced ? calls[0].payer : undefined;
+    const conditions = { payer, signal, incarnation, fences, sections: lengths, verify, sending };
     try {
       if (markers === undefined) this.results = await atMostOnce(this.#session, operations, conditions);
       else

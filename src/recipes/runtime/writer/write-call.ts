@@ -1,4 +1,5 @@
 import { ZabError } from '../../../base/model/errors.ts';
+import { currentPayer } from '../../../client/session/announcements.ts';
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
 import { type Fence, fencedError, fenceIn, type WriteOptions } from '../fence.ts';
@@ -30,6 +31,9 @@ export interface CallTerms {
 export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable {
   readonly result: Promise<unknown>;
   readonly fence: Fence | undefined;
+  /** The path of the claim of the job that makes the call, and whether the leader is told of that. */
+  readonly payer: string | undefined;
+  isAnnounced = false;
   /** The key of its lane. */
   key: Key;
   isAlone: boolean;
@@ -61,6 +65,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     const checked =
       options === undefined ? undefined : checkedWait(options, subject.path, subject.usage, subject.source);
     this.fence = checked && fenceIn(checked, subject.source, subject.path);
+    this.payer = write.isBackground ? undefined : (this.fence?.payer ?? currentPayer()?.path);
     this.key = write.key;
     this.isAlone = write.isAlone === true;
     this.#subject = subject;

@@ -1,0 +1,124 @@
+import type Long from 'long';
+import { LongMap } from '../../base/util/long-map.ts';
+import { ZNODE_BYTES } from '../footprint.ts';
+import type { Outstanding } from '../outstanding.ts';
+import { type Change, claimAt } from './bookkeeping.ts';
+import type { Account } from './reserve.ts';
+
+/*
+ * A job frees its element only after it has stored its result. So a claim entitles to an *advance*: data of at most the
+ * element's size, which the completion repays.
+ *
+ * Any write of the claim's session can take one, because the leader cannot tell which are the job's. Other writers of
+ * that session can therefore use those advances up. A client then *announces* the job of each write, which draws on a
+ * separate account (client/session/announcements.ts).
+ */
+
+export interface Advance {
+  readonly account: Account;
+  take(): void;
+}
+
+interface Job {
+  /** The path of its queue, with a final slash. */
+  readonly queue: string;
+  readonly bytes: number;
+}
+
+/** A session that has asked for an advance. */
+interface Borrower {
+  /** By the path of their claims. */
+  readonly jobs: Map<string, Job>;
+  held: number;
+  taken: number;
+}
+
+export class Advances {
+  readonly #out: Outstanding;
+  readonly #borrowers = new LongMap<Borrower>();
+  /** The borrower that holds each claim, and what was taken with its announcement. */
+  readonly #holders = new Map<string, Borrower>();
+  readonly #taken = new Map<string, number>();
+  readonly #announced = new LongMap<string>();
+
+  constructor(out: Outstanding) {
+    this.#out = out;
+  }
+
+  /** The session's next writes are those of the claim at `path`. Any other path ends that. */
+  announce(session: Long, path: string): void {
+    if (this.#jobAt(path) === undefined) this.#announced.delete(session);
+    else this.#announced.set(session, path);
+  }
+
+  /** The advance for a transaction that adds `bytes` of data, if it is entitled to one. */
+  offer(session: Long, changes: readonly Change[], bytes: number): Advance | undefined {
+    // A completion has already counted its element, and nothing would repay an advance.
+    if (changes.some(({ path }) => claimAt(path) !== undefined)) return undefined;
+    const claim = this.#announced.get(session);
+    if (claim !== undefined) {
+      const taken = (this.#taken.get(claim) ?? 0) + bytes;
+      if (!this.#out.has(claim) || taken > (this.#jobAt(claim)?.bytes ?? 0)) return undefined;
+      return { account: 'jobAdvance', take: () => this.#taken.set(claim, taken) };
+    }
+    const borrower = this.#borrowerOf(session);
+    if (borrower.taken + bytes > borrower.held) return undefined;
+    const largest = changes.reduce((a, b) => (b.bytes > a.bytes ? b : a));
+    for (const job of borrower.jobs.values()) {
+      // A write to the job's own queue most likely comes from a producer.
+      if (bytes <= job.bytes && !largest.path.startsWith(job.queue))
+        return { account: 'sessionAdvance', take: () => (borrower.taken += bytes) };
+    }
+    return undefined;
+  }
+
+  /** Follows the claims in an accepted transaction of `session`. */
+  accepted(session: Long, changes: readonly Change[]): void {
+    if (this.#borrowers.size === 0 && this.#taken.size === 0) return;
+    const borrower = this.#borrowers.get(session);
+    for (const { path, how } of changes) {
+      if (how === 'deleted') this.#end(path);
+      else if (how === 'ephemeral' && borrower !== undefined) this.#add(borrower, path);
+    }
+  }
+
+  closed(session: Long): void {
+    this.#borrowers.delete(session);
+    this.#announced.delete(session);
+  }
+
+  #borrowerOf(session: Long): Borrower {
+    let borrower = this.#borrowers.get(session);
+    if (borrower !== undefined) return borrower;
+    this.#borrowers.set(session, (borrower = { jobs: new Map(), held: 0, taken: 0 }));
+    for (const path of this.#out.ephemerals(session)) this.#add(borrower, path);
+    return borrower;
+  }
+
+  #add(borrower: Borrower, path: string): void {
+    const job = this.#jobAt(path);
+    if (job === undefined || this.#holders.has(path)) return;
+    this.#holders.set(path, borrower);
+    borrower.jobs.set(path, job);
+    borrower.held += job.bytes;
+  }
+
+  #end(path: string): void {
+    this.#taken.delete(path);
+    const borrower = this.#holders.get(path);
+    if (borrower === undefined) return;
+    const { bytes } = borrower.jobs.get(path)!;
+    this.#holders.delete(path);
+    borrower.jobs.delete(path);
+    borrower.held -= bytes;
+    borrower.taken = Math.max(0, borrower.taken - bytes);
+  }
+
+  /** Undefined unless `path` is that of a claim whose element exists. */
+  #jobAt(path: string): Job | undefined {
+    const claim = claimAt(path);
+    const element = claim && this.#out.find(claim.element);
+    if (!element) return undefined;
+    return { queue: `${claim.queue}/`, bytes: ZNODE_BYTES + element.path.length + (element.data?.length ?? 0) };
+  }
+}
