@@ -188,7 +188,7 @@ export abstract class SimServer {
     const options: PortableNodeOptions = {
       ...own,
       storage,
-      clock: machine.clock,
+      clock: machine.processClock(),
       logger: (...line) => this.log(...line),
       sockets: tapPortSockets(sockets, (event) => probes.did(id, event)),
     };

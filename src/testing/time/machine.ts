@@ -117,6 +117,21 @@ export class Machine implements Owner {
     },
   };
 
+  /**
+   * {@link clock} for the present process alone. After a crash and a restart in one turn, leftover code of the killed
+   * process would otherwise continue beside its successor.
+   *
+   * @internal
+   */
+  processClock(): Clock {
+    const { clock, life } = this;
+    return {
+      ...clock,
+      setTimer: (ms, fn) => clock.setTimer(ms, life === this.life ? fn : () => {}),
+      defer: (fn) => void (life === this.life && clock.defer(fn)),
+    };
+  }
+
   #arm(timer: Timer, wait: number): void {
     timer.event = this.after(wait / this.#rate, 'timer', () => {
       // The timer may run too early by this clock, because of rounding or a lower rate. A wait that

@@ -117,8 +117,11 @@ describe('machine', () => {
     machine.after(5, 'x', () => seen.push('event'));
     machine.clock.setTimer(5, () => seen.push('timer'));
     machine.clock.defer(() => seen.push('deferred'));
+    const killed = machine.processClock();
     machine.kill();
     machine.boot();
+    killed.setTimer(5, () => seen.push('leftover timer'));
+    killed.defer(() => seen.push('leftover'));
     machine.clock.setTimer(6, () => seen.push('new life'));
     await kernel.sleep(10);
     expect(seen).toEqual(['new life']);
