@@ -8,6 +8,7 @@ import type { EnsembleNode } from '../api/node.ts';
 import { type AssembledNode, assembleApplication, assembleNode } from '../assembly/assemble.ts';
 import { fleetBackups } from '../assembly/backups.ts';
 import { detached } from '../base/util/detached.ts';
+import { hostName } from '../base/util/host-process.ts';
 import type { Warn } from '../base/validation/rules.ts';
 import { loggerOf, warnerOf } from '../client/session/logging.ts';
 import { type InstanceHost, startInstance } from '../operations/fleet/instance.ts';
@@ -151,6 +152,7 @@ async function startInFleet(given: FleetOptions, warn: Warn): Promise<EnsembleNo
     logger: loggerOf(checked.logger),
     client: clientOf(checked),
     machine: ownBoot(),
+    hostName: hostName(),
     clock,
     random,
     releaseTimeout,

@@ -7,20 +7,23 @@ const host = globalThis as unknown as {
   };
 };
 
-/** This process as `host:pid`, with only characters that any client accepts in a znode's name. */
-export function hostProcess(): string | undefined {
+/** The name of this host or container, with only characters that any client accepts in a znode's name. */
+export function hostName(fallback?: string): string | undefined {
   const runtime = host.process;
   try {
-    const name = runtime?.getBuiltinModule?.('node:os').hostname() ?? runtime?.env.HOSTNAME ?? 'unknown';
-    return (
-      runtime &&
-      `${name
-        .toLowerCase()
-        .replaceAll(/[^a-z\d.-]/g, '-')
-        .slice(0, 63)}:${runtime.pid}`
-    );
+    const name = runtime && ((runtime.getBuiltinModule?.('node:os').hostname() ?? runtime.env.HOSTNAME) || fallback);
+    return name
+      ?.toLowerCase()
+      .replaceAll(/[^a-z\d.-]/g, '-')
+      .slice(0, 63);
   } catch {
     // Deno needs a permission to read the host name.
     return undefined;
   }
+}
+
+/** This process as `host:pid`. */
+export function hostProcess(): string | undefined {
+  const name = hostName('unknown');
+  return name && `${name}:${host.process?.pid}`;
 }

@@ -9,7 +9,7 @@ import type { Clock } from '../../seams/clock.ts';
 import type { FileSystem, LockNotes } from '../../seams/file-system.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';
 import { hasHistory, readSeed, type Seed, storedIdentity } from './seed.ts';
-import { isInstanceState, parseJson } from './status.ts';
+import { isInstanceState, type NamedHost, parseJson } from './status.ts';
 
 /** What an instance stores next to the data of its replica (docs/internals/protocol/discovery.md#the-stored-state). */
 export interface InstanceRecord extends BallotState {
@@ -19,6 +19,8 @@ export interface InstanceRecord extends BallotState {
   readonly hasServed?: boolean;
   /** Whether the instance has seen every member encrypt, and therefore refuses plaintext. */
   readonly isSealed?: boolean;
+  /** The hosts of the other instances that it has met. */
+  readonly hosts?: readonly NamedHost[];
 }
 
 /** The file with an instance's record, and the lock that excludes other instances from its directory. */

@@ -30,6 +30,7 @@ import { type BootstrapView, backupToRestore, FIRST_VERSION, nextRecord, obstacl
 import { Discovery } from './discovery.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { Encryption } from './encryption.ts';
+import { HostNames } from './host-names.ts';
 import { InstanceFile, type InstanceRecord } from './instance-file.ts';
 import { Membership } from './membership.ts';
 import { leaderlessReason } from './outage.ts';
@@ -88,6 +89,8 @@ export interface InstanceHost {
   readonly warn: Warn;
   /** See {@link Place.machine}. */
   readonly machine: string;
+  /** How the other instances name this one when it is missing. */
+  readonly hostName?: string;
   readonly signal?: AbortSignal;
   readonly listenHost?: string;
   /** The address of the client port, as it is published. */
@@ -126,6 +129,8 @@ class Instance {
   /** The record that is durable, and the one that is once all writes have ended. */
   #record!: InstanceRecord;
   #nextRecord!: InstanceRecord;
+  #hostNames!: HostNames;
+  #isStoringHostNames = false;
   #peers!: Peers;
   #discovery!: Discovery;
   /** Whether another running instance might have the stored id. */
@@ -202,6 +207,7 @@ class Instance {
     // A single server can have run in the directory since an earlier attempt to start.
     this.#record = (seededId ?? record.id) === record.id ? record : { name, id: seededId as number };
     this.#nextRecord = this.#record;
+    this.#hostNames = new HostNames(stored?.hosts);
     this.#isTentative = stored !== undefined || seededId !== undefined;
     this.#encryption.begin(stored);
     if (stored?.isSealed && !this.#encryption.isSealed) await this.#store(stored);
@@ -283,6 +289,7 @@ class Instance {
 
   get #state(): InstanceState {
     const { id, promised, accepted, ensemble } = this.#record;
+    const membership = this.#membership;
     const own = {
       id,
       promised,
@@ -290,9 +297,11 @@ class Instance {
       ensemble,
       client: this.#host.client,
       place: this.#place,
+      hostName: this.#host.hostName,
+      hosts: membership?.isActive === false ? this.#hostNames.of(voterIds(membership.latestMembers)) : undefined,
       encryption: this.#encryption.state,
     };
-    return { ...own, ...this.#data, ...(this.#isTentative && { isTentative: true }), ...this.#membership?.state };
+    return { ...own, ...this.#data, ...(this.#isTentative && { isTentative: true }), ...membership?.state };
   }
 
   get #data(): Pick<InstanceState, 'seed' | 'backup'> {
@@ -381,6 +390,7 @@ class Instance {
     if (this.#closed !== null) return;
     const isActive = this.#membership?.isActive === true;
     this.#updateEncryption(isActive);
+    this.#updateHostNames();
     this.#membership?.update();
     if (this.#wasActive && !isActive) this.#lostAt = this.#host.clock.now();
     this.#wasActive = isActive;
@@ -398,6 +408,23 @@ class Instance {
       () => this.#logger('info', 'every member encrypts, so plaintext is refused from now on'),
       (error) => this.#logger('warn', `cannot record that plaintext is refused: ${asError(error).message}`),
     );
+  }
+
+  /** Has at most one write in progress, so that a hung disk does not collect them. */
+  #updateHostNames(): void {
+    if (this.#isStoringHostNames || this.#closed !== null) return;
+    const peers = this.#peers.all.map(({ status }) => status);
+    // Only an instance that serves knows who has left.
+    if (this.#membership?.isActive) this.#hostNames.retain(this.#members, peers);
+    // The names that a first start learns are written together with `hasServed`.
+    if (!this.#hostNames.learn(peers) || !this.#nextRecord.hasServed) return;
+    this.#isStoringHostNames = true;
+    void this.#store(this.#nextRecord)
+      .catch((error) => this.#logger('warn', `cannot record the hosts of the instances: ${asError(error).message}`))
+      .then(() => {
+        this.#isStoringHostNames = false;
+        this.#updateHostNames();
+      });
   }
 
   get #view(): BootstrapView {
@@ -478,7 +505,7 @@ class Instance {
 
   /** Writes the record, and then makes it the one that other instances see. */
   async #store(changed: InstanceRecord): Promise<void> {
-    const record = { ...changed, isSealed: this.#encryption.isSealed || undefined };
+    const record = { ...changed, isSealed: this.#encryption.isSealed || undefined, hosts: this.#hostNames.all };
     this.#nextRecord = record;
     await this.#file.write(record);
     this.#record = record;
@@ -548,14 +575,14 @@ class Instance {
     };
   }
 
-  #waitReason({ id, serving, role }: EnsembleNode): string {
+  #waitReason({ serving, role }: EnsembleNode): string {
     if (serving) return 'the leader has not added this instance yet';
     if (role === 'stopped')
       return 'it is loading its data, or another process has one of its ports, such as the client or admin port';
     const { round } = this.#peers;
     const leader = round.peers.find(({ status }) => status.leader !== undefined);
     if (leader !== undefined) return `not yet synchronised with the leader at ${formatAddress(leader.address)}`;
-    return leaderlessReason(id, this.#membership!.latestMembers, round);
+    return leaderlessReason(this.#state, this.#membership!.latestMembers, round);
   }
 
   /** A server must be in its own options. A non-member is listed as an observer in version 0, which nobody adopts. */

@@ -28,6 +28,12 @@ export interface EncryptionState {
   readonly plaintext: Plaintext;
 }
 
+/** The host on which the server `id` has last run. */
+export interface NamedHost {
+  readonly id: number;
+  readonly name: string;
+}
+
 /** What an instance reports about itself. */
 export interface InstanceState extends BallotState {
   /** Set once it belongs to an ensemble. */
@@ -43,6 +49,10 @@ export interface InstanceState extends BallotState {
   readonly isTentative?: boolean;
   readonly client?: Address;
   readonly place?: Place;
+  /** The name of its host or container. Releases up to 0.5.0 send none. */
+  readonly hostName?: string;
+  /** While it does not serve: the hosts of the other voters, for instances that have never met them. */
+  readonly hosts?: readonly NamedHost[];
   /** Until the instance has an ensemble: the name of the data in its directory. */
   readonly seed?: string;
   /**
@@ -106,6 +116,7 @@ const STATE = {
   promised: optional(isBallot),
   accepted: optional(shape({ ballot: isBallot, plan: isEnsemble })),
   ensemble: optional(isEnsemble),
+  hosts: optional(listOf(shape({ id: isId, name: isHost }), MAX_INSTANCES)),
 };
 
 export const isInstanceState = shape(STATE) as (value: unknown) => value is InstanceState;
@@ -118,6 +129,7 @@ export const isInstanceStatus = shape({
   isDraining: optional(isFlag),
   isTentative: optional(isFlag),
   place: optional(isPlace),
+  hostName: optional(isHost),
   seed: optional(isWord),
   backup: optional((value) => value === null || isWord(value)),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),

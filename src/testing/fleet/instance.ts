@@ -154,6 +154,7 @@ export class SimInstance extends SimServer {
       logger: (...line) => this.log(...line),
       warn: (text) => this.log('warn', text),
       machine: `machine-${this.placement}`,
+      hostName: `instance-${this.id}`,
       newId: () => this.#newId(),
       clock,
       random,

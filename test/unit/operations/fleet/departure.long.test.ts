@@ -53,8 +53,8 @@ test('a voter that must leave says that its disk is needed, and the rest name it
   ]);
   await rig.kernel.sleep(20_000);
   const [outage] = linesWith(rig, 'has had no quorum');
-  for (const text of [`${first.id} (last at`, `${second.id} (last at`, 'zab-ensemble members DATA_DIR --force'])
-    expect(outage).toContain(text);
+  const names = [first, second].map(({ id }) => `instance-${id} (server ${id}, last at`);
+  for (const text of [...names, 'zab-ensemble members DATA_DIR --force']) expect(outage).toContain(text);
 });
 
 test('a release is taken back if another voter dies before the exit', async () => {
