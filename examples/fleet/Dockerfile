@@ -1,5 +1,4 @@
-# Build it in a directory that has service.ts, flags.ts, and a package.json that depends on zab-ensemble.
-# Checked: the esbuild command and the bundle that it produces. The image has not been built.
+# Build it in a directory that has service.ts, flags.ts, .dockerignore, and a package.json that depends on zab-ensemble.
 FROM node:22-slim AS build
 WORKDIR /app
 COPY . .

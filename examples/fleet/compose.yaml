@@ -1,24 +1,35 @@
-# SECRET=$(openssl rand -hex 32) docker compose up --build
-# Checked: `docker compose config` accepts it. It has not been run.
+# Use a copy of this directory with a package.json that depends on zab-ensemble. Every command of Compose needs the
+# secret, so store it once:
+#   (umask 077 && echo "SECRET=$(openssl rand -hex 32)" >> .env)
+# Then start the fleet, list its ports, and remove it. The volumes remain.
+#   docker compose up --build --wait
+#   docker compose ps
+#   docker compose down
 x-instance: &instance
   build: .
   environment:
     DISCOVER: flags1,flags2,flags3,flags4,flags5
-    SECRET: ${SECRET:?set SECRET to a long random string}
+    SECRET: ${SECRET:?store a secret in .env, as the top of compose.yaml shows}
   ports:
     - "127.0.0.1::8080"
   restart: unless-stopped
+  stop_grace_period: 15s # more than the 3 s for requests and the 5 s of shutdown()
+  mem_limit: 256m # the memory budget follows from it
+  read_only: true
+  cap_drop: [ALL]
   healthcheck:
     test: [CMD, node, -e, "fetch('http://127.0.0.1:7000/readyz').then((r) => process.exit(r.ok ? 0 : 1))"]
     interval: 5s
+    start_period: 60s # no instance is ready before all have started
 
 # A service for each instance, because each needs a named volume of its own. The replicas of one service would share a
-# named volume, and anonymous volumes are not mounted again after `down` and `up`.
+# named volume, and anonymous volumes are not mounted again after `down` and `up`. The log names a missing voter by its
+# hostname, which would otherwise be a random id.
 services:
-  flags1: { <<: *instance, volumes: ["data1:/data"] }
-  flags2: { <<: *instance, volumes: ["data2:/data"] }
-  flags3: { <<: *instance, volumes: ["data3:/data"] }
-  flags4: { <<: *instance, volumes: ["data4:/data"] }
-  flags5: { <<: *instance, volumes: ["data5:/data"] }
+  flags1: { <<: *instance, hostname: flags1, volumes: ["data1:/data"] }
+  flags2: { <<: *instance, hostname: flags2, volumes: ["data2:/data"] }
+  flags3: { <<: *instance, hostname: flags3, volumes: ["data3:/data"] }
+  flags4: { <<: *instance, hostname: flags4, volumes: ["data4:/data"] }
+  flags5: { <<: *instance, hostname: flags5, volumes: ["data5:/data"] }
 
 volumes: { data1: {}, data2: {}, data3: {}, data4: {}, data5: {} }

@@ -1,6 +1,6 @@
 # kubectl create secret generic flags --from-literal=secret=$(openssl rand -hex 32)
 # kubectl apply --filename kubernetes.yaml
-# Checked: a Kubernetes API server accepts it with strict validation. No pod has been run.
+# After scaling to 0, return to the earlier number of replicas first, because any of their volumes can have a vote.
 apiVersion: v1
 kind: Service
 metadata:
@@ -43,9 +43,12 @@ spec:
     metadata:
       labels: { app: flags }
     spec:
-      terminationGracePeriodSeconds: 30 # covers preStop and the 5 s of shutdown()
+      terminationGracePeriodSeconds: 30 # more than preStop, the 3 s for requests and the 5 s of shutdown()
       enableServiceLinks: false # their variables, such as METRICS_PORT for a service `metrics`, would override ours
-      securityContext: { runAsNonRoot: true, fsGroup: 1000 }
+      securityContext: # with that of the container, it meets the Pod Security Standard "restricted"
+        runAsNonRoot: true
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -60,6 +63,16 @@ spec:
       containers:
         - name: flags
           image: flags:1 # built from the Dockerfile
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+            readOnlyRootFilesystem: true
+          ports:
+            - { name: http, containerPort: 8080 }
+            - { name: metrics, containerPort: 7000 }
+            - { name: discovery, containerPort: 2880 }
+            - { name: quorum, containerPort: 2881 }
+            - { name: election, containerPort: 2882 }
           env:
             - { name: DISCOVER, value: flags-instances }
             - name: ZONE # empty unless the cluster copies this label from the node to the pod
@@ -70,6 +83,7 @@ spec:
                 secretKeyRef: { name: flags, key: secret }
           resources: # under memory pressure, pods that exceed their requests are evicted first, perhaps without SIGTERM
             requests: { cpu: 100m, memory: 256Mi }
+            limits: { memory: 256Mi } # the memory budget follows from it
           lifecycle:
             preStop: # requests still arrive until every proxy has learnt that the pod terminates
               exec: { command: [sleep, "5"] }

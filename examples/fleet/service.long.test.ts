@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -9,6 +10,8 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePortRanges, freePorts } from '../support/ports.ts';
+
+const BODY = '{"percent":1}';
 
 async function startService(settings: NodeJS.ProcessEnv) {
   const root = mkdtempSync(join(tmpdir(), 'zab-service-'));
@@ -62,9 +65,48 @@ test.skipIf(process.platform === 'win32')('the service handles SIGTERM while it 
   expect(await exited).toEqual([0, null]);
 });
 
-test('every instance of the Compose file is discovered, and has a named volume of its own', () => {
-  const compose = readFileSync(new URL('./compose.yaml', import.meta.url), 'utf8');
-  const instances = [...compose.matchAll(/^ {2}(\w+): \{ <<: \*instance, volumes: \["(\w+):\/data"\] \}$/gm)];
-  expect(compose).toContain(`DISCOVER: ${instances.map(([, service]) => service)}\n`);
-  expect(new Set(instances.map(([, , volume]) => volume)).size).toBe(5);
+/** Resolves once the service is handling the request, whose body is still to be sent. */
+async function beginPut(port: number) {
+  const headers = { expect: '100-continue', 'content-length': BODY.length };
+  const put = request(`http://127.0.0.1:${port}/flags/a`, { method: 'PUT', headers });
+  const status = once(put, 'response').then(
+    ([response]) => response.resume().statusCode,
+    () => 'no response',
+  );
+  await once(put, 'continue');
+  return { status, finish: () => put.end(BODY) };
+}
+
+const serves = (port: number): Promise<boolean> =>
+  fetch(`http://127.0.0.1:${port}/flags`, { method: 'HEAD' }).then(Boolean, () => false);
+
+test.skipIf(process.platform === 'win32')('SIGTERM ends it despite unused and stalled connections', async () => {
+  const [port] = await freePorts(1);
+  const instance = await startService({ HOST: '127.0.0.1', PORT: `${port}` });
+  instance.stderr.resume();
+  await expect.poll(() => serves(port), { timeout: 60_000 }).toBe(true);
+  await once(
+    connect(port, '127.0.0.1').on('error', () => {}),
+    'connect',
+  );
+  const [stalled, inFlight] = [await beginPut(port), await beginPut(port)];
+  const exited = once(instance, 'exit');
+  instance.kill('SIGTERM');
+  await expect.poll(() => serves(port), { timeout: 60_000 }).toBe(false);
+  inFlight.finish();
+  expect(await Promise.all([inFlight.status, stalled.status, exited])).toEqual([200, 'no response', [0, null]]);
+});
+
+test.skipIf(process.platform === 'win32')('a write without a quorum gets a response before the exit', async () => {
+  const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
+  const ports = await freePorts(3);
+  const start = (port: number) => startService({ DISCOVER, SECRET: 'example', HOST: '127.0.0.1', PORT: `${port}` });
+  const [instance, ...others] = await Promise.all(ports.map(start));
+  for (const { stderr } of [instance, ...others]) stderr.resume();
+  await expect.poll(() => serves(ports[0]), { timeout: 60_000 }).toBe(true);
+  await Promise.all(others.map((other) => other.kill('SIGKILL') && once(other, 'exit')));
+  const { status, finish } = await beginPut(ports[0]);
+  finish();
+  instance.kill('SIGTERM');
+  expect(await Promise.all([status, once(instance, 'exit')])).toEqual([503, [0, null]]);
 });

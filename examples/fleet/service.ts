@@ -1,5 +1,6 @@
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createEnsembleNode, lineLogger } from 'zab-ensemble';
 import { openFlags } from './flags.ts';
 
@@ -31,9 +32,11 @@ const server = createServer(async (request, response) => {
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(result));
 }).listen(Number(PORT), HOST);
 
-// Requests end first, because they need the node. A client that stalls gets 10 s.
-stop = () => {
-  server.close(() => node.shutdown());
-  setTimeout(() => server.closeAllConnections(), 10_000).unref();
+// Requests end first, because they need the node. But server.close() also waits for a client that sends nothing, so it
+// gets only 3 s. With the 5 s of shutdown(), that is less than the 10 s after which Docker sends SIGKILL by default.
+stop = async () => {
+  await Promise.race([new Promise((closed) => server.close(closed)), sleep(3000, null, { ref: false })]);
+  await node.shutdown({ timeout: 5000 }); // finishes or rejects the calls of the remaining requests
+  setImmediate(() => server.closeAllConnections()); // after their responses
 };
 await node.closed;

@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { copyFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { eventually, passes } from '../../support/waiting.ts';
@@ -105,10 +107,16 @@ describe.runIf(HAS_TOOLS)('with faults', () => {
 });
 
 describe.runIf(HAS_TOOLS)('the shop', () => {
-  test('serves, runs its job and ends on SIGTERM', async () => {
-    const terminal = await (await newProject()).run(commandsOf(SERVICE));
+  test('serves, runs its job and ends on SIGTERM, even with a connection that is never used', async () => {
+    const project = await newProject();
+    const terminal = await project.run(commandsOf(SERVICE));
+    const unused = connect(project.ports[8081], '127.0.0.1').on('error', () => {});
+    await once(unused, 'connect');
+    // Connections are accepted in order, so the shop has the unused one when it answers this request.
+    await fetch(`http://127.0.0.1:${project.ports[8081]}/count/tea`);
     await prints(terminal, 'stock: { tea: 9 }');
     await terminal.kill('SIGTERM');
+    await eventually('the shop has closed the connection', () => unused.closed);
     expect(terminal.output).not.toContain('Error');
   });
 
@@ -119,8 +127,10 @@ describe.runIf(HAS_TOOLS)('the shop', () => {
     expect(await terminal.status).toBe(1);
     await prints(terminal, /\bpass 0\b/);
   });
+});
 
-  test('in production serves probes, shows its health only with the secret, and can be backed up', async () => {
+describe.runIf(HAS_TOOLS)('the shop in production', () => {
+  test('serves probes, shows its health only with the secret, and can be backed up', async () => {
     const project = await newProject();
     const overview = 'curl -s -H "Authorization: secret $ZAB_CLIENT_SECRET" 127.0.0.1:9081/api/overview';
     await project.run(`${commandsOf(PRODUCTION)}${overview} | grep '"fleet":{' | grep -v 'not permitted'`);
