@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { configDefaults, defineConfig } from 'vitest/config';
 import { boundImports } from './support/bound-imports.ts';
-import { LONG, PACKAGE } from './support/projects.ts';
+import { COMPOSE, LONG, PACKAGE } from './support/projects.ts';
 import { SkipReporter } from './support/skip-reporter.ts';
 import { SlowFirst } from './support/slow-first.ts';
 
@@ -35,13 +35,15 @@ export default defineConfig({
         test: {
           name: 'quick',
           include: ['{test,examples}/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, 'test/compatibility/interop/**', ...LONG, ...PACKAGE],
+          exclude: [...configDefaults.exclude, 'test/compatibility/interop/**', ...LONG, ...PACKAGE, ...COMPOSE],
           // Loading the library again for each file would take as long as the tests. It has no module-level state.
           isolate: false,
         },
       },
       { extends: true, test: { name: 'long', include: LONG } },
       { extends: true, test: { name: 'package', include: PACKAGE } },
+      // The first build pulls an image.
+      { extends: true, test: { name: 'compose', include: COMPOSE, testTimeout: 600_000 } },
     ],
   },
 });

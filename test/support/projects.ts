@@ -13,6 +13,9 @@ export const LONG = ['{test,examples}/**/*.long.test.ts', `test/{${LONG_DIRECTOR
 /** `npm run pack:check`: tests of the built package. */
 export const PACKAGE = ['test/compatibility/package/*.test.ts', 'test/compatibility/releases/programs.test.ts'];
 
+/** `npm run test:compose`: needs a Docker engine, and is therefore outside the gate. */
+export const COMPOSE = ['test/system/containers/compose.test.ts'];
+
 /**
  * The interoperability tests that `.ci/run` runs: all that involve earlier releases, and a short test of each boundary
  * with Apache ZooKeeper. Tests that kill Apache's servers under load stay out, because defects of those servers can

@@ -1,0 +1,87 @@
+import { describe, expect, test } from 'vitest';
+import { parse, parseAllDocuments } from 'yaml';
+import { PORTS_PER_INSTANCE } from '../../../src/server/membership/instance-address.ts';
+import { resolveFleet } from '../../../src/server/options/fleet.ts';
+import { readText } from '../../repo/files.ts';
+
+/* The files of examples/fleet agree with each other and with the library. compose.test.ts runs them. */
+
+/** Docker sends SIGKILL this many ms after SIGTERM by default. */
+const DOCKER_GRACE = 10_000;
+/** A busy process needs some ms beyond its timeouts to exit. */
+const MARGIN = 2000;
+
+const example = (name: string): string => readText(`examples/fleet/${name}`);
+const { services, volumes } = parse(example('compose.yaml'), { merge: true });
+const objects = parseAllDocuments(example('kubernetes.yaml')).map((document) => document.toJS());
+const pod = objects.find(({ kind }) => kind === 'StatefulSet').spec.template.spec;
+const [container] = pod.containers;
+
+function numberIn(text: string, pattern: RegExp): number {
+  expect(text).toMatch(pattern);
+  return Number(pattern.exec(text)![1].replaceAll('_', ''));
+}
+
+/** Adds the ms that a program gives its requests, and then its node. */
+const stopTime = (program: string): number =>
+  numberIn(program, /Promise\.race\(.*sleep\(([\d_]+)/) + numberIn(program, /shutdown\(\{ timeout: ([\d_]+)/) + MARGIN;
+
+test.for(['examples/fleet/service.ts', 'docs/getting-started/service.md'])('%s stops before Docker kills', (path) => {
+  expect(readText(path)).toMatch(/server\.close\(.*await node\.shutdown\(.*server\.closeAllConnections\(/s);
+  expect(stopTime(readText(path))).toBeLessThanOrEqual(DOCKER_GRACE);
+});
+
+describe.for(Object.keys(services))('the Compose service %s', (name) => {
+  const service = services[name];
+
+  test('discovers all others, and has a host name and a named volume of its own', () => {
+    expect(service.environment.DISCOVER).toBe(Object.keys(services).join());
+    expect(service.hostname).toBe(name);
+    expect(service.volumes).toEqual([`${Object.keys(volumes)[Object.keys(services).indexOf(name)]}:/data`]);
+  });
+
+  test('has a memory limit, and the time to stop', () => {
+    expect(numberIn(service.mem_limit, /^(\d+)m$/)).toBeGreaterThanOrEqual(256);
+    expect(1000 * numberIn(service.stop_grace_period, /^(\d+)s$/)).toBeGreaterThan(stopTime(example('service.ts')));
+  });
+});
+
+test('the secret is stored where every command of Compose finds it, and stays out of the build', () => {
+  expect(example('compose.yaml')).toMatch(/^# .*SECRET=.*> \.env/m);
+  expect(example('.dockerignore').split('\n')).toContain('.env');
+});
+
+describe('the pod', () => {
+  test('has the time to stop after its preStop hook', () => {
+    const preStop = numberIn(container.lifecycle.preStop.exec.command.join(' '), /^sleep (\d+)$/);
+    expect(1000 * (pod.terminationGracePeriodSeconds - preStop)).toBeGreaterThan(stopTime(example('service.ts')));
+  });
+
+  test('has the fields that Pod Security "restricted" requires, and a read-only root', () => {
+    expect(pod.securityContext).toMatchObject({ runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } });
+    // The kubelet can verify runAsNonRoot only for a numeric user.
+    expect(numberIn(example('Dockerfile'), /^USER (\d+)$/m)).toBeGreaterThan(0);
+    for (const { securityContext } of pod.containers)
+      expect(securityContext).toEqual({
+        allowPrivilegeEscalation: false,
+        capabilities: { drop: ['ALL'] },
+        readOnlyRootFilesystem: true,
+      });
+  });
+
+  test('requests all the memory that it may use', () => {
+    const { limits, requests } = container.resources;
+    expect(numberIn(limits?.memory, /^(\d+)Mi$/)).toBeGreaterThanOrEqual(256);
+    expect(requests.memory).toBe(limits.memory);
+  });
+
+  test('declares the ports on which it listens, and is probed there', () => {
+    const http = numberIn(example('service.ts'), /\bPORT = '(\d+)'/);
+    const metrics = numberIn(example('Dockerfile'), /METRICS_PORT=(\d+)/);
+    const { defaultPort } = resolveFleet({ discover: 'flags', secret: 'secret' }, () => {});
+    const ports = [http, metrics, ...Array.from({ length: PORTS_PER_INSTANCE }, (_, i) => defaultPort + i)];
+    expect(container.ports).toMatchObject(ports.map((containerPort) => ({ containerPort })));
+    expect(container.ports).toContainEqual({ name: 'metrics', containerPort: metrics });
+    expect([container.startupProbe.tcpSocket.port, container.readinessProbe.httpGet.port]).toEqual([http, metrics]);
+  });
+});
