@@ -10,6 +10,7 @@ groups:
         for: 30m
       - alert: BackupIsOld
         expr: min(backup_age_seconds) > 4 * 3600
+      # The budget covers memory and disk. The instances' warnings say which of them limits it, and where.
       - alert: TreeIsNearItsBudget
         expr: max(memory_budget_used_bytes / memory_budget_bytes) > 0.8
         for: 5m

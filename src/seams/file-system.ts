@@ -72,11 +72,15 @@ export interface FileSystem {
   mtime?(path: string, done: (error: Error | null, time?: number) => void): void;
   /**
    * The size of the volume that holds a directory, and how much of it this process can still use, in bytes. Without
-   * this method, the storage does not adapt to a small or full volume.
+   * this method, the storage does not adapt to a small or full volume. `device` identifies the volume. Without it,
+   * two volumes of the same size count as one.
    */
   space?(
     path: string,
-    done: (error: Error | null, space?: { readonly free: number; readonly total: number }) => void,
+    done: (
+      error: Error | null,
+      space?: { readonly free: number; readonly total: number; readonly device?: number },
+    ) => void,
   ): void;
   /** Renames a file atomically, also into another directory. Replaces `to` if it exists. */
   rename(from: string, to: string, done: FileDone): void;

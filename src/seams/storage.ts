@@ -73,7 +73,10 @@ export interface StorageOptions {
   readonly logger: Logger;
   /** Receives the duration of each durable log write, in ms. */
   readonly flushed?: ((ms: number) => void) | undefined;
-  /** Whether the store can {@link Storage.purge} by itself when space is short, down to one snapshot. */
+  /**
+   * Whether the store can {@link Storage.purge} by itself when space is short, down to one snapshot, and let a snapshot
+   * stand for appended entries that it has not written yet.
+   */
   readonly mayPurge?: boolean | undefined;
 }
 
@@ -229,6 +232,10 @@ export interface Storage {
   readonly logBytesSinceSnapshot: number;
   /** Caps the option `snapSizeLimitInKb`, for a store with little capacity for its log. It can change at any time. */
   readonly maxSnapSizeLimitInKb?: number;
+  /** The size of the largest tree for which the store has room, which caps the default of `memoryBudget`. */
+  readonly maxTreeBytes?: number;
+  /** How many more bytes the store can take now, so that the replica avoids a snapshot or a catch-up that is larger. */
+  readonly freeBytes?: number;
   /**
    * Releases everything: after `done`, no file handle is open and nothing more is written. Each call in flight either
    * completes or fails, and its callback is still called. Closing a store that is not open only calls `done`.

@@ -60,6 +60,8 @@ export interface Extension {
   readonly canVerify?: boolean;
   /** The epoch in which its tree's digest differed from the leader's. */
   readonly mismatchEpoch?: number;
+  /** The free space of its volume, in bytes. */
+  readonly free?: number;
 
   // From a leader:
   /** With LEADERINFO: it keeps the promise on which a hold rests, also across a restore. */
@@ -94,6 +96,8 @@ export interface Extension {
   readonly place?: { readonly zone?: string; readonly machine: string };
   /** The size of the tree that it can hold, in bytes. From the leader: the least among the voters. */
   readonly budget?: number;
+  /** What sets `budget`. */
+  readonly limiter?: Limiter;
   // From the leader:
   /** A random number that identifies its process. */
   readonly run?: number;
@@ -109,6 +113,14 @@ export interface Extension {
   /** From a learner: the number of a request for `health`. From the leader: the request that it answers. */
   readonly inquiry?: number;
   readonly health?: FleetHealth;
+}
+
+/** The server that sets a budget. One of release 0.5.0 reports neither its host name nor the reason. */
+export interface Limiter {
+  readonly id: number;
+  readonly host?: string;
+  /** A later release can add reasons. */
+  readonly by?: 'memory' | 'disk' | 'option';
 }
 
 /** Why an instance is unhealthy (docs/operations/admin-page.md#a-fleet). */

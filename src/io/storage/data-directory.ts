@@ -27,7 +27,7 @@ import { Bookmarks, readRange } from './log-range.ts';
 import { type LogOptions, LogWriter } from './log-writer.ts';
 import type { Store, WantedRange } from './openable-storage.ts';
 import { type ConfiguredDirs, claimLog, openDirs, placeFiles, storeDirsOf } from './placement.ts';
-import { beginQuarantine, endQuarantine, pendingQuarantines, quarantineDirOf } from './quarantine.ts';
+import { beginQuarantine, endQuarantine, evictReplaced, pendingQuarantines, quarantineDirOf } from './quarantine.ts';
 import { planTruncation, readHistory, repairHistory, truncateHistory } from './recovery.ts';
 import { findWhenEmpty, initializePath, reset, waitPath } from './reset.ts';
 import { discard, install, writeSnapshot } from './snapshots.ts';
@@ -111,14 +111,15 @@ export class DataDirectory implements Store {
       flushed: options.flushed,
     });
     this.calls = new StorageQueue(options.clock, this.#log, (error) => this.#isFatal(error));
-    const parts = { disk: this.#disk, log: this.#log, calls: this.calls };
+    const parts = { disk: this.#disk, failFastDisk: this.#failFastDisk, log: this.#log, calls: this.calls };
     const committed = (): Long => this.#watermark.marks.committed;
     this.space = new SpaceKeeper({ ...parts, dirs: () => this.#dirs, committed }, options);
-    this.calls.holdsAppends = () => this.space.holdsLog;
+    this.calls.isSpaceLow = () => this.space.isLow;
   }
 
   close(reason: Error, done: () => void): void {
     this.calls.end(reason);
+    this.space.stop();
     this.#abortLock();
     this.calls.whenIdle(() => run(this.#options.clock, this.#release(), () => done()));
   }
@@ -265,6 +266,7 @@ export class DataDirectory implements Store {
 
     yield* repairHistory(disk, dirs, found, logger);
     yield* this.space.makeRoom();
+    yield* this.space.watch();
     // Once the epoch files have checksums, a stale watermark would be trusted again, so it is replaced first.
     if (outdated.length > 0) yield* this.#watermark.store({});
     for (const name of outdated) yield* writeEpoch(disk, dirs.snapshots, name, epochs[name]);
@@ -364,7 +366,10 @@ export class DataDirectory implements Store {
   *installSnapshot(source: SnapshotSource): Steps<void> {
     yield* this.#leaveLog();
     yield* this.space.makeRoom();
-    const temporary = yield* this.#write(source);
+    yield* this.#install(yield* this.#write(source), source);
+  }
+
+  *#install(temporary: string, source: SnapshotSource): Steps<void> {
     // Watermarks up to the snapshot's zxid are valid for both the old history and the new one.
     const { ends } = this.#watermark.marks;
     const kept = ends.filter((end) => compareZxid(end, source.zxid) <= 0);
@@ -380,8 +385,34 @@ export class DataDirectory implements Store {
    * rely on the snapshot, so a failure is fatal for the store.
    */
   *saveSnapshot(source: SnapshotSource, logged: Steps<void>): Steps<void> {
-    const temporary = yield* this.#write(source, logged);
-    yield* this.space.alone(this.#publish(temporary, source));
+    const temporary = yield* this.#write(source);
+    let isInstalled = false;
+    try {
+      if (yield* this.space.lacksRoomForBacklog(source.zxid))
+        isInstalled = yield* this.space.alone(this.#skipBacklog(temporary, source));
+      yield* logged;
+    } catch (error) {
+      if (this.calls.ended === null) yield* discard(this.#disk, temporary);
+      throw error;
+    }
+    if (!isInstalled) yield* this.space.alone(this.#publish(temporary, source));
+  }
+
+  /**
+   * A server applies what a quorum has logged, so its own log can lag by more than its volume holds. The snapshot has
+   * the effects of those entries, and is installed in their place. Returns false if the log has taken them by now.
+   */
+  *#skipBacklog(temporary: string, source: SnapshotSource): Steps<boolean> {
+    if (this.calls.backlogUpTo(source.zxid) === 0) return false;
+    yield* this.calls.replaceBacklog(source.zxid, () => this.#restartAt(temporary, source));
+    return true;
+  }
+
+  *#restartAt(temporary: string, source: SnapshotSource): Steps<void> {
+    yield* this.#leaveLog();
+    yield* this.#install(temporary, source);
+    // Unlike a leader's snapshot, this one continues the history that it replaces.
+    yield* evictReplaced(this.#disk, this.#dirs);
   }
 
   *#publish(temporary: string, source: SnapshotSource): Steps<void> {
@@ -395,16 +426,15 @@ export class DataDirectory implements Store {
   }
 
   /**
-   * Writes a snapshot to a temporary file and returns its path. Removes the file after a failure, including one of
-   * `logged`. If the store has ended, the next start removes it.
+   * Writes a snapshot to a temporary file and returns its path. Removes the file after a failure. If the store has
+   * ended, the next start removes it.
    */
-  *#write(source: SnapshotSource, logged?: Steps<void>): Steps<string> {
+  *#write(source: SnapshotSource): Steps<string> {
     const path = temporaryPath(this.#dirs, source.zxid);
     try {
       const { space } = this;
       const makeRoom = space.isEnabled ? () => space.makeRoom(true) : undefined;
-      yield* space.freeing(writeSnapshot(this.#disk, path, source, makeRoom));
-      if (logged !== undefined) yield* logged;
+      yield* writeSnapshot(this.#disk, path, source, makeRoom);
     } catch (error) {
       if (this.calls.ended === null) yield* discard(this.#disk, path);
       throw error;

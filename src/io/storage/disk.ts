@@ -92,7 +92,7 @@ export class Disk {
   }
 
   /** See FileSystem.space. Undefined if that cannot be determined; some file systems report a size of 0. */
-  *space(path: string): Steps<{ readonly free: number; readonly total: number } | undefined> {
+  *space(path: string): Steps<Space | undefined> {
     if (!this.knowsSpace) return undefined;
     return yield* step((done) =>
       this.#fs.space?.(path, (_error, space) => done(null, space?.total ? space : undefined)),
@@ -349,4 +349,11 @@ function* withDiskError<T>(operation: string, path: string, steps: Steps<T>): St
     if (error instanceof Cancelled || !(error instanceof Error)) throw error;
     throw new DiskError(operation, path, error);
   }
+}
+
+/** See FileSystem.space. */
+export interface Space {
+  readonly free: number;
+  readonly total: number;
+  readonly device?: number;
 }

@@ -67,6 +67,14 @@ class FileStorage extends OpenableStorage<DataDirectory> {
     return this.store?.space.logLimitInKb;
   }
 
+  get maxTreeBytes(): number | undefined {
+    return this.store?.space.maxTreeBytes;
+  }
+
+  get freeBytes(): number | undefined {
+    return this.store?.space.freeBytes;
+  }
+
   usage(done: (error: Error | null, usage?: DiskUsage) => void): void {
     const store = this.opened(done);
     store?.calls.job({ name: 'usage', steps: () => store.usage(), done });

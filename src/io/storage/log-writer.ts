@@ -99,6 +99,10 @@ export class LogWriter implements Log {
   bytesSinceSnapshot = 0;
   /** Bytes that have become durable since the store was opened. */
   bytesWritten = 0;
+  /** Limits the size of files and batches further, because space is freed file by file and taken batch by batch. */
+  pieceBytes = Number.POSITIVE_INFINITY;
+  /** Whether the volume has space for the zeros that speed up later writes. */
+  mayPad = true;
 
   constructor(disk: Disk, dirs: () => StoreDirs, clock: Clock, options: LogOptions, host: LogWriterHost) {
     this.#disk = disk;
@@ -123,6 +127,15 @@ export class LogWriter implements Log {
     return this.#position;
   }
 
+  /** {@link bytesWritten}, plus the bytes that are being written or gathered. */
+  get bytesAccepted(): number {
+    return this.bytesWritten + this.#flight.pos + this.#fill.pos;
+  }
+
+  get #batchBytes(): number {
+    return Math.min(THRESHOLDS.logBatchBytes, this.pieceBytes);
+  }
+
   /** No write is in flight and no entry is waiting. */
   get idle(): boolean {
     return !this.#busy && this.#waiting.length === 0;
@@ -130,7 +143,7 @@ export class LogWriter implements Log {
 
   /** The batch is full: append no more until the next {@link LogWriterHost.progress}. */
   get full(): boolean {
-    return this.#fill.pos >= THRESHOLDS.logBatchBytes;
+    return this.#fill.pos >= this.#batchBytes;
   }
 
   split(entries: readonly LogEntry[]): LogEntry[][] | null {
@@ -138,7 +151,7 @@ export class LogWriter implements Log {
     let bytes = 0;
     for (let i = 0; i < entries.length; i++) {
       const { length } = entries[i].bytes;
-      if (i > 0 && bytes + length > THRESHOLDS.logBatchBytes) {
+      if (i > 0 && bytes + length > this.#batchBytes) {
         starts.push(i);
         bytes = 0;
       }
@@ -246,7 +259,8 @@ export class LogWriter implements Log {
   };
 
   get #wantsNewFile(): boolean {
-    return this.#file === null || this.#startNewFile || this.#position >= this.#options.logSizeLimit;
+    const limit = Math.min(this.#options.logSizeLimit, this.pieceBytes);
+    return this.#file === null || this.#startNewFile || this.#position >= limit;
   }
 
   /** Opens a new file if needed, and allocates space for `bytes` more. */
@@ -308,7 +322,7 @@ export class LogWriter implements Log {
   #withZeros(batch: JuteWriter): number {
     const end = this.#position + batch.pos;
     if (end <= this.#written || batch.pos > THRESHOLDS.logZeroBytes / 2) return batch.pos;
-    if (this.#options.preAllocSize === 0 || !this.#disk.fsync) return batch.pos;
+    if (this.#options.preAllocSize === 0 || !this.#disk.fsync || !this.mayPad) return batch.pos;
     this.#written = Math.min(end + THRESHOLDS.logZeroBytes, this.#allocated);
     const length = this.#written - this.#position;
     batch.reserve(length - batch.pos);

@@ -184,6 +184,7 @@ export class OpenableStorage<S extends Store> implements Storage {
     calls.job({
       name: 'saveSnapshot',
       isSingle: true,
+      frees: true,
       steps: () => {
         calls.log.roll();
         // The log must hold every transaction that the snapshot contains before the snapshot takes effect. Otherwise a
@@ -214,7 +215,7 @@ export class OpenableStorage<S extends Store> implements Storage {
   purge(keep: number, done: Done): void {
     if (!Number.isSafeInteger(keep) || keep < 1) return this.#refuse(done, `purge cannot keep ${keep} snapshots`);
     const store = this.opened(done);
-    store?.calls.job({ name: 'purge', isSingle: true, steps: () => store.purge(keep), done });
+    store?.calls.job({ name: 'purge', isSingle: true, frees: true, steps: () => store.purge(keep), done });
   }
 
   close(done: () => void): void {

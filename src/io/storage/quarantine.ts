@@ -111,6 +111,11 @@ export function* moveHistory(disk: Disk, dirs: StoreDirs, quarantine: Quarantine
   }
 }
 
+/** The directories with the files that {@link evictReplaced} would delete below `directory`. */
+export function* replacedDirs(disk: Disk, directory: string): Steps<string[]> {
+  return (yield* list(disk, directory, 'replaced')).map((old) => `${quarantineDirOf(directory, old)}/version-2`);
+}
+
 /** Deletes the histories that snapshots have replaced. Those of a self-repair might hold the only copy of a write. */
 export function* evictReplaced(disk: Disk, dirs: StoreDirs): Steps<void> {
   for (const directory of both(dirs))

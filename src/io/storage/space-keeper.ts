@@ -2,6 +2,7 @@ import type Long from 'long';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import type { StorageOptions } from '../../seams/storage.ts';
+import { Timer } from '../async/timer.ts';
 import type { Disk } from './disk.ts';
 import { listSnapshots, type SnapshotFile, type StoreDirs } from './layout.ts';
 import type { LogWriter } from './log-writer.ts';
@@ -9,6 +10,7 @@ import { evictReplaced } from './quarantine.ts';
 import { purgeHistory } from './recovery.ts';
 import { Cancelled, type Steps, step } from './steps.ts';
 import type { StorageQueue } from './storage-queue.ts';
+import { VolumeGauge } from './volume-gauge.ts';
 
 /** What should stay free besides the next snapshot: this share of the volume, up to this many bytes. */
 const RESERVE_SHARE = 1 / 4;
@@ -20,10 +22,17 @@ const MIN_LOG = 64 << 10;
 /** A growing log causes a check after this many ms, or when it has taken this share of the free space. */
 const CHECK_PERIOD = 1000;
 const CHECK_SHARE = 1 / 16;
+/** The shares of the room (volume-gauge.ts) for the tree, and for one file or batch of the log. */
+const TREE_SHARE = 1 / 5;
+const PIECE_SHARE = 1 / 32;
+/** With fewer free bytes than this, the log takes none in advance. */
+const LAST_BYTES = 1 << 20;
 
 /** The parts of a data directory that its {@link SpaceKeeper} uses. */
 interface SpaceHost {
   readonly disk: Disk;
+  /** Does not wait for a file descriptor. */
+  readonly failFastDisk: Disk;
   readonly log: LogWriter;
   readonly calls: StorageQueue;
   dirs(): StoreDirs;
@@ -38,34 +47,79 @@ interface SpaceHost {
 export class SpaceKeeper {
   /** See Storage.maxSnapSizeLimitInKb. */
   logLimitInKb: number | undefined;
+  /** See Storage.maxTreeBytes. */
+  maxTreeBytes: number | undefined;
   /** Whether the keeper can measure the volume, and may delete files early. */
   readonly isEnabled: boolean;
   readonly #host: SpaceHost;
   readonly #options: StorageOptions;
+  readonly #gauge: VolumeGauge;
+  readonly #timer: Timer;
   readonly #warnings = new LogThrottle();
   /** The last measurement. `logged` is what the log had written by then, and `low` where it must wait, in bytes. */
   #last = { at: 0, free: Number.POSITIVE_INFINITY, logged: 0, low: 0 };
   #isChecking = false;
   /** The snapshot up to which everything has been given up. */
   #shedUpTo: string | undefined;
-  /** How many operations are in progress that lead to free space, and do not depend on the log. */
-  #freeing = 0;
   /** The operations that wait for {@link alone}; null while no operation runs in it. */
   #waiting: (() => void)[] | null = null;
 
   constructor(host: SpaceHost, options: StorageOptions) {
     this.#host = host;
     this.#options = options;
+    this.#gauge = new VolumeGauge(host.failFastDisk, host.log);
+    this.#timer = new Timer(options.clock);
     this.isEnabled = options.mayPurge === true && host.disk.knowsSpace;
   }
 
   get #growth(): number {
-    return this.#host.log.bytesWritten - this.#last.logged;
+    return this.#host.log.bytesAccepted - this.#last.logged;
   }
 
   /** Whether appends must wait, because they would fill the volume before a snapshot or a purge has made room. */
-  get holdsLog(): boolean {
-    return this.#freeing > 0 && this.#last.free - this.#growth < this.#last.low;
+  get isLow(): boolean {
+    return this.#last.free - this.#growth < this.#last.low;
+  }
+
+  /** See Storage.freeBytes. */
+  get freeBytes(): number | undefined {
+    const { free } = this.#last;
+    return Number.isFinite(free) ? Math.max(0, free - this.#growth) : undefined;
+  }
+
+  /** Measures the room now, and then regularly until {@link stop}: a volume can change while nothing is written. */
+  *watch(): Steps<void> {
+    if (!this.isEnabled) return;
+    try {
+      yield* this.#gauge.measure(this.#host.dirs());
+    } catch (error) {
+      if (error instanceof Cancelled) throw error;
+      // The last value stays. A disk that is broken shows in the next write.
+    }
+    this.#watchLater();
+    const { room } = this.#gauge;
+    if (room === undefined) return;
+    this.maxTreeBytes = Math.floor(room * TREE_SHARE);
+    this.#host.log.pieceBytes = Math.max(MIN_LOG, room * PIECE_SHARE);
+  }
+
+  #watchLater(): void {
+    const { calls } = this.#host;
+    if (calls.ended !== null) return;
+    const done = (error: Error | null): void => void (error !== null && this.#watchLater());
+    this.#timer.set(CHECK_PERIOD, () => calls.job({ name: 'watch', steps: () => this.watch(), done }));
+  }
+
+  stop(): void {
+    this.#timer.clear();
+  }
+
+  /** Whether the entries up to `zxid` that still wait for the log would take more than half of the free space. */
+  *lacksRoomForBacklog(zxid: Long): Steps<boolean> {
+    const { calls } = this.#host;
+    if (!this.isEnabled || calls.backlogUpTo(zxid) === 0) return false;
+    yield* this.makeRoom();
+    return 2 * calls.backlogUpTo(zxid) > (this.freeBytes ?? Number.POSITIVE_INFINITY);
   }
 
   /** Must be called after each batch of the log. */
@@ -77,27 +131,16 @@ export class SpaceKeeper {
     const done = (): void => {
       this.#isChecking = false;
     };
-    this.#host.calls.job({ name: 'makeRoom', steps: () => this.makeRoom(), done });
-  }
-
-  /** Runs steps that lead to free space. They must not wait for the log. */
-  *freeing<T>(steps: Steps<T>): Steps<T> {
-    this.#freeing++;
-    try {
-      return yield* steps;
-    } finally {
-      this.#freeing--;
-      if (this.isEnabled) this.#options.clock.defer(() => this.#host.calls.pump());
-    }
+    this.#host.calls.job({ name: 'makeRoom', frees: true, steps: () => this.makeRoom(), done });
   }
 
   /** Runs steps that add or delete a snapshot, one at a time: a purge relies on the snapshots that it sees. */
-  *alone(steps: Steps<void>): Steps<void> {
+  *alone<T>(steps: Steps<T>): Steps<T> {
     while (this.#waiting !== null) yield* this.#turn(this.#waiting);
     const waiting: (() => void)[] = [];
     this.#waiting = waiting;
     try {
-      yield* this.freeing(steps);
+      return yield* steps;
     } finally {
       this.#waiting = null;
       for (const resume of waiting) this.#options.clock.defer(resume);
@@ -165,6 +208,7 @@ export class SpaceKeeper {
     const snapshotBytes = newest === undefined ? 0 : Math.max(0, yield* disk.size(newest.path));
     const reserve = Math.min(total * RESERVE_SHARE, MAX_RESERVE);
     this.#last = { ...taken, free, low: reserve + snapshotBytes };
+    log.mayPad = free >= LAST_BYTES;
     const logLimit = Math.max(MIN_LOG, Math.min(other.total * LOG_SHARE, free * LOG_SHARE_OF_FREE));
     this.logLimitInKb = Math.floor(logLimit / 1024);
     return free < this.#last.low + log.bytesSinceSnapshot;

@@ -1,3 +1,5 @@
+import type Long from 'long';
+import { compareZxid, zxidEquals } from '../../base/model/zxid.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Done } from '../../seams/storage.ts';
@@ -61,6 +63,8 @@ interface QueuedCall<T> extends StepsCall<T> {
 interface Job<T> extends StepsCall<T> {
   /** Whether only one job of this name can run at a time. */
   readonly isSingle?: boolean;
+  /** Whether it leads to free space, so that appends wait for it while space is low. */
+  readonly frees?: boolean;
 }
 
 /**
@@ -74,8 +78,8 @@ export class StorageQueue {
   readonly log: Log;
   /** Whether the history has been recovered. Until then only early calls run. */
   isRecovered = false;
-  /** Whether appends must wait. {@link pump} must be called when that ends. */
-  holdsAppends = (): boolean => false;
+  /** Whether appends must wait for the jobs that free space. */
+  isSpaceLow = (): boolean => false;
   readonly #clock: Clock;
   readonly #failsStore: (error: Error) => boolean;
   readonly #queue: (AppendCall | QueuedCall<unknown>)[] = [];
@@ -86,6 +90,12 @@ export class StorageQueue {
   #concurrent: RunningChain | null = null;
   /** The running jobs with their names. */
   readonly #jobs = new Map<RunningChain, string>();
+  /** How many of them free space. */
+  #freeing = 0;
+  /** Whether an append has had to wait for them. */
+  #hasHeld = false;
+  /** The callback of the queued append that such a job waits for. Nothing up to that append is held. */
+  #awaited: Done | null = null;
   #jobsEnded: (() => void) | null = null;
   #ended: Error | null = null;
   #logStopped = false;
@@ -114,14 +124,60 @@ export class StorageQueue {
   allAppended(): Steps<void> {
     let outcome: Error | null | undefined;
     let waiting: Done | undefined;
-    this.append([], (error) => {
+    const appended: Done = (error) => {
       outcome = error;
       waiting?.(error);
-    });
+    };
+    this.append([], appended);
     return step((done) => {
-      if (outcome === undefined) waiting = done;
-      else this.#clock.defer(() => done(outcome ?? null));
+      if (outcome !== undefined) return this.#clock.defer(() => done(outcome ?? null));
+      waiting = done;
+      if (this.#queue.some((call) => call.done === appended)) this.#awaited = appended;
+      this.#resumeHeld();
     });
+  }
+
+  #resumeHeld(): void {
+    if (!this.#hasHeld) return;
+    this.#hasHeld = false;
+    this.#pumpLater();
+  }
+
+  /** The size of the queued entries up to `zxid`; 0 unless that entry is among them. */
+  backlogUpTo(zxid: Long): number {
+    let bytes = 0;
+    for (const call of this.#queue) {
+      if ('exclusive' in call) break;
+      for (const entry of 'entries' in call ? call.entries : []) {
+        bytes += entry.bytes.length;
+        if (zxidEquals(entry.zxid, zxid)) return bytes;
+      }
+    }
+    return 0;
+  }
+
+  /**
+   * Runs `steps` ahead of the queue. They must make the state at `zxid` durable, because the entries of
+   * {@link backlogUpTo} are then dropped. Their calls still complete in order.
+   */
+  replaceBacklog(zxid: Long, steps: () => Steps<void>): Steps<void> {
+    return step((resume) => {
+      const done: Done = (error) => {
+        if (error === null) this.#dropUpTo(zxid);
+        else this.end(error);
+        resume(error);
+      };
+      this.#queue.unshift({ name: 'replaceBacklog', steps, done });
+      this.pump();
+    });
+  }
+
+  #dropUpTo(zxid: Long): void {
+    for (const [i, call] of this.#queue.entries()) {
+      if ('exclusive' in call) return;
+      if ('entries' in call)
+        this.#queue[i] = { ...call, entries: call.entries.filter((entry) => compareZxid(entry.zxid, zxid) > 0) };
+    }
   }
 
   queue<T>(call: QueuedCall<T>): void {
@@ -140,6 +196,7 @@ export class StorageQueue {
       this.#queue.shift();
       if ('entries' in call) {
         if (this.#split(call)) continue;
+        if (call.done === this.#awaited) this.#awaited = null;
         taken += call.entries.length;
         this.#append(call);
       } else this.#start(call);
@@ -158,7 +215,13 @@ export class StorageQueue {
   #mayStart(call: AppendCall | QueuedCall<unknown>): boolean {
     const isAppend = 'entries' in call;
     if (this.#concurrent !== null && (isAppend || !call.overlaps)) return false;
-    return isAppend ? !this.log.full && !this.holdsAppends() : call.isConcurrent || this.log.idle;
+    return isAppend ? !this.log.full && !this.#holds(call) : call.isConcurrent || this.log.idle;
+  }
+
+  #holds({ entries }: AppendCall): boolean {
+    const holds = this.#freeing > 0 && this.#awaited === null && entries.length > 0 && this.isSpaceLow();
+    this.#hasHeld ||= holds;
+    return holds;
   }
 
   /**
@@ -207,8 +270,11 @@ export class StorageQueue {
   job<T>(call: Job<T>): void {
     const refusal = this.#refusal(call);
     if (refusal !== null) return this.#refuse(call, refusal);
+    if (call.frees) this.#freeing++;
     const job = run(this.#clock, call.steps(), (error, value) => {
       this.#jobs.delete(job);
+      if (call.frees) this.#freeing--;
+      this.#resumeHeld();
       call.release?.();
       call.done(error instanceof Cancelled ? (this.#ended ?? error) : error && storageError(error), value);
       if (this.#jobs.size > 0) return;

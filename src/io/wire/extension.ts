@@ -78,6 +78,8 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   concentrated: isFlag,
   place: isPlace,
   budget: isCount,
+  limiter: shape({ id: isCount, host: optional(isText), by: optional(isText) }),
+  free: isCount,
   decisions: listOf(isDecision),
   inquiry: isCount,
   health: shape({

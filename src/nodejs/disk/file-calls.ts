@@ -21,7 +21,10 @@ export interface FileCalls {
   fsync(fd: number, done: ErrorCallback): void;
   close(fd: number, done: ErrorCallback): void;
   readdir(path: string, done: ResultCallback<string[]>): void;
-  stat(path: string, done: ResultCallback<Readonly<Record<'size' | 'mtimeMs' | 'mode' | 'uid' | 'gid', number>>>): void;
+  stat(
+    path: string,
+    done: ResultCallback<Readonly<Record<'size' | 'mtimeMs' | 'mode' | 'uid' | 'gid' | 'dev', number>>>,
+  ): void;
   statfs(path: string, done: ResultCallback<Readonly<Record<'bsize' | 'blocks' | 'bavail', number>>>): void;
   chmod(path: string, mode: number, done: ErrorCallback): void;
   chown(path: string, uid: number, gid: number, done: ErrorCallback): void;

@@ -86,9 +86,13 @@ function fileSystemOn(lanes: () => Lanes, access: FileAccess): FileSystem {
       lanes().urgent.stat(path, (error, stats) => (error ? done(error) : done(null, stats.mtimeMs))),
     space(path, done) {
       try {
-        lanes().urgent.statfs(path, (error, stats) =>
-          error ? done(error) : done(null, { free: stats.bavail * stats.bsize, total: stats.blocks * stats.bsize }),
-        );
+        lanes().urgent.statfs(path, (error, stats) => {
+          if (error) return done(error);
+          const space = { free: stats.bavail * stats.bsize, total: stats.blocks * stats.bsize };
+          lanes().urgent.stat(path, (failure, found) =>
+            failure ? done(failure) : done(null, { ...space, device: found.dev }),
+          );
+        });
       } catch (error) {
         // Another runtime might lack the function, or deny it.
         process.nextTick(done, error as Error);

@@ -8,6 +8,7 @@ import {
   NO_VERDICT,
   type Verdict,
 } from '../../server/node/guidance.ts';
+import { lesserBudget, NO_BUDGET } from '../../server/replica/budget.ts';
 import type { ExtensionMetrics } from '../../server/replica/hooks.ts';
 import type { Carrier, ExtensionHost, LinkEnd, LinkExtension } from '../../server/replica/link-extension.ts';
 import type { LinkRecord } from '../../server/replica/links.ts';
@@ -43,7 +44,7 @@ class FleetLink {
   report?: LinkReport;
   joined?: Mark;
   /** At a leader: what the learner can hold. At a learner: the leader's budget. */
-  budget?: number;
+  budget = NO_BUDGET;
 }
 
 /**
@@ -60,8 +61,8 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
   verdictChanged = (): void => {};
   /** See {@link Guided.verdict}. */
   verdict: Verdict | null = NO_VERDICT;
-  /** The memory budget that the other voters impose, in bytes. */
-  #budget = Number.POSITIVE_INFINITY;
+  /** The memory budget that the other voters impose. */
+  #budget = NO_BUDGET;
   readonly #contacts: VoterContacts;
   readonly reports = new FleetReports();
   readonly #peer: Peer;
@@ -129,15 +130,15 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     const { link } = record;
     const state = record.part(FleetLink);
     const isReply = ping.touches !== null;
-    const budget = Math.min(this.#host.capacity(), isReply ? Number.POSITIVE_INFINITY : this.#budget);
+    const { bytes: budget, limiter } = lesserBudget(this.#host.capacity(), isReply ? NO_BUDGET : this.#budget);
     const news = isReply
-      ? [this.guidance, this.#contacts.unreached, this.#pauses, this.#isStalled, budget]
-      : [this.verdict, budget];
+      ? [this.guidance, this.#contacts.unreached, this.#pauses, this.#isStalled, budget, limiter?.by]
+      : [this.verdict, budget, limiter?.id, limiter?.by];
     const report = isReply ? this.reports.toLeader() : this.reports.toLearner(link);
     if (report === undefined && state.told?.every((told, i) => told === news[i])) return undefined;
     state.told = news;
     const fields = isReply ? this.#ownReport() : this.#verdictFor(link);
-    return { ...fields, ...(Number.isFinite(budget) && { budget }), ...report };
+    return { ...fields, ...(Number.isFinite(budget) && { budget, limiter }), ...report };
   }
 
   received(record: LinkRecord, ping: Carrier): void {
@@ -149,7 +150,10 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     else this.#answered(record.link, state, ping);
     // A ping that has one of these fields has all that apply.
     if ((ping.extension?.run ?? ping.extension?.leaving) === undefined) return;
-    state.budget = ping.extension?.budget;
+    const { budget: bytes, limiter } = ping.extension ?? {};
+    const id = this.#peer.learners.get(record.link)?.serverId;
+    state.budget =
+      bytes === undefined ? NO_BUDGET : { bytes, limiter: typeof id === 'number' ? { ...limiter, id } : limiter };
     this.#reviewBudget();
   }
 
@@ -158,14 +162,15 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     const { learners, config } = this.#peer;
     const voters = [...learners.values()].filter(({ serverId }) => config.quorum.isVoter(serverId as number));
     const links = this.#isLeader ? voters : this.#leader === undefined ? [] : [this.#leader];
-    this.#budget = Math.min(...links.map(({ link }) => this.#stateOf(link)?.budget ?? Number.POSITIVE_INFINITY));
-    this.#host.limitBudget(this.#budget);
+    this.#budget = links.map(({ link }) => this.#stateOf(link)?.budget ?? NO_BUDGET).reduce(lesserBudget, NO_BUDGET);
+    this.#host.limitBudget(this.#budget, config.quorum.isVoter(config.id));
   }
 
   /** A voter's estimate of its capacity rises as the tree grows. Under a bulk load the last ones would be too old. */
   capacityMeasured(): void {
     const { published, clock } = this.#host;
-    if (published.role === 'leading' && 2 * footprintOf(published.tree) > this.#budget) clock.defer(() => this.ping());
+    if (published.role === 'leading' && 2 * footprintOf(published.tree) > this.#budget.bytes)
+      clock.defer(() => this.ping());
   }
 
   closed(link: LinkToken, by: LinkEnd): void {

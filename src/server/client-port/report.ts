@@ -273,7 +273,7 @@ export class PortReport implements PortView {
     yield gauge('ephemerals_count', ephemerals);
     yield gauge('watch_count', this.#port.reads.watches.watchCount);
     yield gauge('approximate_data_size', tree.table.bytes + 1);
-    const { memoryBudget = Number.POSITIVE_INFINITY } = this.#control;
+    const memoryBudget = this.#control.budget?.bytes ?? Number.POSITIVE_INFINITY;
     if (Number.isFinite(memoryBudget)) {
       yield gauge('memory_budget_bytes', memoryBudget);
       yield gauge('memory_budget_used_bytes', footprintOf(tree));

@@ -11,6 +11,7 @@ import type { ServerAddress } from '../../seams/transport.ts';
 import type { TxnResult, ZnodeTree } from '../../tree/tree.ts';
 import type { ConfigServer } from '../../zab/ensemble-config.ts';
 import type { SessionTouch } from '../../zab/messages.ts';
+import type { Budget } from './budget.ts';
 import type { LogBatchDone, LogQuery } from './log-batches.ts';
 import type { RestoreDone, SavedState } from './restore.ts';
 import type { SizeRange } from './size-range.ts';
@@ -161,8 +162,8 @@ export interface ReplicaControl {
   holds?(sessionId: Long, timeout: number | null): void;
   /** The session's client has disconnected, so its unsent writes can be dropped. */
   abandon?(sessionId: Long): void;
-  /** The memory budget as this server knows it, in bytes; Infinity if there is none. */
-  readonly memoryBudget?: number;
+  /** The memory budget as this server knows it. */
+  readonly budget?: Budget;
   /** The size of the tree that the thread of this node, or that of its application, can hold. */
   canHold?(bytes: number, where: 'node' | 'application'): void;
   /** The servers of the ensemble, as this server knows them. */

@@ -10,6 +10,7 @@ import {
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Peer } from '../../zab/peer.ts';
 import { isProgressPing } from '../../zab/sync/progress.ts';
+import type { Budget } from './budget.ts';
 import type { ExtensionMetrics, ReplicaControl } from './hooks.ts';
 import type { LinkRecord, Links } from './links.ts';
 import type { Routing } from './transport-manager.ts';
@@ -69,10 +70,10 @@ export interface ExtensionHost {
   warn(text: string): void;
   /** When the oldest write began that this server's disk has not completed; Infinity if there is none. */
   writingSince(): number;
-  /** The size of the tree that this process can hold, in bytes; Infinity if it sets no limit. */
-  capacity(): number;
-  /** Lowers the memory budget to what other servers can hold, in bytes. Infinity removes that limit. */
-  limitBudget(bytes: number): void;
+  /** The size of the tree that this server can hold. */
+  capacity(): Budget;
+  /** Lowers the budget to what other servers can hold. `isVoter`: whether this server's own capacity counts for them. */
+  limitBudget(budget: Budget, isVoter: boolean): void;
   /** States whether this server id has never served, so that an empty history cannot mean lost writes. */
   setNew(isNew: boolean): void;
   /** Connects with these credentials and addresses from now on. */

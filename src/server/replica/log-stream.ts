@@ -26,20 +26,20 @@ export class LogStream implements LogRange {
 
   /**
    * Finds {@link last}, and keeps the first piece. It stops before `upTo` at a gap, and when the learner would need more
-   * than `maxMemory` bytes for the entries.
+   * than `most.memory` for the entries. It fails if they have more than `most.bytes`.
    */
-  scan(upTo: Long, maxMemory: number, progressed: () => void, done: Done): void {
+  scan(upTo: Long, most: { memory: number; bytes: number }, progressed: () => void, done: Done): void {
     const piece = this.#piece!;
     let memory = 0;
     const take = (entry: LogEntry): boolean => {
       progressed();
       memory += memoryOf(entry);
-      if (memory > maxMemory || !followsInHistory(this.last, entry.zxid)) return false;
+      if (memory > most.memory || !followsInHistory(this.last, entry.zxid)) return false;
       this.first ??= entry;
       this.last = entry.zxid;
       return isFull(piece) || piece.add(entry);
     };
-    this.#storage.readLog(this.last, upTo, THRESHOLDS.logSyncBytes, take, done);
+    this.#storage.readLog(this.last, upTo, most.bytes, take, done);
   }
 
   /** Whether all entries have been taken. */

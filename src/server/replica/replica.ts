@@ -22,12 +22,14 @@ import { type Action, Outbox } from '../../zab/outbox.ts';
 import type { Peer } from '../../zab/peer.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import { Backpressure } from './backpressure.ts';
+import { type Budget, ReplicaBudget } from './budget.ts';
 import { DiskMonitor } from './disk-monitor.ts';
 import { DurableSends } from './durable-sends.ts';
 import type { SessionMessage } from './fair-queue.ts';
 import type { ExtensionMetrics, ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
 import { Integrity } from './integrity.ts';
 import { LearnerMetrics } from './learner-metrics.ts';
+import { LearnerSpace } from './learner-space.ts';
 import { ReplicaLifecycle } from './lifecycle.ts';
 import { type Carrier, type ExtensionHost, isCarrier, type LinkEnd, type LinkExtension } from './link-extension.ts';
 import { LinkHandler, type LinkOwner } from './link-handler.ts';
@@ -135,10 +137,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #nextMaintenance = 0;
   /** The bytes of commits since the backlogs were checked. */
   #unchecked = 0;
-  /** What the threads of this process can hold, as far as they measure it. */
-  readonly #capacities = { node: Number.POSITIVE_INFINITY, application: Number.POSITIVE_INFINITY };
-  /** See {@link ExtensionHost.limitBudget}. */
-  #budgetLimit = Number.POSITIVE_INFINITY;
+  readonly #budget: ReplicaBudget;
+  readonly #learnerSpace: LearnerSpace;
   /** See {@link ExtensionHost.setNew}. */
   #isNew = false;
   readonly #counts = { committed: 0, elections: 0, snapshotsSent: 0, linksClosed: 0 };
@@ -147,6 +147,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const { hooks, slicing } = wiring;
     this.#options = options;
     this.#hooks = hooks;
+    this.#budget = new ReplicaBudget(options);
     this.#history = new History(options.commitLogCount, options.account.share('recentHistory'));
     this.#limits = new ReplicationLimits(options);
     this.#replicaMetrics = new ReplicaMetrics(options);
@@ -162,12 +163,13 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       liveSessions: () => hooks.liveSessions(),
       learners: () => this.#peer.learners,
       comparesTrees: () => hooks.comparesTrees(),
-      budget: () => this.memoryBudget,
+      budget: () => this.budget.bytes,
     });
     this.#peer = wiring.peer({ ensemble, history: this.#history, out: this.#out, machine: this.#state });
     const host = this.#extensionHost();
     this.#pings = new Pings(host);
-    this.#extensions = [this.#pings, ...wiring.extensions.map((create) => create(host))];
+    this.#learnerSpace = new LearnerSpace(host, options.storage);
+    this.#extensions = [this.#pings, this.#learnerSpace, ...wiring.extensions.map((create) => create(host))];
     this.#learnerMetrics = new LearnerMetrics(options, {
       learners: () => this.#peer.learners,
       memberIds: () => ensemble.servers.map(({ id }) => id),
@@ -227,8 +229,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       step: (input) => this.#step(input),
       warn: (text) => this.#log('warn', text),
       writingSince: () => this.#writes.pendingSince,
-      capacity: () => this.#capacity,
-      limitBudget: (bytes) => (this.#budgetLimit = bytes),
+      capacity: () => this.#budget.own,
+      limitBudget: (budget, isVoter) => this.#budget.limit(budget, isVoter),
       setNew: (isNew) => (this.#isNew = isNew),
       route: (routing) => this.#transport.route(routing),
     };
@@ -270,15 +272,12 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     return this.#transport.self;
   }
 
-  get memoryBudget(): number {
-    return Math.min(this.#capacity, this.#budgetLimit);
-  }
-  get #capacity(): number {
-    return this.#options.memoryBudget ?? Math.min(this.#capacities.node, this.#capacities.application);
+  get budget(): Budget {
+    return this.#budget.current;
   }
 
   canHold(bytes: number, where: 'node' | 'application'): void {
-    this.#capacities[where] = bytes;
+    this.#budget.canHold(bytes, where);
     for (const extension of this.#extensions) extension.capacityMeasured?.();
   }
 
@@ -557,6 +556,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       return this.#fail(failure);
     }
     this.#drain();
+    // A log that lags keeps growing after its transactions were applied.
+    if (this.#hasVolume && this.serving && this.#peer.serving) this.#schedule.consider();
   };
 
   /** Time has passed. This runs after the I/O of the turn. */
@@ -590,6 +591,10 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const { overdue, bytes, isOverdrawn, isOverrun } = this.#writes;
     const isOverdue = overdue > 0 || (isOverdrawn && this.#peer.kind !== 'leading');
     this.#peer.diskChecked(isOverdue, isOverdrawn || bytes > this.#options.maxLearnerBacklog, isOverrun);
+  }
+
+  get #hasVolume(): boolean {
+    return this.#options.storage.freeBytes !== undefined;
   }
 
   #openSavedSnapshot(): SnapshotSource {
@@ -854,7 +859,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const progressed = (): void => this.#peer.streamProgress(link);
     if (this.#links.has(link)) this.#logStreams.set(link, entries);
     // The learner is taken to have as much memory as this server, and needs half of it for the entries that follow.
-    entries.scan(upTo, account.limit('learners') / 2, progressed, (error) => {
+    const most = { memory: account.limit('learners') / 2, bytes: this.#learnerSpace.maxLogBytes(link) };
+    entries.scan(upTo, most, progressed, (error) => {
       if (error !== null)
         this.#log('info', `cannot read the log for ${link.remote}, sending a snapshot instead: ${error.message}`);
       this.#step((peer) => peer.logRead(link, error === null ? entries : null));
@@ -914,6 +920,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     if (serving === this.serving) return;
     this.#markCommitted();
     this.#published.serving = serving;
+    // The store can now give up a history that the synchronisation has replaced.
+    if (this.#hasVolume) this.#markCommitted();
     this.#backpressure.clear();
     for (const extension of this.#extensions) extension.servingChanged?.(serving);
     this.#hooks.servingChanged(serving);

@@ -83,7 +83,8 @@ export class SnapshotSchedule {
    */
   consider(): void {
     if (this.#running || (this.#since < this.#due && !this.#isLogLarge())) return;
-    this.#save();
+    // A file system that compresses, or reserves blocks for this user, can take more than it reports.
+    if (this.#fits || this.#since >= 2 * this.#options.snapCount) this.#save();
   }
 
   /**
@@ -99,7 +100,7 @@ export class SnapshotSchedule {
 
   /** Only while the server serves. */
   saveIfShrunk(): void {
-    if (!this.#running && this.#hasShrunk) this.#save();
+    if (!this.#running && this.#hasShrunk && this.#fits) this.#save();
   }
 
   /** Calls `done` when no snapshot of a shrunk tree is being written, or after a short time. */
@@ -156,8 +157,17 @@ export class SnapshotSchedule {
     const limit = 1024 * Math.min(snapSizeLimitInKb, storage.maxSnapSizeLimitInKb ?? snapSizeLimitInKb);
     const logged = storage.logBytesSinceSnapshot;
     if (limit === 0 || logged < (limit * this.#due) / snapCount) return false;
+    return logged >= this.#snapshotBytes;
+  }
+
+  get #snapshotBytes(): number {
     const { nodeCount, table } = this.#state.tree;
-    return logged >= table.bytes + ZNODE_OVERHEAD * nodeCount;
+    return table.bytes + ZNODE_OVERHEAD * nodeCount;
+  }
+
+  /** An attempt that cannot succeed would take the last bytes from the deletions that make the tree fit. */
+  get #fits(): boolean {
+    return this.#snapshotBytes <= (this.#options.storage.freeBytes ?? Number.POSITIVE_INFINITY);
   }
 
   #randomThresholds(): number {

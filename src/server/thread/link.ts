@@ -5,6 +5,7 @@ import type { Octets } from '../../base/util/bytes.ts';
 import type { LogLevel } from '../../seams/logger.ts';
 import type { ConfigServer } from '../../zab/ensemble-config.ts';
 import type { Guidance, Verdict } from '../node/guidance.ts';
+import type { Budget } from '../replica/budget.ts';
 import type { LogBatch, LogQuery } from '../replica/log-batches.ts';
 import type { ErrorRecord } from './error-record.ts';
 
@@ -74,6 +75,7 @@ export type ToApplication =
   /** The response to `readBatch`. */
   | { readonly kind: 'batch'; readonly id: number; readonly error: ErrorRecord | null; readonly batch?: LogBatch }
   | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>>; readonly staleness?: number }
+  | { readonly kind: 'budget'; readonly budget: Budget }
   | { readonly kind: 'cutOff'; readonly isCutOff: boolean }
   | { readonly kind: 'paused'; readonly ms: number }
   | { readonly kind: 'verdict'; readonly verdict: Verdict | null }

@@ -23,6 +23,7 @@ import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { Engine } from '../node/ensemble-node.ts';
 import { fleetMetrics, type Guidance, type Guided, NO_VERDICT, type Verdict } from '../node/guidance.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
+import { NO_BUDGET } from '../replica/budget.ts';
 import type { ReplicaHooks, ReplicaReport } from '../replica/hooks.ts';
 import type { LogBatch, LogBatchDone, LogQuery } from '../replica/log-batches.ts';
 import { ReplicationLimits } from '../replica/replication-limits.ts';
@@ -58,6 +59,7 @@ export class RemoteReplica implements Engine, Guided {
   servers: readonly ConfigServer[];
   readonly self: ConfigServer;
   verdict: Verdict | null = NO_VERDICT;
+  budget = NO_BUDGET;
   verdictChanged = (): void => {};
   ports: EnsembleNode['ports'] = {};
   readonly #options: ResolvedOptions;
@@ -160,13 +162,6 @@ export class RemoteReplica implements Engine, Guided {
     if (!this.#hasEnded) this.#link?.post({ kind: 'holds', sessionId, timeout });
   }
 
-  get memoryBudget(): number {
-    return Math.min(
-      this.#options.memoryBudget ?? this.#capacity,
-      this.#metrics.memoryBudget ?? Number.POSITIVE_INFINITY,
-    );
-  }
-
   canHold(bytes: number): void {
     this.#capacity = bytes;
     if (!this.#hasEnded) this.#link?.post({ kind: 'canHold', bytes });
@@ -257,6 +252,9 @@ export class RemoteReplica implements Engine, Guided {
         this.#metricsReadAt = this.#options.clock.now();
         if (this.serving) this.#confirm(message.staleness);
         return this.#link?.post({ kind: 'metricsRead' });
+      case 'budget':
+        this.budget = message.budget;
+        return;
       case 'paused':
         return this.#hooks.paused?.(message.ms);
       case 'verdict':

@@ -168,6 +168,7 @@ export class ReplicaHost {
     this.#checkForHang();
     if (!this.#areMetricsUnread) {
       this.#areMetricsUnread = true;
+      this.#feed.sendBudget();
       this.#feed.notify({ kind: 'metrics', metrics: this.#node.metrics(), staleness: this.#engine.contact?.staleness });
     }
     const { clock } = this.#options;

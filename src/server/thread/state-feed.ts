@@ -10,6 +10,7 @@ import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import { LogEntry } from '../../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
+import { NO_BUDGET } from '../replica/budget.ts';
 import type { ReplicaControl, ReplicaHooks } from '../replica/hooks.ts';
 import { errorRecord } from './error-record.ts';
 import type { ToApplication } from './link.ts';
@@ -56,6 +57,7 @@ export class StateFeed {
   #actual: RoleState = { role: 'stopped', leaderId: undefined, epoch: 0 };
   #reported: RoleState = this.#actual;
   #serving = false;
+  #budget = NO_BUDGET;
   #configVersion: Long = ZXID_NONE;
   #sentAt = Number.NEGATIVE_INFINITY;
   /** Set while transactions are held back. */
@@ -146,6 +148,14 @@ export class StateFeed {
     this.#post(message);
   }
 
+  /** Sends the budget if it has changed. The application needs it before a transaction that it must warn about. */
+  sendBudget(): void {
+    const { budget = NO_BUDGET } = this.#control();
+    if (budget === this.#budget) return;
+    this.#budget = budget;
+    this.notify({ kind: 'budget', budget });
+  }
+
   /** Sends a response to the application, ordered after the preceding transactions. */
   respond(message: QuorumMessage): void {
     if (this.generation !== 0) this.#packets.add(message);
@@ -186,6 +196,7 @@ export class StateFeed {
     }
     if (!serves || this.generation !== 0) return;
     this.#notifyConfigZnode();
+    this.sendBudget();
     this.#notifyServing(++this.#lastGeneration);
   }
 
@@ -203,6 +214,7 @@ export class StateFeed {
     encodeTxn(writer, txn);
     const inform: QuorumMessage = { type: Packet.INFORM, entry: new LogEntry(zxid, writer.view()) };
     if (this.#tree === 'shown') {
+      this.sendBudget();
       this.#inform(inform, txn.header.clientId);
     } else {
       encodeQuorumMessage(this.#backlogChunk(), inform);

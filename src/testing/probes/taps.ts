@@ -211,6 +211,15 @@ class TappedStorage implements Storage {
   get logBytesSinceSnapshot(): number {
     return this.inner.logBytesSinceSnapshot;
   }
+  get maxSnapSizeLimitInKb(): number | undefined {
+    return this.inner.maxSnapSizeLimitInKb;
+  }
+  get maxTreeBytes(): number | undefined {
+    return this.inner.maxTreeBytes;
+  }
+  get freeBytes(): number | undefined {
+    return this.inner.freeBytes;
+  }
   open(options: StorageOptions, done: (error: Error | null, config?: string) => void): void {
     this.inner.open(options, done);
   }

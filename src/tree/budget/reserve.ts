@@ -11,6 +11,13 @@
 const RESERVE = 1 / 8;
 const MIN_RESERVE = 1 << 20;
 
+/**
+ * The budget that stays within `bytes` together with its reserve. Where the least reserve would take nearly everything,
+ * a quarter is left for data.
+ */
+export const withoutReserve = (bytes: number): number =>
+  Math.max(bytes / 4, Math.min(bytes / (1 + RESERVE), bytes - MIN_RESERVE));
+
 /** What each account has to itself, and the most that it can use, in {@link PARTS} of the reserve. */
 const SHARES = {
   ticket: { own: 2, most: 32 },

@@ -6,6 +6,7 @@ import type { MemoryMeter } from '../../../seams/memory-meter.ts';
 import { footprintOf, largestSubtrees, type Subtree } from '../../../tree/footprint.ts';
 import { outer, parentOf } from '../../../tree/paths.ts';
 import type { ResolvedOptions } from '../../options/resolve.ts';
+import { type Budget, NO_BUDGET } from '../../replica/budget.ts';
 import type { ReplicaControl } from '../../replica/hooks.ts';
 import { CapacityProbe } from './capacity-probe.ts';
 
@@ -75,18 +76,19 @@ export class BudgetWatch {
     const { control, access } = this.#host;
     const size = footprintOf(control.tree);
     const hasQuota = this.#options.enforceQuota && control.tree.quotas.covering(path ?? '') !== null;
-    if (this.#budget === Number.POSITIVE_INFINITY || (hasQuota && size < WARNINGS[0] * this.#budget)) return '';
+    const budget = control.budget?.ofVoters ?? control.budget ?? NO_BUDGET;
+    if (budget.bytes === Number.POSITIVE_INFINITY || (hasQuota && size < WARNINGS[0] * budget.bytes)) return '';
     const isListable = ({ path: named }: Subtree): boolean => {
       for (let at = parentOf(named); access.permits(outer(at), Perms.READ, ids); at = parentOf(at))
         if (outer(at) === '/') return true;
       return false;
     };
     const limit = hasQuota ? 'a hard quota or the memory budget' : 'the memory budget';
-    return `nothing was written, because that would exceed ${limit}. ${this.#describe(size, isListable)}`;
+    return `nothing was written, because that would exceed ${limit}. ${this.#describe(size, budget, isListable)}`;
   };
 
   get #budget(): number {
-    return this.#host.control.memoryBudget ?? Number.POSITIVE_INFINITY;
+    return this.#host.control.budget?.bytes ?? Number.POSITIVE_INFINITY;
   }
 
   #warnIfDue(size: number): void {
@@ -96,11 +98,13 @@ export class BudgetWatch {
     const level = WARNINGS.filter((part) => used >= part).length;
     this.#warned = level;
     if (!this.#throttle.admits(String(level), this.#options.clock.now())) return;
-    const state = `${Math.floor(100 * used)}% of the memory budget is used, and at 100% writes that add data are refused`;
-    this.#host.warn(`${state}. ${this.#describe(size, () => true)}`);
+    const { budget = NO_BUDGET } = this.#host.control;
+    const then = budget.ofVoters ? 'this observer can fail' : 'writes that add data are refused';
+    const state = `${Math.floor(100 * used)}% of the memory budget is used, and at 100% ${then}`;
+    this.#host.warn(`${state}. ${this.#describe(size, budget, () => true)}`);
   }
 
-  #describe(size: number, isShown: (subtree: Subtree) => boolean): string {
+  #describe(size: number, budget: Budget, isShown: (subtree: Subtree) => boolean): string {
     const now = this.#options.clock.now();
     if (this.#largest === undefined || now - this.#largest.at >= CACHE_TIME)
       this.#largest = { at: now, subtrees: largestSubtrees(this.#host.control.tree, NAMED_SUBTREES) };
@@ -109,8 +113,20 @@ export class BudgetWatch {
       .filter(isShown)
       .map(({ path, bytes, znodes }) => `${path} (${sizeText(bytes)} in ${znodes} znode${znodes === 1 ? '' : 's'})`);
     const where = names.length === 0 ? '' : `; the largest subtrees are ${names.join(', ')}`;
-    const remedy = this.#probe === undefined ? 'raise the option memoryBudget' : 'give every instance more memory';
-    return `The tree takes ${sizeText(size)} of ${sizeText(this.#budget)}${where}. Delete data, or ${remedy}`;
+    const [cause, remedy] = this.#causeOf(budget);
+    const use = `The tree takes ${sizeText(size)} of ${sizeText(budget.bytes)}${where}`;
+    return `${use}. The limit is set by ${cause}. Delete data, or ${remedy}`;
+  }
+
+  #causeOf({ limiter }: Budget): [cause: string, remedy: string] {
+    if (limiter === undefined)
+      return ['a voter that a leader of release 0.5.0 does not name', 'give every voter more memory and disk space'];
+    const { id, by, host = this.#host.control.servers.find((server) => server.id === id)?.host } = limiter;
+    const who = host ? `${host} (server ${id})` : `server ${id}`;
+    if (by === 'disk') return [`the disk of ${who}`, 'enlarge its volume or remove other files from it'];
+    if (by === 'memory') return [`the memory of ${who}`, 'give it more memory'];
+    if (by === 'option') return [`the options of ${who}`, 'raise the option memoryBudget'];
+    return [who, 'give it more memory, or raise its option memoryBudget if that is set'];
   }
 }
 

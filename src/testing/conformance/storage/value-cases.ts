@@ -141,6 +141,9 @@ export const VALUE_CASES: Cases = {
     check(isCount(logFiles), `logFiles is ${logFiles}`);
     const { maxSnapSizeLimitInKb = 1 } = bench.storage;
     check(maxSnapSizeLimitInKb > 0, `maxSnapSizeLimitInKb is ${maxSnapSizeLimitInKb}`);
+    const { maxTreeBytes = 0, freeBytes = 0 } = bench.storage;
+    check(maxTreeBytes >= 0, `maxTreeBytes is ${maxTreeBytes}`);
+    check(freeBytes >= 0, `freeBytes is ${freeBytes}`);
   },
 
   async 'usage reports directories and their sizes'(bench) {

@@ -42,6 +42,8 @@ export const fullExtension = (): Required<Extension> => ({
   stalled: false,
   place: { zone: 'zone-b', machine: 'rack/7' },
   budget: 2 ** 40 + 9,
+  limiter: { id: 0xfffffff3, host: 'app-2.example', by: 'disk' },
+  free: 2 ** 41 + 3,
   run: 0xfffffff4,
   failuresTolerated: 2,
   concentrated: true,

@@ -1,5 +1,9 @@
 import { expect, it, vi } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
+import { Disk } from '../../../../src/io/storage/disk.ts';
+import { run } from '../../../../src/io/storage/steps.ts';
+import { VolumeGauge } from '../../../../src/io/storage/volume-gauge.ts';
+import type { FileSystem } from '../../../../src/seams/file-system.ts';
 import type { StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
 import { SampleSource, sampleEntries } from '../../../../src/testing/conformance/storage/samples.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
@@ -133,4 +137,60 @@ it('a received snapshot that does not fit displaces old files', async () => {
   await calls.installSnapshot(new SampleSource(makeZxid(6, 1)));
   expect(disk.list(`${V2}/quarantine/replaced-1`).filter((path) => path.includes('/snapshot.'))).toHaveLength(1);
   expect((await calls.recover()).lastZxid).toEqual(makeZxid(6, 1));
+});
+
+it('a snapshot replaces a backlog that does not fit, and a crash at any step loses nothing acknowledged', async () => {
+  const image = (await crowded()).image('all');
+  for (let step = 1, isDone = false; !isDone; step++) {
+    const disk = new Volume(step, image);
+    disk.free = 100;
+    const calls = await disk.start();
+    disk.crashAt(step, 'after', () => disk.kill());
+    const acknowledged = [20];
+    const append = (last: number) =>
+      calls.append(...sampleEntries(5, last - 9, last)).then(() => acknowledged.push(last));
+    // The purge holds the appends back.
+    const all = [calls.purge(3), append(30), append(40), calls.saveSnapshot(new SampleSource(makeZxid(5, 35)))];
+    isDone = (await Promise.allSettled(all)).every(({ status }) => status === 'fulfilled');
+    const after = new Volume(step, disk.image('some', new Chance(step, 'remains')));
+    const { lastZxid } = await (await after.start()).recover();
+    expect(lastZxid.low).toBeGreaterThanOrEqual(acknowledged.at(-1)!);
+    if (!isDone) continue;
+    expect(acknowledged).toEqual([20, 30, 40]);
+    expect(disk.list(V2).filter((path) => path.startsWith(`${V2}/log.`))).toEqual([`${V2}/log.500000024`]);
+    expect([disk.snapshots, disk.quarantines]).toEqual([1, ['corrupt-1']]);
+  }
+});
+
+it('the room ignores a dip in one measurement', async () => {
+  const disk = await crowded();
+  const { storage } = await disk.start();
+  for (const free of [GIB, GIB / 2, GIB, GIB / 2, GIB]) {
+    disk.free = free;
+    await disk.kernel.sleep(1100);
+    expect(storage.maxTreeBytes).toBe(Math.floor(GIB / 5));
+  }
+});
+
+it.each([
+  ['the same volume', 1, 10_000, 60_000],
+  ['another volume', 2, 10_000, 35_000],
+  ['a fuller volume', 2, 0, 25_000],
+])('the room counts a dataLogDir on %s', async (_where, device, logsFree, room) => {
+  const disk = new LabDisk();
+  const spaceOf = (path: string) => (path.startsWith('/l') ? { device, free: logsFree } : { device: 1, free: 10_000 });
+  (disk as FileSystem).space = (path, done) => disk.stat(path, () => done(null, { total: GIB, ...spaceOf(path) }));
+  disk.put('/d/snapshot.1', new Uint8Array(25_000));
+  disk.put('/d/quarantine/corrupt-1/version-2/snapshot.1', new Uint8Array(7000));
+  disk.put('/l/log.1', new Uint8Array(5000));
+  disk.put('/l/quarantine/replaced-1/version-2/log.1', new Uint8Array(20_000));
+  const gauge = new VolumeGauge(new Disk(disk, true, undefined), {
+    path: null,
+    position: 0,
+    bytesWritten: 0,
+    bytesAccepted: 0,
+  });
+  const measured = gauge.measure({ snapshots: '/d', logs: '/l' });
+  await disk.kernel.keepRunning(new Promise((resolve) => run(disk.machine.clock, measured, resolve)));
+  expect(gauge.room).toBe(room);
 });

@@ -1,8 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { hostProcess } from '../../../../src/base/util/host-process.ts';
 import { createEnsembleNode, memoryStorage, type Procedure } from '../../../../src/index.ts';
 import { Lock, Queue, Schedule, Semaphore, SharedMap, text } from '../../../../src/recipes/index.ts';
+import { BudgetWatch } from '../../../../src/server/node/memory/budget-watch.ts';
 import { capacityOf } from '../../../../src/server/node/memory/capacity.ts';
 import { createTestEnsemble } from '../../../../src/testing/index.ts';
+import { ZnodeTree } from '../../../../src/tree/tree.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { FleetRig } from '../../operations/fleet/fleet-rig.ts';
 
@@ -179,4 +182,33 @@ test('the default follows what a byte costs, the heap and the container', () => 
 test.each([1, 6, 20])('a tree that has used its reserve stays below the level at which V8 aborts (cost %d)', (cost) => {
   const withReserve = (9 / 8) * settled(cost, 0, { heap: 1000, process: 100_000 });
   expect(10 + cost * withReserve).toBeLessThan(800);
+});
+
+test("a store's room lowers the default, and the warnings and the refusal name the host", async () => {
+  const small = () => Object.assign(memoryStorage(), { maxTreeBytes: MIB });
+  const { node, session, warnings } = await single({ memoryBudget: undefined, storage: small() });
+  expect(node.metrics().memoryBudget).toBe(MIB / 4);
+  await fill((i) => session.set(`/${i}`, 'x'.repeat(5000)));
+  const cause = `the disk of ${hostProcess()?.split(':')[0]} (server ${node.id}). Delete data, or enlarge its volume`;
+  expect(warnings).toEqual([expect.stringContaining(cause), expect.stringContaining(cause)]);
+  await expect(session.set('/more', 'x'.repeat(5000))).rejects.toThrow(cause);
+
+  const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
+  await using member = createEnsembleNode({ id: 1, servers, standalone: true, storage: small() });
+  await member.start();
+  expect(member.metrics().memoryBudget).toBeUndefined();
+});
+
+test.each([
+  [{ id: 7, host: 'app-2', by: 'memory' }, 'the memory of app-2 (server 7). Delete data, or give it more memory'],
+  [{ id: 7, host: 'app-2', by: 'option' }, 'app-2 (server 7). Delete data, or raise the option memoryBudget'],
+  [{ id: 7 }, 'set by 10.0.0.7 (server 7). Delete data, or give it more memory, or raise'],
+  [undefined, 'a leader of release 0.5.0 does not name'],
+])('a refusal explains the limiter %j', (limiter, text) => {
+  const control = { tree: new ZnodeTree(), servers: [{ id: 7, host: '10.0.0.7' }], budget: { bytes: 1, limiter } };
+  const watch = new BudgetWatch(
+    { clock: { now: () => 0 } } as never,
+    { control, access: { permits: () => true } } as never,
+  );
+  expect(watch.explain('/a', [])).toContain(text);
 });

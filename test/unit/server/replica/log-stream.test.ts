@@ -19,7 +19,7 @@ function scanned(counters: number[], maxMemory = Infinity) {
   const stream = new LogStream({ readLog }, log[0].zxid);
   const errors: string[] = [];
   const done = (error) => error && errors.push(error.message);
-  stream.scan(log.at(-1)!.zxid, maxMemory, () => {}, done);
+  stream.scan(log.at(-1)!.zxid, { memory: maxMemory, bytes: Infinity }, () => {}, done);
   const entries = stream[Symbol.iterator]();
   const take = (count: number) =>
     Array.from({ length: count }, () => entries.next()).map(({ done, value }) =>

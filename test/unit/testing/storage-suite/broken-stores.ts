@@ -334,6 +334,8 @@ export const BROKEN: readonly Broken[] = [
   ['adds to it', 'the log since', /less than was appended/, ['+= bytes.length', '+= 1']],
   ['the entries that it replays', 'the log since', /after a recovery/, without('this.logBytesSinceSnapshot = 0;')],
   ['It is 0 as soon as', 'the log since', /has begun/, without(/(?<=saveSnapshot.*\n).*/)],
+  ['The size of the largest tree', 'the optional', /maxTreeBytes/, member('maxTreeBytes = -1;')],
+  ['How many more bytes', 'the optional', /freeBytes/, member('freeBytes = -1;')],
   ['Caps the option', 'the optional', /maxSnapSize/, member('maxSnapSizeLimitInKb = 0;')],
   ['Releases everything', 'entries are recovered', /already open/, never('this.#db?.close()')],
   [
