@@ -153,7 +153,7 @@ export const storageMutants: readonly Mutant[] = [
     name: 'a snapshot takes effect before its log is durable',
     why: 'the log would have a hole if the machine stopped in between',
     file: store,
-    find: '      if (logged !== undefined) yield* logged;\n',
+    find: '      yield* logged;\n',
     replace: '',
     seeds: 10,
     plan: 'disk-failures',
