@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, rmSync, statfsSync, writeFileSync } from 'node:
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode } from '../../../../src/index.ts';
 import { runChildSync } from '../../../support/children.ts';
+import { eventually } from '../../../support/waiting.ts';
 
 /* A fleet with default options and a small volume for each instance. It needs a mount namespace of its own. */
 
@@ -58,12 +59,24 @@ for (const i of [1, 2]) {
 await rewrite(2);
 assert.deepEqual(readdirSync(`${root}/2/data/version-2/quarantine`), []);
 
+// An instance whose disk has lagged might have no old files left to give up, and a backlog to fetch again.
+const snapshots = () => readdirSync(`${root}/1/data/version-2`).filter((name) => name.startsWith('snapshot.'));
+const earlier = snapshots();
+await eventually(
+  'three more snapshots',
+  async () => {
+    await fleet[1].session.set('/value', VALUE).catch((error) => assert.equal(error.code, 'CONNECTION_LOSS'));
+    return snapshots().filter((name) => !earlier.includes(name)).length >= 3;
+  },
+  { interval: 50 },
+);
+
 // Something else takes the last byte while an instance is down.
 await fleet[1].stop();
 assert.throws(() => writeFileSync(`${root}/1/other`, Buffer.alloc(VOLUME)), { code: 'ENOSPC' });
 fleet[1] = await start(1);
 await fleet[1].session.set('/value', VALUE);
-// What it has freed is too little for the backlog of a follower whose disk lags.
+// What it has freed is too little for the writes in flight.
 rmSync(`${root}/1/other`);
 await rewrite(2);
 await Promise.all(fleet.map((node) => node.sync()));
