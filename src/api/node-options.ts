@@ -231,7 +231,7 @@ export interface PortableNodeOptions {
    * The size of the tree, in bytes, beyond which writes that add data fail with QUOTA_EXCEEDED. `Infinity` turns the
    * budget off.
    *
-   * @default none; in a fleet and a single server, what the voters' memory can hold
+   * @default none; in a fleet and a single server, what the voters' memory and disks can hold
    */
   readonly memoryBudget?: number | undefined;
   /** Stores ZooKeeper's tree digest in the transaction log and in snapshots. @default false */
