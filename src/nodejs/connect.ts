@@ -15,9 +15,6 @@ import { CONNECT_RULES, CONNECT_SESSION_RULES } from '../server/options/tables.t
 import { hostMemory } from './host-memory.ts';
 import { nodeSockets } from './net/sockets.ts';
 
-/** The recipes of all network sessions share it. */
-let account: MemoryAccount | undefined;
-
 /** Options of {@link connect}. */
 export interface ConnectOptions extends Omit<PortableConnectOptions, 'sockets' | 'clock' | 'random'> {
   /** Connects over TLS. `{}` trusts the public CAs bundled with Node.js. @default no TLS */
@@ -58,7 +55,7 @@ export async function connect<Procedures = any>(
     random = systemRandom(),
     ...rest
   } = checked;
-  account ??= new MemoryAccount(hostMemory());
+  const account = new MemoryAccount(hostMemory());
   return detached(() => uncheckedConnect(servers, { ...rest, sockets, clock, random }, account));
 }
 

@@ -2,13 +2,15 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const host = globalThis as { gc?: () => void; Bun?: { gc(isSynchronous: boolean): void } };
-let collector: (() => void) | undefined;
 
-/** Runs a full garbage collection in this thread, if the runtime allows that. */
-export function collectGarbage(): void {
-  if (host.Bun !== undefined) return host.Bun.gc(true);
-  collector ??= host.gc ?? exposedCollector();
-  collector?.();
+/** Returns a function that runs a full garbage collection in this thread, if the runtime allows that. */
+export function garbageCollector(): () => void {
+  let collect: (() => void) | undefined;
+  return () => {
+    if (host.Bun !== undefined) return host.Bun.gc(true);
+    collect ??= host.gc ?? exposedCollector();
+    collect?.();
+  };
 }
 
 /** V8 gives its collector only to contexts that are created under a flag. The application's own do not get it. */

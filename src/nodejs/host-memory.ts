@@ -1,6 +1,6 @@
 import { clearTimeout, monotonicNow, setTimeout } from '../base/util/host-timers.ts';
 import type { HostMemory } from '../base/util/memory-account.ts';
-import { collectGarbage } from './garbage.ts';
+import { garbageCollector } from './garbage.ts';
 import { memoryLimit } from './memory-limit.ts';
 import { type MemoryReading, oldSpaceLimit, readMemory } from './memory-readings.ts';
 
@@ -127,6 +127,6 @@ export const hostMemory = (): HostMemory =>
     limit: memoryLimit(),
     heapLimit: oldSpaceLimit(),
     read: readMemory,
-    collect: collectGarbage,
+    collect: garbageCollector(),
     now: monotonicNow,
   });

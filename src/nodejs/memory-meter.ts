@@ -1,5 +1,5 @@
 import type { MemoryMeter, MemoryUse } from '../seams/memory-meter.ts';
-import { collectGarbage } from './garbage.ts';
+import { garbageCollector } from './garbage.ts';
 import { memoryLimit } from './memory-limit.ts';
 import { oldSpaceLimit } from './memory-readings.ts';
 
@@ -32,7 +32,7 @@ export function hostMemoryMeter(startsThread: boolean): MemoryMeter {
     stop() {
       collections = undefined;
     },
-    collect: collectGarbage,
+    collect: garbageCollector(),
     use() {
       try {
         const { heapUsed, arrayBuffers } = process.memoryUsage();

@@ -26,7 +26,7 @@ export interface SessionInternals {
   readonly lease: LeaseTerms;
   /** The contact of the session's replica with its leader. A node has one too, and a network session has none. */
   readonly contact?: Contact;
-  /** The memory account of the session's node, or that of the network sessions of this process. */
+  /** The memory account of the session's node. A session of `connect` has its own. */
   readonly account?: MemoryAccount;
   /** The age of what the session reads and watches, in ms. */
   staleness(): number;

@@ -22,10 +22,13 @@ const KERNEL =
 /** A memory limit without swap, as a container has it. It needs Linux and root. */
 export class Cgroup {
   readonly #directory: string;
+  readonly #leaf: string;
 
-  constructor(name: string, bytes: number) {
+  /** With `isParent`, the process is in a child of the limited group, where V8 does not see the limit. */
+  constructor(name: string, bytes: number, isParent: boolean) {
     this.#directory = join(KERNEL.parent, `zab-${process.pid}-${name}`);
-    mkdirSync(this.#directory);
+    this.#leaf = join(this.#directory, isParent ? 'child' : '');
+    mkdirSync(this.#leaf, { recursive: true });
     writeFileSync(join(this.#directory, KERNEL.limit), `${bytes}`);
     if (existsSync(join(this.#directory, KERNEL.swap))) writeFileSync(join(this.#directory, KERNEL.swap), '0');
   }
@@ -37,10 +40,10 @@ export class Cgroup {
 
   /** The command that runs `command` in this group from its first instruction, with the same pid. */
   enclose(command: readonly string[]): string[] {
-    return ['sh', '-c', 'echo $$ >"$0" && exec "$@"', join(this.#directory, 'cgroup.procs'), ...command];
+    return ['sh', '-c', 'echo $$ >"$0" && exec "$@"', join(this.#leaf, 'cgroup.procs'), ...command];
   }
 
   remove(): void {
-    rmdirSync(this.#directory);
+    for (const directory of new Set([this.#leaf, this.#directory])) rmdirSync(directory);
   }
 }

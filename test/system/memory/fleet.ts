@@ -30,6 +30,7 @@ export interface Shape {
   readonly thread: boolean;
   /** The limit of each instance, in bytes. */
   readonly memory: number;
+  readonly parent: boolean;
   readonly node: string;
 }
 
@@ -49,7 +50,7 @@ export class LimitedFleet {
 
   constructor(shape: Shape) {
     this.#shape = shape;
-    this.#groups = shape.ports.map((port) => new Cgroup(`${port}`, shape.memory));
+    this.#groups = shape.ports.map((port) => new Cgroup(`${port}`, shape.memory, shape.parent));
     for (const i of shape.ports.keys()) this.start(i);
   }
 

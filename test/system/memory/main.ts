@@ -3,10 +3,11 @@ import { parseArgs } from 'node:util';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import { LimitedFleet } from './fleet.ts';
 
-const USAGE = `npm run limits -- [--instances 3,5] [--thread false,true] [--memory 256] [--only PATTERN] [--node PATH]
+const USAGE = `npm run limits -- [--instances 3,5] [--thread false,true] [--memory 256] [--parent] [--only PATTERN] [--node PATH] [--verbose]
 
 Runs fleets whose instances each have a cgroup of --memory MiB, fills their budget with values of 100 KB, and causes faults under load.
-Prints the most memory that any instance has used during each fault, and fails if a process ends. Needs Linux and root.`;
+Prints the most memory that any instance has used during each fault, and fails if a process ends. Needs Linux and root.
+With --parent, the limit is on the parent of each instance's cgroup.`;
 
 const { values } = parseArgs({
   options: {
@@ -15,6 +16,7 @@ const { values } = parseArgs({
     memory: { type: 'string', default: '256' },
     only: { type: 'string', default: '' },
     node: { type: 'string', default: process.execPath },
+    parent: { type: 'boolean', default: false },
     verbose: { type: 'boolean' },
     help: { type: 'boolean' },
   },
@@ -84,7 +86,7 @@ for (const size of values.instances.split(',').map(Number))
   for (const thread of values.thread.split(',').map((word) => word === 'true')) {
     console.log(`${size} instances of ${values.memory} MiB, ${thread ? 'with' : 'without'} thread`);
     const ports = await freePortRanges(size, 3);
-    const fleet = new LimitedFleet({ ports, thread, memory: Number(values.memory) * MIB, node: values.node });
+    const fleet = new LimitedFleet({ ...values, ports, thread, memory: Number(values.memory) * MIB });
     await run(fleet).catch((error) => {
       console.log(`  FAILED at ${inMib(fleet.peak)}: ${error.message}`);
       process.exitCode = 1;

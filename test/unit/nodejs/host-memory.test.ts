@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { collectGarbage } from '../../../src/nodejs/garbage.ts';
+import { garbageCollector } from '../../../src/nodejs/garbage.ts';
 import { ProcessMemory } from '../../../src/nodejs/host-memory.ts';
 
 const MIB = 1 << 20;
@@ -76,6 +76,6 @@ test('a collection frees garbage, and leaves no trace in later contexts', async 
   const before = runInNewContext('typeof gc');
   const garbage = new WeakRef({});
   await turn();
-  collectGarbage();
+  garbageCollector()();
   expect([garbage.deref(), runInNewContext('typeof gc')]).toEqual([undefined, before]);
 });
