@@ -14,7 +14,7 @@ interface AsyncResource {
 type NewResource = new (type: string, options: { readonly requireManualDestroy: boolean }) => AsyncResource;
 
 /** The part of an `AsyncLocalStorage` that is needed to keep its store. */
-interface ContextStorage {
+export interface ContextStorage {
   getStore(): unknown;
   run<T>(store: unknown, fn: () => T): T;
 }

@@ -1,6 +1,6 @@
 import type { Session } from '../../api/session.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
-import { asyncHooks, detached } from '../../base/util/detached.ts';
+import { asyncHooks, type ContextStorage, detached } from '../../base/util/detached.ts';
 
 /*
  * In a full tree the leader lets a job store as much as its completion will free (tree/budget/advances.ts). An
@@ -15,8 +15,13 @@ export interface Payer {
   readonly announcesCalls: boolean;
 }
 
+interface Jobs {
+  readonly storage: (ContextStorage & { disable(): void }) | undefined;
+  running: number;
+}
+
 /** The async context of jobs, which recipes/runtime/job.ts enters. */
-export const jobs = acrossCopies('jobs', () => {
+export const jobs = acrossCopies('jobs', (): Jobs => {
   const Storage = asyncHooks?.AsyncLocalStorage;
   return { storage: Storage && new Storage(), running: 0 };
 });

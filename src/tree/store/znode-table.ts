@@ -354,6 +354,11 @@ export class ZnodeTable {
     return row === 0 ? 0 : this.stats.page(row)[this.stats.at(row) + BELOW];
   }
 
+  /** The slots of the znodes that have many children. */
+  get largeParents(): ReadonlySet<number> {
+    return this.#largeParents;
+  }
+
   /** The largest number of children that a znode has; 0 if none has many. */
   get maxChildren(): number {
     let max = 0;

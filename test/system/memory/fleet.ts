@@ -44,7 +44,6 @@ export class LimitedFleet {
   readonly #secret = randomBytes(32).toString('hex');
   readonly #groups: Cgroup[];
   readonly #sampler = setInterval(() => {
-    console.error('T', new Date().toISOString(), this.#groups.map(({ used }) => used >> 20).join(' '));
     this.peak = Math.max(this.peak, ...this.#groups.map(({ used }) => used));
   }, 10);
 

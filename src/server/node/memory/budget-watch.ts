@@ -3,6 +3,7 @@ import type { Id } from '../../../base/model/records.ts';
 import { LogThrottle } from '../../../base/util/log-throttle.ts';
 import type { Access } from '../../../client/session/access.ts';
 import type { MemoryMeter } from '../../../seams/memory-meter.ts';
+import { queuedElements } from '../../../tree/budget/queued-elements.ts';
 import { footprintOf, largestSubtrees, type Subtree } from '../../../tree/footprint.ts';
 import { outer, parentOf } from '../../../tree/paths.ts';
 import type { ResolvedOptions } from '../../options/resolve.ts';
@@ -46,6 +47,7 @@ export class BudgetWatch {
     if (meter === undefined || memoryBudget !== undefined) return;
     this.#probe = new CapacityProbe(meter, clock, {
       size: () => (control.serving ? footprintOf(control.tree) : undefined),
+      elements: () => queuedElements(control.tree),
       measured: (capacity) => {
         control.canHold?.(capacity, 'node');
         this.#warnIfDue(footprintOf(control.tree));

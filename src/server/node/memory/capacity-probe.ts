@@ -12,10 +12,17 @@ const STEP = 1 / 128;
  * at most this part of the `time`. With a larger `heap`, in bytes, the pause could depose a leader.
  */
 const COLLECTION = { fallen: 0.9, fills: 0.95, time: 1 / 100, heap: 256 << 20 };
+/**
+ * The heap that a consumer needs for each element of its queue, in bytes. A backlog grows while no consumer runs, so that
+ * cannot be measured in time.
+ */
+const ELEMENT_BYTES = 300;
 
 export interface ProbeHost {
   /** The tree's footprint. Undefined while a hidden tree might be taking memory too. */
   size(): number | undefined;
+  /** How many elements wait in queues. */
+  elements(): number;
   /** Called after each measurement. */
   measured(capacity: number): void;
 }
@@ -75,8 +82,11 @@ export class CapacityProbe {
     const use = this.#meter.use();
     const { heap, buffers } = this.#empty;
     this.#empty = { heap: Math.min(heap, use.heap), buffers: Math.min(buffers, use.buffers) };
-    const capacity = capacityOf(size, this.#lasting.add(this.#clock.now(), size, use), this.#empty, this.#limits);
-    this.#capacity = isCollected ? capacity : Math.max(capacity, this.#capacity);
+    const lasting = this.#lasting.add(this.#clock.now(), size, use);
+    const planned = Math.max(lasting.heap, this.#empty.heap + ELEMENT_BYTES * this.#host.elements());
+    const capacity = capacityOf(size, { ...lasting, heap: planned }, this.#empty, this.#limits);
+    const isCertain = isCollected || planned > lasting.heap;
+    this.#capacity = isCertain ? capacity : Math.max(capacity, this.#capacity);
     const best = this.#best;
     best.size = Math.min(best.size, size);
     if (this.#capacity > best.capacity || size > best.size + STEP * best.capacity)

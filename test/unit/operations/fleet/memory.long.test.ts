@@ -117,3 +117,7 @@ test.each(['node', 'session'] as const)(
     expect(await instance.call('openLate', 200, through)).toBe(200);
   },
 );
+
+test('a backlog of tiny jobs leaves the heap that its consumer will need', { timeout: 180_000 }, async () => {
+  expect(await (await fleetOf(1)).start(0, 128).call('takeFromTinyJobs')).toBeGreaterThan(100_000);
+});

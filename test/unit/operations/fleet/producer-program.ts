@@ -30,6 +30,17 @@ const commands = {
     };
     return (await Promise.all(Array.from({ length: 20 }, writer)))[0];
   },
+  /** Fills the budget with the smallest jobs before any consumer runs, and then takes one. Returns their number. */
+  async takeFromTinyJobs(): Promise<number> {
+    let count = 0;
+    try {
+      for (; ; count += 500) await queue.putAll(Array(500).fill(0));
+    } catch (error) {
+      if ((error as ZabError).code !== 'QUOTA_EXCEEDED') throw error;
+    }
+    await (await queue.take()).done();
+    return count;
+  },
   /** Completes every job, deletes every key, and writes again. */
   async recover(): Promise<void> {
     while (node.tree.getAllChildrenNumber('/jobs/entries'))

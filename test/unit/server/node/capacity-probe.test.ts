@@ -26,6 +26,7 @@ function probed() {
   const clock = { now: () => now, setTimer: (_ms, task) => (tick = task), clearTimer() {} };
   const probe = new CapacityProbe(meter, clock, {
     size: () => state.size * MIB,
+    elements: () => 0,
     measured: (capacity) => (state.capacity = Math.round(capacity / MIB)),
   });
   const pass = (seconds: number) => {
