@@ -1,5 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { IS_NODE_JS } from './runtime.ts';
 
 const host = globalThis as { gc?: () => void; Bun?: { gc(isSynchronous: boolean): void } };
 
@@ -24,4 +25,14 @@ function exposedCollector(): (() => void) | undefined {
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Keeps the young generations of all threads at their sizes, unless the application has chosen one. The start of a
+ * thread can undo that. V8 prints an error for a flag that it has dropped, so only the tested versions get it.
+ */
+export function freezeYoungGeneration(): void {
+  const isChosen = /semi[-_]space/.test([process.env.NODE_OPTIONS, ...process.execArgv].join(' '));
+  if (IS_NODE_JS && !isChosen && Number.parseInt(process.versions.node, 10) <= 24)
+    setFlagsFromString('--semi-space-growth-factor=1');
 }

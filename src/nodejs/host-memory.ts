@@ -1,6 +1,6 @@
 import { clearTimeout, monotonicNow, setTimeout } from '../base/util/host-timers.ts';
 import type { HostMemory } from '../base/util/memory-account.ts';
-import { garbageCollector } from './garbage.ts';
+import { freezeYoungGeneration, garbageCollector } from './garbage.ts';
 import { memoryLimit } from './memory-limit.ts';
 import { type MemoryReading, oldSpaceLimit, readMemory } from './memory-readings.ts';
 
@@ -18,6 +18,8 @@ const LEAST_GARBAGE = 1 / 64;
  * the most that they have ever taken is lost to the heap.
  */
 const BUFFER_GARBAGE = 1 / 16;
+/** Up to this limit a process cannot afford the young generation of a large machine, which takes up to 192 MiB. */
+const SMALL = 1024 * MIB;
 /** No process is assumed to grow by more bytes per ms, so a reading holds longer when more is free. */
 const FASTEST_GROWTH = MIB;
 /** The bounds of the time between two readings, in ms. */
@@ -29,6 +31,7 @@ export interface MemoryRuntime {
   readonly heapLimit: number;
   read(): MemoryReading;
   collect(): void;
+  freezeYoungGeneration(): void;
   now(): number;
 }
 
@@ -74,7 +77,10 @@ export class ProcessMemory implements HostMemory {
 
   watch(): () => void {
     let timer: ReturnType<typeof setTimeout>;
+    // A heap of that size shows that V8 has not seen the limit, as on a parent cgroup.
+    const isOversized = this.limit <= SMALL && this.heapLimit > 1.5 * this.limit;
     const tick = (): void => {
+      if (isOversized) this.#runtime.freezeYoungGeneration();
       timer = setTimeout(tick, this.relieve());
       timer.unref?.();
     };
@@ -128,5 +134,6 @@ export const hostMemory = (): HostMemory =>
     heapLimit: oldSpaceLimit(),
     read: readMemory,
     collect: garbageCollector(),
+    freezeYoungGeneration,
     now: monotonicNow,
   });

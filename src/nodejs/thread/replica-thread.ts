@@ -7,7 +7,6 @@ import type { ResolvedThread } from '../../server/options/thread.ts';
 import type { ReplicaLink, ToApplication, ToReplica } from '../../server/thread/link.ts';
 import { transferred } from '../../server/thread/transferred.ts';
 import { installedFile } from '../installed-file.ts';
-import { memoryLimit } from '../memory-limit.ts';
 import { workerScript } from '../package-files.ts';
 
 /** The `workerData` of a replica thread. */
@@ -28,18 +27,10 @@ export interface OptionWarning {
  */
 export function startThread(name: string, start: ThreadStart, warn: Warn): ReplicaLink {
   const file = installedFile('worker.js');
-  const options: WorkerOptions = { workerData: start, name, eval: file === undefined, ...limitsOfThread() };
+  const options: WorkerOptions = { workerData: start, name, eval: file === undefined };
   // For `new` with a computed path, Turbopack compiles every file of the package, and fails on the declarations.
   const worker: Worker = Reflect.construct(Worker, [file ?? workerScript(unpack), options]);
   return new WorkerLink(worker, warn);
-}
-
-/** V8 does not see the limit of a parent cgroup, and would size the young generation for the whole machine. */
-function limitsOfThread(): WorkerOptions {
-  const megabytes = memoryLimit() / 2 ** 20;
-  return megabytes > 1024
-    ? {}
-    : { resourceLimits: { maxYoungGenerationSizeMb: Math.max(3, Math.floor(megabytes / 85)) } };
 }
 
 const unpack = (packed: string): string => brotliDecompressSync(Buffer.from(packed, 'base64')).toString();

@@ -37,7 +37,7 @@ const WORDS = STAT_WORDS + 7;
 /** The parent of a slot whose znode was deleted. */
 const DELETED = -1;
 /** Fewer children than this can be listed in a few milliseconds. */
-const MANY_CHILDREN = 10_000;
+const MANY_CHILDREN = 1000;
 
 /** The row field that holds the znode's row in the StatTable; 0 while the znode is unchanged. */
 const STAT = 0;

@@ -8,13 +8,14 @@ const MIB = 1 << 20;
 
 /** A process whose use is set in MiB. The garbage is in the heap, and the buffers are garbage too. */
 function processOf(limit: number, heapLimit = limit) {
-  const state = { other: 30, live: 10, garbage: 0, buffers: 0, collections: 0, isBlind: false };
+  const state = { other: 30, live: 10, garbage: 0, buffers: 0, collections: 0, isBlind: false, isFrozen: false };
   let now = 0;
   const memory = new ProcessMemory({
     limit: limit * MIB,
     heapLimit: heapLimit * MIB,
     now: () => (now += 100),
     collect: () => void Object.assign(state, { garbage: 0, buffers: 0, collections: state.collections + 1 }),
+    freezeYoungGeneration: () => (state.isFrozen = true),
     read() {
       const { other, live, garbage, buffers, isBlind } = state;
       if (isBlind) throw new Error('EMFILE');
@@ -78,4 +79,14 @@ test('a collection frees garbage, and leaves no trace in later contexts', async 
   await turn();
   garbageCollector()();
   expect([garbage.deref(), runInNewContext('typeof gc')]).toEqual([undefined, before]);
+});
+
+test.each([
+  [256, 4096, true],
+  [256, 256, false],
+  [2048, 4096, false],
+])('with a limit of %d MiB and a heap of %d, the young generation is frozen: %s', (limit, heapLimit, isFrozen) => {
+  const { memory, state } = processOf(limit, heapLimit);
+  memory.watch()();
+  expect(state.isFrozen).toBe(isFrozen);
 });
