@@ -57,6 +57,10 @@ export type Share = keyof typeof SHARES;
 export class MemoryAccount {
   /** Undefined in a simulation, and for a node whose caller supplies the seams. */
   readonly host: HostMemory | undefined;
+  /** Set while so much stays in use that not even work that shrinks the tree may add to it. */
+  isOverfull = false;
+  /** Tells the budget that a map has taken memory which will stay in use. */
+  retained = (): void => {};
   readonly #size: number;
 
   constructor(host?: HostMemory) {

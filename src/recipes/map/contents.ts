@@ -16,7 +16,7 @@ import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
 import { deadlineIn, type Layout } from './layout.ts';
-import type { LoadGuard } from './load-guard.ts';
+import type { LoadGuard } from './memory-guards.ts';
 
 /** The change of one key of a {@link SharedMap}. */
 export interface MapChange<T> {

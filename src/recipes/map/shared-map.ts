@@ -36,7 +36,7 @@ import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';
 import { checkKey, Layout } from './layout.ts';
-import { LoadGuard } from './load-guard.ts';
+import { checkRoomForResult, LoadGuard } from './memory-guards.ts';
 import type { MapCall, MapWrite } from './planner.ts';
 import { MapPlanner } from './planner.ts';
 import { PutAnswers } from './put-answers.ts';
@@ -176,8 +176,10 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const [contents, sweeper] = [this.#contents, this.#sweeper];
     // A kept session knows its account only once it has a session.
     if (!this.#mirror.isCurrent) await this.#mirror.ready({ signal });
-    const memory = internalsOf(this.#source()).account?.host;
-    await contents.load(this.#subject.clock, signal, memory && new LoadGuard(memory, this.path));
+    const { account } = internalsOf(this.#source());
+    const guard = account?.host && new LoadGuard(account.host, this.path);
+    await contents.load(this.#subject.clock, signal, guard);
+    if (guard?.isLarge) account?.retained();
     await this.sync({ signal });
     const [first] = contents.unreadable.values();
     if (first !== undefined) {
@@ -296,7 +298,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     warnOfOptions(this.#source(), 'SharedMap.set', options, SET_OPTIONS, SET_ADVICE);
     const keepsExpiry = options?.keepTtl === true;
     const body = (attempt: Attempt): void => attempt.draftOf(this.#parts).set(key, put, keepsExpiry);
-    await this.#submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, put, body }, options);
+    await this.#submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, put, body }, options, key);
   }
 
   /** Deletes an entry, and resolves to whether it existed. Rejects with NOT_EMPTY if its znode has children. */
@@ -330,7 +332,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       draft.set(key, put, keepsExpiry);
       return true;
     };
-    return this.#submit({ key, bytes: put.data.length, body }, options);
+    return this.#submit({ key, bytes: put.data.length, body }, options, key);
   }
 
   /**
@@ -367,7 +369,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       draft.set(key, { data, expiry }, keepsExpiry);
       return stored.value;
     };
-    return this.#submit({ key, body }, options);
+    return this.#submit({ key, body }, options, key);
   }
 
   /**
@@ -398,10 +400,15 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     return this.close();
   }
 
-  /** Resolves when the map shows the write. Throws for invalid options, and if the write is not accepted. */
-  #submit<Result>(write: MapWrite<Result>, options?: WriteOptions): Promise<Result> {
+  /**
+   * Resolves when the map shows the write, which can give the key `stored` a value. Throws for invalid options, and if
+   * the write is not accepted.
+   */
+  #submit<Result>(write: MapWrite<Result>, options?: WriteOptions, stored?: string): Promise<Result> {
     const call = new WriteCall(write, this.#subject, options);
     this.#parts.closing.throwIfAborted();
+    if (call.payer !== undefined && stored !== undefined && !this.has(stored))
+      checkRoomForResult(this.#source(), this.path);
     return this.#writer.submit(call);
   }
 

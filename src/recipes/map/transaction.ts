@@ -2,6 +2,7 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
 import { show } from '../../base/validation/values.ts';
+import { currentPayer } from '../../client/session/announcements.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { isSameSession } from '../../client/session/internals.ts';
 import type { Claim } from '../queues/claim.ts';
@@ -14,6 +15,7 @@ import { warnOfOptions } from '../runtime/warnings.ts';
 import type { Attempt } from './attempt.ts';
 import { type Draft, expiryOf, type MapParts, putOf } from './draft.ts';
 import { checkKey } from './layout.ts';
+import { checkRoomForResult } from './memory-guards.ts';
 import type { PutAnswers } from './put-answers.ts';
 
 /** Options of a write to a {@link SharedMap}. */
@@ -73,6 +75,8 @@ export const MAP_PARTS = acrossCopies('map-parts', () => new WeakMap<object, Map
 
 /** One run of a transaction's function. */
 interface Life {
+  /** The path of a map that gets a new key. */
+  grown?: string;
   readonly answers: PutAnswers;
   isOver: boolean;
   completed?: Claim;
@@ -100,7 +104,9 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     answers.startRun();
     try {
       const result = body(tx);
-      if (tx.#life.completed !== undefined) answers.warnIfSkipped(tx.#life.completed);
+      const { completed, grown } = tx.#life;
+      if (completed !== undefined && grown !== undefined) checkRoomForResult(parts.source(), grown);
+      if (completed !== undefined) answers.warnIfSkipped(completed);
       return result;
     } finally {
       tx.#life.isOver = true;
@@ -127,6 +133,9 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     this.#refuseFence(options);
     warnOfOptions(this.#parts.source(), 'tx.set', options, ['ttl', 'keepTtl']);
     this.#draftFor(key).set(key, putOf(this.#parts, key, value, options), options?.keepTtl);
+    if (this.#parts.contents.has(key)) return;
+    this.#life.grown = this.#parts.layout.path;
+    if (currentPayer() !== undefined) checkRoomForResult(this.#parts.source(), this.#life.grown);
   }
 
   expire(key: string, ttl: number): boolean {

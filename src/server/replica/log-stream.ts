@@ -6,38 +6,42 @@ import { type LogEntry, type LogRange, memoryOf } from '../../zab/entry.ts';
 import { PackedEntries } from './packed-entries.ts';
 
 /**
- * The part of the log that a learner lacks, with one piece in memory at a time. The range is read twice: a DIFF cannot
+ * The part of the log that a learner lacks, with one piece in memory at a time. A long range is read twice: a DIFF cannot
  * be taken back, so {@link scan} must first show that the log has all of it.
  */
 export class LogStream implements LogRange {
   first: LogEntry | undefined;
   last: Long;
   readonly #storage: Pick<Storage, 'readLog'>;
+  readonly #progressed: () => void;
   /** The entries that have been read and not yet taken; null if there are none. */
-  #piece: PackedEntries | null;
+  #piece: PackedEntries | null = null;
   /** The last entry of the pieces that have been taken. */
   #taken: Long;
 
-  constructor(storage: Pick<Storage, 'readLog'>, after: Long) {
+  /** `progressed` is called for each entry that is read. */
+  constructor(storage: Pick<Storage, 'readLog'>, after: Long, progressed: () => void) {
+    this.#progressed = progressed;
     this.#storage = storage;
-    this.#piece = new PackedEntries(after);
     this.last = this.#taken = after;
   }
 
   /**
-   * Finds {@link last}, and keeps the first piece. It stops before `upTo` at a gap, and when the learner would need more
+   * Finds {@link first} and {@link last}. It stops before `upTo` at a gap, and when the learner would need more
    * than `most.memory` for the entries. It fails if they have more than `most.bytes`.
    */
-  scan(upTo: Long, most: { memory: number; bytes: number }, progressed: () => void, done: Done): void {
-    const piece = this.#piece!;
+  scan(upTo: Long, most: { memory: number; bytes: number }, done: Done): void {
     let memory = 0;
+    this.#piece = new PackedEntries(this.last);
     const take = (entry: LogEntry): boolean => {
-      progressed();
+      this.#progressed();
       memory += memoryOf(entry);
       if (memory > most.memory || !followsInHistory(this.last, entry.zxid)) return false;
       this.first ??= entry;
       this.last = entry.zxid;
-      return isFull(piece) || piece.add(entry);
+      // Only a range of one piece is kept. The storage would have to search for the end of a first piece.
+      if (this.#piece?.add(entry) && isFull(this.#piece)) this.#piece = null;
+      return true;
     };
     this.#storage.readLog(this.last, upTo, most.bytes, take, done);
   }
@@ -52,7 +56,10 @@ export class LogStream implements LogRange {
     if (this.#piece !== null || this.isOver) return done(null);
     const after = this.#taken;
     const piece = new PackedEntries(after);
-    const take = (entry: LogEntry): boolean => piece.add(entry) && !isFull(piece);
+    const take = (entry: LogEntry): boolean => {
+      this.#progressed();
+      return piece.add(entry) && !isFull(piece);
+    };
     this.#storage.readLog(after, this.last, Number.MAX_SAFE_INTEGER, take, (error) => {
       if (error !== null || piece.bytes === 0) return done(error ?? new Error(`the log ends at ${formatZxid(after)}`));
       this.#piece = piece;

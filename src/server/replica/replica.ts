@@ -855,12 +855,11 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   #readLog(link: QuorumLink, after: Long, upTo: Long): void {
     const { storage, account } = this.#options;
-    const entries = new LogStream(storage, after);
-    const progressed = (): void => this.#peer.streamProgress(link);
+    const entries = new LogStream(storage, after, () => this.#peer.streamProgress(link));
     if (this.#links.has(link)) this.#logStreams.set(link, entries);
     // The learner is taken to have as much memory as this server, and needs half of it for the entries that follow.
     const most = { memory: account.limit('learners') / 2, bytes: this.#learnerSpace.maxLogBytes(link) };
-    entries.scan(upTo, most, progressed, (error) => {
+    entries.scan(upTo, most, (error) => {
       if (error !== null)
         this.#log('info', `cannot read the log for ${link.remote}, sending a snapshot instead: ${error.message}`);
       this.#step((peer) => peer.logRead(link, error === null ? entries : null));

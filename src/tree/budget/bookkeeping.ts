@@ -1,4 +1,5 @@
 import type { Octets } from '../../base/util/bytes.ts';
+import { LAST_BACKUP_PATH } from '../backup-age.ts';
 import { parentOf } from '../paths.ts';
 import type { Account, Charge } from './reserve.ts';
 
@@ -90,6 +91,7 @@ export function lastingAccount(changes: readonly Change[], tree: Paths): Account
 function accountOf({ path, how, data }: Change, tree: Paths): Account | undefined {
   if (how === 'acl') return 'blank';
   if (how === 'deleted' || how === 'ephemeral') return undefined;
+  if (path === LAST_BACKUP_PATH) return 'structure';
   const isPart = (pattern: RegExp, sibling: string): boolean => {
     const match = pattern.exec(path);
     return match !== null && tree.has(`${match[1]}/${sibling}`);

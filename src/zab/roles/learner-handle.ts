@@ -111,6 +111,11 @@ export class LearnerHandle {
     return this.#afterSyncBytes + (this.#backlog?.bytes ?? 0);
   }
 
+  /** Whether its synchronisation waits for a read of the log. */
+  get awaitsLog(): boolean {
+    return this.logSync !== null || this.#backlog?.awaitsLog === true;
+  }
+
   /** The number of queued messages. */
   get waitingPackets(): number {
     return this.#deferred.length + this.#afterSync.length + this.#heldCommits.length + (this.#backlog?.length ?? 0);

@@ -18,6 +18,8 @@ export const sizeOf = (message: QuorumMessage): number =>
 export class SyncBacklog {
   /** The size of the messages that were added and not yet sent. */
   bytes = 0;
+  /** Whether the last slice has ended early, because its next entry had not been read from the log. */
+  awaitsLog = false;
   readonly #send: (message: QuorumMessage) => void;
   readonly #added = new Fifo<QuorumMessage>();
   /** Null until it is released. */
@@ -50,6 +52,7 @@ export class SyncBacklog {
     if (this.#first === null) return false;
     for (let left = bytes; left > 0; ) {
       const { value } = this.#first.next();
+      this.awaitsLog = value === null;
       if (value === null) return false;
       const message = value ?? this.#nextAdded();
       if (message === undefined) return true;

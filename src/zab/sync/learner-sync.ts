@@ -99,7 +99,7 @@ export class LearnerSync {
   advanced(handle: LearnerHandle): void {
     const { now, config } = this.#ctx;
     const deadline = now + config.initTime;
-    if (handle.logSync === null) handle.deadline = deadline;
+    if (!handle.awaitsLog) handle.deadline = deadline;
     else if (deadline - handle.deadline >= config.tickTime / 2) handle.keepWaiting(deadline);
   }
 

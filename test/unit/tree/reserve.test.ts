@@ -111,3 +111,7 @@ test.each([1, 2, 3])('random writes keep the ceiling, and leave room for bookkee
   for (let job = 1; job < 300; job++) err(del(claim(job)));
   expect([err(take(0)), err(multi(...done(0), create('/q/set-aside/entry-0', data(10_000))))]).toEqual([0, 0]);
 });
+
+test('a full fleet can record its backup', () => {
+  expect(full(1, 1000).err(create('/zookeeper/last-backup', data(80)))).toBe(0);
+});

@@ -43,12 +43,14 @@ export class BudgetWatch {
 
   start(): void {
     const { control, meter } = this.#host;
-    const { memoryBudget, clock } = this.#options;
+    const { memoryBudget, clock, account } = this.#options;
     if (meter === undefined || memoryBudget !== undefined) return;
+    account.retained = () => this.#probe?.retained();
     this.#probe = new CapacityProbe(meter, clock, {
       size: () => (control.serving ? footprintOf(control.tree) : undefined),
       elements: () => queuedElements(control.tree),
-      measured: (capacity) => {
+      measured: (capacity, isOverfull) => {
+        account.isOverfull = isOverfull;
         control.canHold?.(capacity, 'node');
         this.#warnIfDue(footprintOf(control.tree));
       },

@@ -1,7 +1,7 @@
 import { Timer } from '../../../io/async/timer.ts';
 import type { Clock } from '../../../seams/clock.ts';
 import type { MemoryLimits, MemoryMeter, MemoryUse } from '../../../seams/memory-meter.ts';
-import { capacityOf } from './capacity.ts';
+import { capacityOf, isOverfull } from './capacity.ts';
 import { LastingUse } from './lasting-use.ts';
 
 /** The memory is measured this often, in ms, and whenever the tree has grown by this part of the capacity. */
@@ -24,7 +24,7 @@ export interface ProbeHost {
   /** How many elements wait in queues. */
   elements(): number;
   /** Called after each measurement. */
-  measured(capacity: number): void;
+  measured(capacity: number, isOverfull: boolean): void;
 }
 
 /** Keeps measuring how large a tree this thread can hold. */
@@ -37,6 +37,7 @@ export class CapacityProbe {
   readonly #limits: MemoryLimits;
   #empty: MemoryUse;
   #capacity: number;
+  #isOverfull = false;
   #nextSize = 0;
   #nextCollection = 0;
   /** The highest capacity since the tree last grew by a step, and its least size since then. */
@@ -51,7 +52,7 @@ export class CapacityProbe {
     this.#limits = meter.start(() => this.#measure(true));
     this.#empty = meter.use();
     this.#capacity = capacityOf(0, this.#empty, this.#empty, this.#limits);
-    host.measured(this.#capacity);
+    host.measured(this.#capacity, this.#isOverfull);
     this.#timer.set(PERIOD, this.#tick);
   }
 
@@ -63,10 +64,21 @@ export class CapacityProbe {
 
   /** A process whose writes are refused allocates little, so V8 would not soon notice that memory has been released. */
   #collectIfFull(): void {
+    const hasFallen = this.#capacity <= COLLECTION.fallen * this.#best.capacity;
+    const isFull = this.#isOverfull || (hasFallen && (this.#host.size() ?? 0) >= COLLECTION.fills * this.#capacity);
+    if (isFull && this.#clock.now() >= this.#nextCollection) this.#collect();
+  }
+
+  /** Counts the memory that is in use now, without waiting for it to last. */
+  retained(): void {
+    this.#lasting.reset();
+    // A budget that is far from used up can wait for V8.
+    if ((this.#host.size() ?? 0) >= this.#capacity / 8) this.#collect();
+  }
+
+  #collect(): void {
+    if (this.#meter.use().heap > COLLECTION.heap) return;
     const began = this.#clock.now();
-    if (began < this.#nextCollection || this.#capacity > COLLECTION.fallen * this.#best.capacity) return;
-    if ((this.#host.size() ?? 0) < COLLECTION.fills * this.#capacity || this.#meter.use().heap > COLLECTION.heap)
-      return;
     this.#meter.collect();
     this.#nextCollection = began + (this.#clock.now() - began) / COLLECTION.time;
   }
@@ -87,12 +99,13 @@ export class CapacityProbe {
     const capacity = capacityOf(size, { ...lasting, heap: planned }, this.#empty, this.#limits);
     const isCertain = isCollected || planned > lasting.heap;
     this.#capacity = isCertain ? capacity : Math.max(capacity, this.#capacity);
+    if (isCollected || this.#isOverfull) this.#isOverfull = isOverfull(size, use, this.#limits);
     const best = this.#best;
     best.size = Math.min(best.size, size);
     if (this.#capacity > best.capacity || size > best.size + STEP * best.capacity)
       this.#best = { size, capacity: this.#capacity };
     this.#nextSize = size + STEP * this.#capacity;
-    this.#host.measured(this.#capacity);
+    this.#host.measured(this.#capacity, this.#isOverfull);
   }
 
   stop(): void {

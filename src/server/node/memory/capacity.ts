@@ -7,6 +7,8 @@ import type { MemoryLimits, MemoryUse } from '../../../seams/memory-meter.ts';
  */
 const HEAP_CEILING = 0.7;
 const PROCESS_CEILING = 1 - ACCOUNT.ofProcess;
+/** These lie above the ceilings, and below the level at which a map could not be opened again. */
+const OVERFULL = { heap: 0.72, process: 0.82 };
 /** A tree below this part of the memory is not what exhausts it, so it is never refused. */
 const FLOOR = 1 / 32;
 /** The memory that a byte of the tree is assumed to take before there is evidence, and the bounds of that factor. */
@@ -37,4 +39,10 @@ export function capacityOf(size: number, now: MemoryUse, empty: MemoryUse, limit
       extrapolate(limits.process, PROCESS_CEILING, fixed, heap + buffers + otherTrees),
     ),
   );
+}
+
+/** Whether what is in use has taken the room for a second tree, and begins to take that of the buffers. */
+export function isOverfull(size: number, { heap, buffers }: MemoryUse, limits: MemoryLimits): boolean {
+  const total = limits.overhead + heap + buffers + (limits.trees - 1) * size;
+  return heap > OVERFULL.heap * limits.heap || total > OVERFULL.process * limits.process;
 }

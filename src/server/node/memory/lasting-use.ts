@@ -18,6 +18,11 @@ interface Sample {
 export class LastingUse {
   #samples: Sample[] = [];
 
+  /** All that is in use now counts. */
+  reset(): void {
+    this.#samples = [];
+  }
+
   /** Takes a measurement with a tree of `size` bytes, and returns the part of it that counts. */
   add(at: number, size: number, use: MemoryUse): MemoryUse {
     this.#samples = this.#samples.filter((sample) => at - sample.at < WINDOW);

@@ -121,3 +121,17 @@ test.each(['node', 'session'] as const)(
 test('a backlog of tiny jobs leaves the heap that its consumer will need', { timeout: 180_000 }, async () => {
   expect(await (await fleetOf(1)).start(0, 128).call('takeFromTinyJobs')).toBeGreaterThan(100_000);
 });
+
+test.each([true, false])(
+  'results that are costly to decode kill no instance (tx.done: %s)',
+  { timeout: 180_000 },
+  async (isAtomic) => {
+    const { start } = await fleetOf(1);
+    const first = start(0, 96);
+    await first.call('produce', 'queue', 'text');
+    expect(await first.call('storeResults', isAtomic)).toContain('no memory for the decoded value');
+    await first.kill();
+    // The map opens again.
+    await start(0, 96).call('status');
+  },
+);

@@ -41,6 +41,18 @@ const commands = {
     await (await queue.take()).done();
     return count;
   },
+  /** Replaces jobs with smaller results that are costly to decode. Returns the first refusal. */
+  async storeResults(isAtomic: boolean): Promise<string> {
+    const stop = new AbortController();
+    queue.on('failed', (error) => stop.abort(error));
+    const complete = (job) =>
+      map.transaction((tx) => {
+        tx.set(job.id, VALUES.objects);
+        tx.done(job);
+      });
+    await queue.work((job) => (isAtomic ? complete(job) : map.set(job.id, VALUES.objects)), { signal: stop.signal });
+    return stop.signal.reason.message;
+  },
   /** Completes every job, deletes every key, and writes again. */
   async recover(): Promise<void> {
     while (node.tree.getAllChildrenNumber('/jobs/entries'))

@@ -42,7 +42,7 @@ function probed() {
     collect();
   };
   grow(16, 1);
-  return { state, pass, grow, collect };
+  return { probe, state, pass, grow, collect };
 }
 
 test('memory that the application uses for less than a minute does not move the capacity', () => {
@@ -56,7 +56,7 @@ test('memory that the application uses for less than a minute does not move the 
       state.live += change;
       pass(seconds);
       collect();
-      expect(state).toMatchObject({ capacity, forced: 0 });
+      expect(state.capacity).toBe(capacity);
     }
 });
 
@@ -81,4 +81,11 @@ test.each([0, 16])('costly data counts at once, also in the place of %d MiB of c
   expect(state.live).toBeLessThan(0.75 * 256);
   pass(10);
   expect(state.forced).toBe(0);
+});
+
+test('a map that has been opened counts at once', () => {
+  const { probe, state } = probed();
+  state.live += 165;
+  probe.retained();
+  expect(state.capacity).toBeLessThan(16);
 });

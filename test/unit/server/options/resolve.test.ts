@@ -35,7 +35,7 @@ test('defaults are filled in', () => {
   expect(port).toMatchObject({ plain: null, secure: null });
   expect(rest).toEqual({
     form: 'member',
-    account: new MemoryAccount(),
+    account: expect.any(MemoryAccount),
     isSet: { maxLearnerBacklog: false, maxOutstanding: false, maxOutstandingBytes: false },
     id: 1,
     configVersion: ZXID_NONE,

@@ -16,10 +16,10 @@ function scanned(counters: number[], maxMemory = Infinity) {
     log.filter(({ zxid }) => zxid.gt(after) && zxid.lte(upTo)).every(sink);
     done(null);
   };
-  const stream = new LogStream({ readLog }, log[0].zxid);
+  const stream = new LogStream({ readLog }, log[0].zxid, () => {});
   const errors: string[] = [];
   const done = (error) => error && errors.push(error.message);
-  stream.scan(log.at(-1)!.zxid, { memory: maxMemory, bytes: Infinity }, () => {}, done);
+  stream.scan(log.at(-1)!.zxid, { memory: maxMemory, bytes: Infinity }, done);
   const entries = stream[Symbol.iterator]();
   const take = (count: number) =>
     Array.from({ length: count }, () => entries.next()).map(({ done, value }) =>
@@ -31,6 +31,7 @@ function scanned(counters: number[], maxMemory = Infinity) {
 test('holds one piece, and reads the next only when that has been taken', () => {
   const { stream, take, refill, errors } = scanned([1, 2, 3, 4, 5, 6]);
   expect([stream.first?.zxid.low, stream.last.low]).toEqual([2, 6]);
+  refill();
   refill();
   expect(take(4)).toEqual([2, 3, null, null]);
   refill();
@@ -50,6 +51,7 @@ test.each([
   ['the log ends at 0x100000003', 3, 1],
 ])('a log that has changed since the scan fails instead of leaving a gap: %s', (message, from, count) => {
   const { log, take, refill, errors } = scanned([1, 2, 3, 4, 5, 6]);
+  refill();
   take(3);
   log.splice(from, count);
   refill();
