@@ -105,7 +105,10 @@ export function checkMac(mac: Asn1, data: Buffer, password: string): string | un
 export function decrypted(algorithm: Asn1, data: Buffer, password: string | undefined): Asn1 {
   const [[name], key, iv] = keysOf(algorithm, password);
   try {
-    return decode(decipher(name, key, iv, data));
+    const plain = decipher(name, key, iv, data);
+    // One wrong password in 256 yields a valid padding. Every encrypted value is a sequence.
+    if (plain[0] !== 0x30) throw StoreError.wrongPassword();
+    return decode(plain);
   } catch {
     throw StoreError.wrongPassword();
   }
