@@ -46,6 +46,8 @@ export class ProcessMemory implements HostMemory {
   /** Memory is tight when fewer bytes than this are free. */
   readonly #margin: number;
   #reading: MemoryReading = { process: 0, heap: 0, external: 0 };
+  /** The reading that has last shown the memory to be exhausted. */
+  #whenFull = this.#reading;
   #readAt = Number.NEGATIVE_INFINITY;
   /** The least that this thread has used since the last collection. Only what exceeds it can be new garbage. */
   #least = { total: 0, external: 0 };
@@ -68,11 +70,19 @@ export class ProcessMemory implements HostMemory {
   }
 
   isExhausted(): boolean {
-    const isFull = ({ process, heap }: MemoryReading): boolean =>
-      this.limit - process < this.#margin / 2 || heap > FULL_HEAP * this.heapLimit;
-    if (!isFull(this.#recent())) return false;
+    if (!this.#isFull(this.#recent())) return false;
     this.#collectAfter(0);
-    return isFull(this.#reading);
+    if (!this.#isFull(this.#reading)) return false;
+    this.#whenFull = this.#reading;
+    return true;
+  }
+
+  #isFull({ process, heap }: MemoryReading): boolean {
+    if (heap > FULL_HEAP * this.heapLimit) return true;
+    // V8 keeps the pages that it has freed for a while, so the heap can grow into them without taking more.
+    const [before, step] = [this.#whenFull, LEAST_GARBAGE * this.limit];
+    const hasIdlePages = process <= before.process + step && heap < before.heap - this.#margin / 2;
+    return this.limit - process < this.#margin / 2 && !hasIdlePages;
   }
 
   watch(): () => void {

@@ -2,7 +2,7 @@ import type Long from 'long';
 import { LongMap } from '../../base/util/long-map.ts';
 import { ZNODE_BYTES } from '../footprint.ts';
 import type { Outstanding } from '../outstanding.ts';
-import { type Change, claimAt } from './bookkeeping.ts';
+import { type Change, claimAt, isForward } from './bookkeeping.ts';
 import type { Account } from './reserve.ts';
 
 /*
@@ -13,6 +13,12 @@ import type { Account } from './reserve.ts';
  * that session can therefore use those advances up. A client then *announces* the job of each write, which draws on a
  * separate account (client/session/announcements.ts).
  */
+
+/**
+ * A job that puts an element into another queue can add this many bytes more than it frees. A pipeline would otherwise
+ * stand still because the name of its next queue is longer.
+ */
+const FORWARD_BYTES = 4096;
 
 export interface Advance {
   readonly account: Account;
@@ -53,13 +59,18 @@ export class Advances {
 
   /** The advance for a transaction that adds `bytes` of data, if it is entitled to one. */
   offer(session: Long, changes: readonly Change[], bytes: number): Advance | undefined {
-    // A completion has already counted its element, and nothing would repay an advance.
-    if (changes.some(({ path }) => claimAt(path) !== undefined)) return undefined;
+    // A completion has already counted its element, so only another queue's consumer could repay an advance.
+    const completed = changes.find(({ path }) => claimAt(path) !== undefined);
+    if (completed !== undefined)
+      return bytes <= FORWARD_BYTES && isForward(changes, completed.path)
+        ? { account: 'forward', take: () => {} }
+        : undefined;
     const claim = this.#announced.get(session);
     if (claim !== undefined) {
       const taken = (this.#taken.get(claim) ?? 0) + bytes;
-      if (!this.#out.has(claim) || taken > (this.#jobAt(claim)?.bytes ?? 0)) return undefined;
-      return { account: 'jobAdvance', take: () => this.#taken.set(claim, taken) };
+      const excess = taken - (this.#jobAt(claim)?.bytes ?? 0);
+      if (!this.#out.has(claim) || excess > (isForward(changes, claim) ? FORWARD_BYTES : 0)) return undefined;
+      return { account: excess > 0 ? 'forward' : 'jobAdvance', take: () => this.#taken.set(claim, taken) };
     }
     const borrower = this.#borrowerOf(session);
     if (borrower.taken + bytes > borrower.held) return undefined;

@@ -53,6 +53,12 @@ export function claimAt(path: string): { readonly queue: string; readonly elemen
   return match === null ? undefined : { queue: match[1], element: `${match[1]}/entries/${match[2]}` };
 }
 
+/** Whether the changes put an element into another queue than that of the claim at `claim`. */
+export function isForward(changes: readonly Change[], claim: string): boolean {
+  const own = claimAt(claim)?.queue;
+  return changes.some(({ path, bytes }) => bytes > 0 && (ELEMENT.exec(path)?.[1] ?? own) !== own);
+}
+
 /** One change for each znode whose size differs after the transaction. */
 export function netChanges(changes: readonly Change[]): Change[] {
   const byPath = new Map<string, Change>();

@@ -26,6 +26,7 @@ const SHARES = {
   presence: { own: 1, most: 8 },
   jobAdvance: { own: 4, most: 16 },
   sessionAdvance: { own: 0, most: 8 },
+  forward: { own: 1, most: 8 },
   structure: { own: 1, most: 8 },
   history: { own: 1, most: 8 },
   move: { own: 2, most: 32 },

@@ -90,3 +90,17 @@ test.each([
   memory.watch()();
   expect(state.isFrozen).toBe(isFrozen);
 });
+
+test('pages that the heap has freed and the process still has are room', () => {
+  const { memory, state } = processOf(256);
+  const uses = [
+    [200, 30],
+    [50, 180],
+    [50, 190],
+  ];
+  expect(uses.map(([live, other]) => Object.assign(state, { live, other }) && memory.isExhausted())).toEqual([
+    true,
+    false,
+    true,
+  ]);
+});

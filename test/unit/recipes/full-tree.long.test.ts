@@ -182,3 +182,21 @@ it('recipes work after the application has written all that it can', async () =>
   work(() => Promise.reject(new Error('broken')), { attempts: 2 });
   await sim.until(() => count('set-aside') === 5);
 });
+
+it.each([true, false])(
+  'a pipeline drains although each job forwards more than it frees (tx.done: %s)',
+  async (isAtomic) => {
+    const bed = await full(Array(150).fill(x(2000)));
+    const { next, results } = bed;
+    let delivered = 0;
+    bed.work((job) =>
+      isAtomic ? results.transaction((tx) => void [tx.put(next, x(5000)), tx.done(job)]) : next.put(x(5000)),
+    );
+    // Without a consumer of the second queue it stops within the reserve, and locks still work.
+    await bed.sim.until(() => bed.failures.length > 0, 600_000);
+    await bed.sim.run(new Lock(bed.session, '/lock').run(() => {}));
+    next.work(() => delivered++).catch(() => {});
+    await bed.drained();
+    await bed.sim.until(() => delivered === 150, 600_000);
+  },
+);
