@@ -49,7 +49,7 @@ export class LoadGuard {
     const limit = this.#limit;
     // The growth is measured again after a collection, whose memory the process returns only a moment later.
     if (this.#growth() < FLOOR * limit || !this.#memory.isExhausted() || this.#growth() < FLOOR * limit) return;
-    const progress = `its ${Math.round(limit / 2 ** 20)} MiB were nearly used up after ${entries} entries`;
+    const progress = `it was nearly used up after ${entries} entries`;
     const why = `the map was not opened, because its decoded values do not fit into the memory of this process: ${progress}`;
     const remedy = 'Give the process more memory, or delete entries through a session';
     throw new ZabError('QUOTA_EXCEEDED', `QUOTA_EXCEEDED ${this.#path}: ${why}. ${remedy}`, 'not-done', this.#path);
