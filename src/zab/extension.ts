@@ -97,7 +97,12 @@ export interface Extension {
   /** The size of the tree that it can hold, in bytes. From the leader: the least among the voters. */
   readonly budget?: number;
   /** What sets `budget`. */
-  readonly limiter?: Limiter;
+  readonly limiter?: {
+    readonly id: number;
+    readonly host?: string;
+    /** A later release can add reasons. */
+    readonly by?: 'memory' | 'disk' | 'option';
+  };
   // From the leader:
   /** A random number that identifies its process. */
   readonly run?: number;
@@ -116,12 +121,7 @@ export interface Extension {
 }
 
 /** The server that sets a budget. One of release 0.5.0 reports neither its host name nor the reason. */
-export interface Limiter {
-  readonly id: number;
-  readonly host?: string;
-  /** A later release can add reasons. */
-  readonly by?: 'memory' | 'disk' | 'option';
-}
+export type Limiter = NonNullable<Extension['limiter']>;
 
 /** Why an instance is unhealthy (docs/operations/admin-page.md#a-fleet). */
 export type Problem = 'down' | 'synchronising' | 'hung disk' | 'lagging' | 'flapping' | 'cut off' | 'shutting down';
