@@ -18,7 +18,7 @@ test('the backlog limit of an application is counted from the end of its copy of
   const feed = new StateFeed(
     () => {},
     clock,
-    1000,
+    (unread) => unread <= 1000,
     () => ({ tree }) as never,
   );
   const hooks = feed.hooks(new Proxy({}, { get: () => () => {} }) as ReplicaHooks);
@@ -42,7 +42,7 @@ test('a tree and the transactions after it reach the application in chunks, one 
   const hooks = new StateFeed(
     (message) => void sent.push(message),
     clock,
-    1 << 26,
+    (unread) => unread <= 1 << 26,
     () => ({ tree }) as never,
   ).hooks(ignored);
   hooks.servingChanged(true);
