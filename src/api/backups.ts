@@ -1,8 +1,12 @@
-/** Where a fleet keeps its backups, such as a bucket of an object store. A method rejects if the store fails. */
+/**
+ * Where a fleet keeps its backups, such as a bucket of an object store. A method rejects if the store fails. A call
+ * that makes no progress for 20 s is abandoned and repeated, so calls can overlap. Within 5 s of a write, every
+ * instance must see it in reads and listings.
+ */
 export interface BackupStore {
-  /** The names of all entries. It must reject, rather than return none, if the store cannot be reached. */
+  /** The names of all entries, from all pages. It must reject, rather than return none, if the store is unreachable. */
   list(): Promise<readonly string[]>;
-  /** Stores an entry. It should not be listed before it is complete. */
+  /** Stores an entry, and replaces one with the same name. It should not be visible before it is complete. */
   write(name: string, data: AsyncIterable<Uint8Array>): Promise<unknown>;
   /** The content of an entry, such as a readable stream. */
   read(name: string): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>;

@@ -73,6 +73,8 @@ export interface FleetOptions
         readonly keep?: number | undefined;
         /** Whether instances that are all empty found their ensemble from the newest good backup. @default false */
         readonly restore?: boolean | undefined;
+        /** For a rehearsal: the fleet restores even beside a live one, and never writes to the store. @default false */
+        readonly readOnly?: boolean | undefined;
       }
     | undefined;
   /** Cancels the start and stops the server. */

@@ -1,10 +1,12 @@
 import { emitHostWarning } from '../base/util/host-warning.ts';
+import { LogThrottle } from '../base/util/log-throttle.ts';
 import type { Warn } from '../base/validation/rules.ts';
 import { silent } from '../client/session/listeners.ts';
-import { backupsOf } from '../operations/archive/backup-names.ts';
-import { directoryStore } from '../operations/archive/directory-store.ts';
-import { takeBackups } from '../operations/archive/fleet-backups.ts';
-import { restoreNewest } from '../operations/archive/store-restore.ts';
+import { BackupJob } from '../operations/archive/store/backup-job.ts';
+import { directoryStore } from '../operations/archive/store/directory-store.ts';
+import { StoreClient } from '../operations/archive/store/store-client.ts';
+import { StoreRestore } from '../operations/archive/store/store-restore.ts';
+import { BackupRota } from '../operations/fleet/backup-rota.ts';
 import type { InstanceHost } from '../operations/fleet/instance.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { ResolvedBackups } from '../server/options/backups.ts';
@@ -22,7 +24,7 @@ type Host = Pick<InstanceHost, 'dataDir' | 'fs' | 'clock' | 'logger'> & {
 
 /** `fleet` is the name of the fleet, and `fs` has the directory that `to` names. */
 export function fleetBackups(
-  { to, restore, every, keep }: ResolvedBackups,
+  { to, restore, readOnly, every, keep }: ResolvedBackups,
   fleet: string,
   fs: FileSystem,
   host: Host,
@@ -30,16 +32,34 @@ export function fleetBackups(
   const { dataDir, dataLogDir, clock, logger } = host;
   const store = typeof to === 'string' ? directoryStore(to, fs, clock) : to;
   const alarm: Warn = (text) => (logger === undefined ? emitHostWarning(text) : logger('warn', text));
-  const source: InstanceHost['backups'] = {
-    newest: async () => backupsOf(fleet, await store.list())[0]?.name,
-    restore: (signal) => restoreNewest(store, fleet, dataDir, { fs: host.fs, clock, dataLogDir, signal }, alarm),
-  };
+  const clientUntil = (signal: AbortSignal): StoreClient => new StoreClient(store, clock, logger ?? silent, signal);
+  const rota = readOnly ? undefined : new BackupRota(clock.wall());
+  const plan = { fleet, dataDir, restore, readOnly, every, keep };
   return {
-    source: restore ? source : undefined,
-    start: ({ node, replica }) =>
-      void takeBackups(
-        { store, fleet, every, keep },
-        { node, tree: () => replica.tree, clock, logger: logger ?? silent, alarm },
-      ),
+    source: {
+      restores: restore,
+      rota,
+      open: (signal) => new StoreRestore(clientUntil(signal), plan, { fs: host.fs, clock, dataLogDir, signal }, alarm),
+    },
+    start({ node, replica }) {
+      if (rota === undefined)
+        return alarm(`${fleet} takes no backups, because backups.readOnly marks it as a rehearsal`);
+      const stopped = new AbortController();
+      const { signal } = stopped;
+      const throttle = new LogThrottle();
+      void node.closed.catch(() => {}).then(() => stopped.abort());
+      new BackupJob(plan, {
+        node,
+        tree: () => replica.tree,
+        store: clientUntil(signal),
+        duty: rota,
+        clock,
+        logger: logger ?? silent,
+        signal,
+        alarm(problem, detail) {
+          if (!node.isStopping && throttle.admits(problem, clock.now())) alarm(`${problem}: ${detail}`);
+        },
+      }).start();
+    },
   };
 }

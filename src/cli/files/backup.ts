@@ -1,8 +1,9 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { type Backup, backup, formatZxid, restore } from '../../index.ts';
+import { type Backup, backup, formatZxid, restore, systemClock } from '../../index.ts';
+import { nodeFileSystem } from '../../nodejs/disk/file-system.ts';
 import { isServerDirectory } from '../../operations/archive/backup.ts';
-import { newestIn } from '../../operations/archive/backup-names.ts';
+import { newestIn } from '../../operations/archive/store/newest-in.ts';
 import { secretOf } from '../connection/options.ts';
 import { MOMENT_USAGE, readMoment } from '../moments/moment.ts';
 import type { Output } from '../output.ts';
@@ -115,7 +116,8 @@ async function restoreRunning(
 
 async function newestBackupIn(directory: string): Promise<string> {
   const names = await readdir(directory);
-  const newest = isServerDirectory(directory, names) ? undefined : newestIn(directory, names);
+  const host = { fs: nodeFileSystem(), clock: systemClock() };
+  const newest = isServerDirectory(directory, names) ? undefined : await newestIn(directory, names, host);
   if (newest === undefined)
     throw new UsageError(`${directory} holds no backup: "backup" makes one from a data directory`);
   return join(directory, newest.name);

@@ -13,6 +13,7 @@ import { type ArchiveOptions, checkPaths, type DataFiles, findFiles } from './da
 import { copyOfMoment, type Moment, type PastState, readPast } from './past-tree.ts';
 import { READ_ATTEMPTS, runToCompletion } from './run-steps.ts';
 import { StateSink } from './state-sink.ts';
+import { labelOf } from './store/label.ts';
 
 /*
  * A backup is a ZooKeeper snapshot file that holds exactly one state. A running server's snapshots are fuzzy: they need
@@ -39,7 +40,8 @@ export interface Backup {
 }
 
 /** A state to write, from a data directory or a backup file. */
-export type ReadState = Pick<PastState, 'tree'> & Partial<Pick<PastState, 'unconfirmedAfter' | 'time'>>;
+export type ReadState = Pick<PastState, 'tree'> &
+  Partial<Pick<PastState, 'unconfirmedAfter' | 'time'>> & { readonly label?: string };
 
 export interface BackupOptions extends ArchiveOptions {
   /**
@@ -72,11 +74,12 @@ function* save(dataDir: string, target: string, options: BackupOptions): Steps<B
   yield* disk.mkdir(target);
   if (isServerDirectory(target, yield* disk.readdir(target)))
     throw badArgument(`${target} is a server's data directory`);
-  return yield* store(
-    disk,
-    target,
-    readWithRetry(() => findFiles(dataDir, options), options),
-  );
+  function* reading(): Steps<ReadState> {
+    const state = yield* readWithRetry(() => findFiles(dataDir, options), options);
+    const wall = state.time?.getTime() ?? options.clock.wall();
+    return { ...state, label: yield* labelOf(disk, dataDir, state.tree.lastZxid, wall) };
+  }
+  return yield* store(disk, target, reading());
 }
 
 /** Writes a state to a directory and reads it back. The file gets its final name once it is verified. */
@@ -105,9 +108,9 @@ function* write(
   directory: string,
   reading: Steps<ReadState>,
 ): Steps<{ temporary: string; zxid: Long; digest: Long } & Omit<ReadState, 'tree'>> {
-  const { tree, ...facts } = yield* reading;
+  const { tree, label = '', ...facts } = yield* reading;
   // The membership is the old ensemble's. A new ensemble would adopt it as its own.
-  tree.setConfig(octetsFromText(''), ZXID_NONE, 0);
+  tree.setConfig(octetsFromText(label), ZXID_NONE, 0);
   const source = tree.openSnapshot();
   const temporary = temporaryPath({ snapshots: directory, logs: directory }, source.zxid);
   try {

@@ -18,9 +18,10 @@ import {
   store,
   summaryOf,
 } from './backup.ts';
-import { newestIn } from './backup-names.ts';
 import { type ArchiveOptions, checkPaths, findFiles, namesIfDirectory } from './data-files.ts';
 import { runToCompletion } from './run-steps.ts';
+import type { StoredBackup } from './store/backup-names.ts';
+import { newestIn } from './store/newest-in.ts';
 
 /**
  * Restores a backup into a new server's empty data directory. The output depends only on the backup, so the directories
@@ -101,7 +102,9 @@ function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps
   if (names === undefined) return readFile(disk, source, options);
   if (isServerDirectory(source, names)) return readWithRetry(() => findFiles(source, options, source), options);
   if (names.includes('version-2')) return readWithRetry(() => findFiles(source, options), options);
-  const newest = newestIn(source, names);
+  const newest = yield* step<StoredBackup | undefined>(
+    (done) => void newestIn(source, names, options).then((found) => done(null, found), done),
+  );
   if (newest === undefined)
     throw badArgument(`${source} holds no backup named snapshot.<zxid> or backup.…: specify the file itself`);
   const path = `${source}/${newest.name}`;

@@ -1,64 +1,106 @@
 import { asError } from '../../base/util/assert.ts';
+import { until } from '../../io/async/waits.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { MAX_WORD_LENGTH } from './status.ts';
 
-/** How often an instance without an ensemble lists the store, in ms. */
-const PERIOD = 2000;
+/** How often an instance without an ensemble looks at the store, in ms. */
+const PERIOD = 1000;
+/** How long a store that has never worked delays a founding that needs no backup, in ms. */
+const STORE_WAIT = 3000;
 
-/** The backups from which a fleet can be founded. */
+/** What one look at the store has found. */
+interface Findings {
+  /** Names the backup to restore, if there is one. */
+  readonly newest?: string;
+  /** Why that one might be the wrong history. */
+  readonly doubt?: string;
+  /** Why an ensemble of this name might be running. */
+  readonly life?: string;
+}
+
+interface OpenStore {
+  look(): Promise<Findings>;
+  /** Puts the newest good backup into the empty data directory, unless `check` throws after the download. */
+  restore(check: () => void): Promise<void>;
+  /** Warns of the backups that the new ensemble has not used. */
+  foundedEmpty(): void;
+}
+
+/** The store of backups, as a start uses it. */
 export interface BackupSource {
-  /** The name of the newest; undefined if there is none. */
-  newest(): Promise<string | undefined>;
-  /** Puts the newest good one into the empty data directory. Rejects if there is none. */
-  restore(signal: AbortSignal | undefined): Promise<void>;
+  /** Whether a new ensemble is to be founded from the newest backup. */
+  readonly restores: boolean;
+  open(signal: AbortSignal): OpenStore;
 }
 
 /** Follows the store of backups while an instance has no ensemble. It must not delay one that can join. */
 export class BackupSearch {
   /** See {@link InstanceState.backup}. */
   newest: string | null = null;
-  /** Why the last use of the store has failed. */
-  failure: string | undefined;
-  readonly #source: BackupSource;
+  /** Why no ensemble may be founded, whether from a backup, from other data or empty. */
+  obstacle: string | undefined = 'the store of backups has not been read yet';
+  readonly #store: OpenStore;
   readonly #pause: Wakeup;
-  #isStopped = false;
-  #mayRestore = true;
+  readonly #stopped = new AbortController();
+  #lookFailure: string | undefined;
+  #restoreFailure: string | undefined;
+  #mayRestore = false;
 
   constructor(source: BackupSource, clock: Clock, changed: () => void) {
-    this.#source = source;
+    this.#store = source.open(this.#stopped.signal);
     this.#pause = new Wakeup(clock);
-    void this.#run(changed);
+    void this.#run(clock, changed);
   }
 
-  /** Resolves to false if it has failed, or has done so since the last listing. */
-  async restore(signal: AbortSignal | undefined): Promise<boolean> {
+  /** Why no backup can be restored. */
+  get failure(): string | undefined {
+    return this.#lookFailure ?? this.#restoreFailure;
+  }
+
+  /** Resolves to false if it has failed, or has done so since the last look. */
+  async restore(signal: AbortSignal | undefined, isNeeded: () => boolean): Promise<boolean> {
     if (!this.#mayRestore) return false;
+    // An instance that has restored a backup could not join the ensemble that has turned up during the download.
+    const restored = this.#store.restore(() => {
+      if (this.obstacle !== undefined || !isNeeded()) throw new Error('the ensemble might still be running');
+    });
+    await until(signal, restored).catch(() => signal?.aborted && this.stop());
     try {
-      await this.#source.restore(signal);
+      await restored;
+      this.#restoreFailure = undefined;
       return true;
     } catch (error) {
-      this.failure = `cannot restore a backup: ${asError(error).message}`;
+      this.#restoreFailure = `cannot restore a backup: ${asError(error).message}`;
       this.#mayRestore = false;
       return false;
     }
   }
 
+  foundedEmpty(): void {
+    this.#store.foundedEmpty();
+  }
+
   stop(): void {
-    this.#isStopped = true;
+    this.#stopped.abort();
     this.#pause.notify();
   }
 
-  async #run(changed: () => void): Promise<void> {
-    for (; !this.#isStopped; await this.#pause.wait(PERIOD)) {
+  async #run(clock: Clock, changed: () => void): Promise<void> {
+    let deadline = clock.now() + STORE_WAIT;
+    for (; !this.#stopped.signal.aborted; await this.#pause.wait(PERIOD)) {
       try {
-        const newest = (await this.#source.newest()) ?? '';
-        if (newest !== this.newest) this.failure = undefined;
-        this.newest = newest;
+        const { newest: name = '', doubt, life } = await this.#store.look();
+        const newest = name.slice(-MAX_WORD_LENGTH);
+        if (newest !== this.newest || life !== undefined) this.#restoreFailure = undefined;
+        [this.newest, this.obstacle, this.#mayRestore] = [newest, life, doubt === undefined];
+        this.#lookFailure = life === undefined ? doubt : undefined;
+        deadline = Number.POSITIVE_INFINITY;
       } catch (error) {
-        this.failure = `cannot list the backups, which does not mean that there are none: ${asError(error).message}`;
+        this.#lookFailure = `cannot list the backups, which does not mean that there are none: ${asError(error).message}`;
         this.newest = null;
+        if (clock.now() >= deadline) this.obstacle = undefined;
       }
-      this.#mayRestore = true;
       changed();
     }
   }

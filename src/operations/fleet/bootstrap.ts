@@ -36,6 +36,8 @@ export interface BootstrapView {
   /** See {@link InstanceState}. */
   readonly seed?: string;
   readonly backup?: string | null;
+  /** See {@link BackupSearch.obstacle}. */
+  readonly storeObstacle?: string;
   /** All instances that it has heard from. */
   readonly peers: readonly PeerInstance[];
   /** The instance's last round of queries. */
@@ -102,6 +104,16 @@ export function backupToRestore(view: BootstrapView): string | undefined {
     : undefined;
 }
 
+/** What a founding without an obstacle is waiting for. */
+export const foundingStep = (view: BootstrapView): string =>
+  view.backup && seedsIn(view).length === 0
+    ? `the instance with the lowest id is restoring the newest backup (${view.backup}) from the store`
+    : 'the instances are agreeing on the first members';
+
+/** Whether this change of the record completes the founding of an ensemble without data. */
+export const foundsEmpty = ({ accepted }: InstanceRecord, { ensemble }: InstanceRecord): boolean =>
+  ensemble !== undefined && ensemble.id === accepted?.plan.id && ensemble.seed === undefined;
+
 const seedsIn = ({ seed, round }: BootstrapView): string[] =>
   [...new Set([seed, ...round.peers.map(({ status }) => status.seed)])].filter((name) => name !== undefined);
 
@@ -122,7 +134,7 @@ function dataObstacle(view: BootstrapView): string | null {
 }
 
 /** The ensembles of the other instances, first as their leaders describe them. */
-function ensemblesIn({ peers, round }: BootstrapView): EnsembleInfo[] {
+export function ensemblesIn({ peers, round }: BootstrapView): EnsembleInfo[] {
   const statuses = [...peers, ...round.peers].map(({ status }) => status);
   return [...statuses.filter(({ leader }) => leader), ...statuses].flatMap(({ ensemble }) => ensemble ?? []);
 }
@@ -163,7 +175,9 @@ export function obstacleOf(view: BootstrapView): string | null {
     return `two instances report the address ${formatAddress(shared)}: check their options host and port`;
   if (gaps.length > 0)
     return withGaps('not founding an ensemble, because an unreachable instance might have one', round);
-  return quietFor < SETTLE_TIME ? 'discovery is still finding new addresses' : dataObstacle(view);
+  return quietFor < SETTLE_TIME
+    ? 'discovery is still finding new addresses'
+    : (view.storeObstacle ?? dataObstacle(view));
 }
 
 /** An address whose ports overlap those of another. No membership can contain both. */

@@ -13,7 +13,6 @@ import type { ExtensionMetrics } from '../../server/replica/hooks.ts';
 import type { Carrier, ExtensionHost, LinkEnd, LinkExtension } from '../../server/replica/link-extension.ts';
 import type { LinkRecord } from '../../server/replica/links.ts';
 import { patienceOf } from '../../server/replica/pings.ts';
-import { backupAge } from '../../tree/backup-age.ts';
 import { footprintOf } from '../../tree/footprint.ts';
 import { configText, serversIn } from '../../zab/ensemble-config.ts';
 import type { Extension } from '../../zab/extension.ts';
@@ -189,9 +188,10 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
 
   metrics(): ExtensionMetrics {
     const { published, clock } = this.#host;
+    const backedUpAt = this.guidance?.backedUpAt;
     return {
       ...fleetMetrics(this.guidance, published.serving ? this.verdict : NO_VERDICT),
-      ...backupAge(published.tree, clock.wall()),
+      ...(backedUpAt !== undefined && { backupAge: Math.max(0, clock.wall() - backedUpAt) }),
     };
   }
 

@@ -24,9 +24,19 @@ import type { ResolvedFleet, Slot } from '../../server/options/fleet.ts';
 import type { FoundOptions } from '../../server/options/plan.ts';
 import { isInUse, ReleaseWait } from '../../server/replica/release-wait.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
+import type { BackupRota } from './backup-rota.ts';
 import { BackupSearch, type BackupSource } from './backup-search.ts';
 import type { EnsembleInfo } from './ballots.ts';
-import { type BootstrapView, backupToRestore, FIRST_VERSION, nextRecord, obstacleOf } from './bootstrap.ts';
+import {
+  type BootstrapView,
+  backupToRestore,
+  ensemblesIn,
+  FIRST_VERSION,
+  foundingStep,
+  foundsEmpty,
+  nextRecord,
+  obstacleOf,
+} from './bootstrap.ts';
 import { Discovery } from './discovery.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { Encryption } from './encryption.ts';
@@ -96,8 +106,8 @@ export interface InstanceHost {
   /** The address of the client port, as it is published. */
   readonly client?: Address;
   readonly ensembleId?: string;
-  /** Set if a new ensemble is to be founded from the newest backup. */
-  readonly backups?: BackupSource;
+  /** Set with the option `backups`. It has a rota if this instance takes backups. */
+  readonly backups?: BackupSource & { readonly rota?: BackupRota };
   /** How long to wait for the directory and the port, in ms. */
   readonly releaseTimeout: number;
   /** The id for an empty directory, which no other can ever have had. @default a random one */
@@ -307,7 +317,7 @@ class Instance {
   get #data(): Pick<InstanceState, 'seed' | 'backup'> {
     if (this.#record.ensemble !== undefined) return {};
     if (this.#seed !== undefined) return { seed: this.#seed.name };
-    return this.#host.backups === undefined ? {} : { backup: this.#backups?.newest ?? null };
+    return this.#host.backups?.restores ? { backup: this.#backups?.newest ?? null } : {};
   }
 
   async #poll(): Promise<void> {
@@ -436,6 +446,7 @@ class Instance {
       ...this.#data,
       record: this.#record,
       round,
+      storeObstacle: this.#backups?.obstacle,
       waitedFor,
       address,
       peers,
@@ -469,18 +480,17 @@ class Instance {
 
   async #findEnsemble(): Promise<EnsembleInfo> {
     const { backups, clock, random, signal } = this.#host;
-    if (backups !== undefined && this.#record.ensemble === undefined && this.#seed === undefined)
+    if (backups !== undefined && this.#record.ensemble === undefined)
       this.#backups = new BackupSearch(backups, clock, () => this.#update());
     while (this.#record.ensemble === undefined) {
       const view = this.#view;
       if (this.#seed !== undefined && this.#peers.twin !== undefined) throw this.#twinError(this.#peers.twin);
       const needsBackup = backupToRestore(view) !== undefined;
       const record = needsBackup ? this.#record : nextRecord(view, random);
+      if (foundsEmpty(this.#record, record)) this.#backups?.foundedEmpty();
       if (record !== this.#record) await this.#store(record);
-      else if (!needsBackup || !(await this.#backups!.restore(signal)))
-        await this.#wait(
-          this.#backups?.failure ?? obstacleOf(view) ?? 'the instances are agreeing on the first members',
-        );
+      else if (!needsBackup || !(await this.#backups!.restore(signal, () => ensemblesIn(this.#view).length === 0)))
+        await this.#wait(this.#backups?.failure ?? obstacleOf(view) ?? foundingStep(view));
       // A restore that has failed at its end has left the data too.
       if (needsBackup) this.#seed = await this.#file.seed(this.#lockNotes);
     }
@@ -527,6 +537,7 @@ class Instance {
       ...parts,
       ...reports,
       place: this.#place,
+      backupRota: this.#host.backups?.rota,
       plaintext,
       node,
       replica: guided!,

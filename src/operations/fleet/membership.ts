@@ -7,6 +7,7 @@ import { type Address, formatAddress } from '../../server/membership/instance-ad
 import { NO_VERDICT, type Place } from '../../server/node/guidance.ts';
 import type { ResolvedFleet } from '../../server/options/fleet.ts';
 import { configText, serversIn, versionOf } from '../../zab/ensemble-config.ts';
+import type { BackupRota } from './backup-rota.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import { Departure, type DepartureHost } from './departure.ts';
 import type { Peers } from './peers.ts';
@@ -16,6 +17,7 @@ export interface MembershipHost extends DepartureHost {
   readonly fleet: ResolvedFleet;
   readonly peers: Pick<Peers, 'all' | 'get' | 'ownAddress' | 'announce' | 'query' | 'probe'>;
   readonly place?: Place;
+  readonly backupRota?: BackupRota;
   /** The ensemble that the instance has stored. */
   readonly ensemble: EnsembleInfo;
   /** Whether this instance is one of the first voters and has never served. */
@@ -45,6 +47,11 @@ export class Membership {
   constructor(host: MembershipHost) {
     this.#host = host;
     this.#isNew = host.isNew;
+    host.backupRota?.attach({
+      ...host,
+      isAvailable: () => this.isActive && !this.#isLeaving,
+      changed: () => this.update(),
+    });
     host.replica.verdictChanged = () => host.clock.defer(() => this.update());
     this.update();
   }
@@ -62,6 +69,7 @@ export class Membership {
     return {
       ensemble: { ...ensemble, id: this.ensembleId, config },
       ...(this.#isLeader && { leader: this.#leaderState }),
+      backups: this.#host.backupRota?.state,
       isLeaving: this.#isLeaving,
       isDraining: this.#departure?.isDraining,
     };
@@ -93,6 +101,7 @@ export class Membership {
     const { node, peers, replica } = this.#host;
     const [isLeader, wasLeader] = [this.#isLeader, this.#wasLeader];
     this.#wasLeader = isLeader;
+    this.#host.backupRota?.update();
     this.#isNew &&= !node.serving;
     const before = this.#failuresTolerated;
     const verdict = replica.verdict ?? peers.get(node.leaderId)?.status.leader;
@@ -172,7 +181,8 @@ export class Membership {
     ];
     const { name, secrets, voters, replaceAfter, stableAfter } = fleet;
     const own = { isNew: this.#isNew, plaintext: this.#host.plaintext(), failuresTolerated: this.#failuresTolerated };
-    const guidance = { ...own, isHeldBack: this.#isHeldBack, addresses, config, instances };
+    const backedUpAt = this.#host.backupRota?.backedUpAt;
+    const guidance = { ...own, backedUpAt, isHeldBack: this.#isHeldBack, addresses, config, instances };
     const before = this.#guidance;
     this.#guidance = JSON.stringify(guidance);
     if (this.#guidance !== before)

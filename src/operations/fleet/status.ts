@@ -7,6 +7,7 @@ import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
 import { isPlace } from '../../io/wire/extension.ts';
 import { type Address, isHost, MAX_PORT } from '../../server/membership/instance-address.ts';
 import { resolveServers } from '../../server/membership/resolve-servers.ts';
+import type { BackupLedger } from '../../server/node/backup-duty.ts';
 import type { Place } from '../../server/node/guidance.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { isEnsembleId } from '../../zab/identity.ts';
@@ -16,6 +17,7 @@ import type { BallotState, EnsembleInfo } from './ballots.ts';
 
 /** The most addresses or ids in one list of a status, and the most members in its configuration. */
 export const MAX_INSTANCES = 1000;
+export const MAX_WORD_LENGTH = 64;
 const MAX_CONFIG_LENGTH = 256 << 10;
 /** A member has at most a line for itself, its group and its weight. */
 const MAX_CONFIG_LINES = 3 * MAX_INSTANCES + 1;
@@ -26,6 +28,16 @@ export interface EncryptionState {
   /** Identifies each of its secrets, first the one that it uses. */
   readonly secrets: readonly string[];
   readonly plaintext: Plaintext;
+}
+
+/** What an instance that takes backups reports about them. */
+export interface BackupState {
+  readonly ledger: BackupLedger;
+  /** The number of changes in the ledger. */
+  readonly version: number;
+  /** Orders its last failure among those of the other instances; 0 if it has had none. */
+  readonly lastFailure: number;
+  readonly isAvailable: boolean;
 }
 
 /** The host on which the server `id` has last run. */
@@ -60,6 +72,8 @@ export interface InstanceState extends BallotState {
    * there is none, or null if it cannot tell.
    */
   readonly backup?: string | null;
+  /** Releases up to 0.5.0 send none. */
+  readonly backups?: BackupState;
   /** Absent on a connection in plaintext, and from an instance of release 0.3.0. */
   readonly encryption?: EncryptionState;
 }
@@ -104,12 +118,17 @@ function isConfig(text: unknown): boolean {
 }
 
 const isFlag: Check = (value) => typeof value === 'boolean';
-const isWord: Check = (value) => typeof value === 'string' && value.length <= 64;
+const isWord: Check = (value) => typeof value === 'string' && value.length <= MAX_WORD_LENGTH;
 const isId = integer(0, MAX_SERVER_ID);
 const isPort = integer(1, MAX_PORT);
 const isEnsemble = shape({ id: isEnsembleId, config: isConfig, seed: optional(isWord) });
 const isBallot = shape({ round: integer(1), by: isId });
 const isKnown = shape({ host: isHost, port: isPort, age: integer(0) });
+const isBackup = shape({
+  name: (name) => typeof name === 'string' && /^backup\.[\w.-]+$/.test(name),
+  time: integer(0),
+});
+const isLedger = shape({ written: optional(isBackup), good: optional(isBackup), hasFailed: optional(isFlag) });
 
 const STATE = {
   id: isId,
@@ -132,6 +151,7 @@ export const isInstanceStatus = shape({
   hostName: optional(isHost),
   seed: optional(isWord),
   backup: optional((value) => value === null || isWord(value)),
+  backups: optional(shape({ ledger: isLedger, version: integer(0), lastFailure: integer(0), isAvailable: isFlag })),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
   encryption: optional(shape({ secrets: listOf(isWord, MAX_SECRETS), plaintext: isWord })),
   run: integer(0),

@@ -45,6 +45,8 @@ export interface Guidance extends Routing {
   /** The latest committed configuration that another server of the ensemble has reported. */
   readonly config: string | undefined;
   readonly autopilot: AutopilotOptions;
+  /** The wall-clock time from which the metric `backupAge` counts, in ms. Set if this instance takes backups. */
+  readonly backedUpAt?: number;
   /** This instance, and what the others have said on the discovery port. */
   readonly instances: readonly (InstanceReport & { readonly id: number })[];
   /** What the leader has said on the discovery port. It counts only if the leader sends no {@link Verdict}. */

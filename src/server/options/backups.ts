@@ -11,12 +11,13 @@ export interface BackupSettings {
   readonly every?: number;
   readonly keep?: number;
   readonly restore?: boolean;
+  readonly readOnly?: boolean;
 }
 
 export type ResolvedBackups = Required<BackupSettings>;
 
 export function resolveBackups(
-  { to, every, keep, restore = false }: BackupSettings,
+  { to, every, keep, restore = false, readOnly = false }: BackupSettings,
   { storage, ensembleId }: Pick<EnsembleNodeOptions, 'storage' | 'ensembleId'>,
   warn: Warn,
 ): ResolvedBackups {
@@ -25,11 +26,16 @@ export function resolveBackups(
       'BAD_OPTIONS',
       'option backups.restore: not available with storage, because it writes to dataDir',
     );
+  if (readOnly && !restore)
+    throw new ZabError(
+      'BAD_OPTIONS',
+      'option backups.readOnly: requires backups.restore, or the store would be unused',
+    );
   const schedule = {
     every: integerOption('backups.every', every ?? DEFAULTS.backups.every, 1000),
     keep: integerOption('backups.keep', keep ?? DEFAULTS.backups.keep, 1),
   };
   if (restore && ensembleId !== undefined)
     warn('option backups.restore has no effect with ensembleId, which forbids founding an ensemble');
-  return { to, restore, ...schedule };
+  return { to, restore, readOnly, ...schedule };
 }

@@ -241,6 +241,7 @@ export const ENSEMBLE_NODE_RULES = {
       every: number,
       keep: number,
       restore: boolean,
+      readOnly: boolean,
     },
     { required: ['to'] },
   ),

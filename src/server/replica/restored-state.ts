@@ -20,13 +20,18 @@ export const EPOCH_TIME = 1000;
 export const MAX_RESTORED_EPOCH = MAX_EPOCH - 2 * MAX_EPOCH_JUMP;
 /** Epochs from here on come from the clock: elections do not get that far. */
 const FIRST_CLOCK_EPOCH = 0x1000000;
-const SKIPPED_EPOCHS = 0x10000;
+/** What a restore adds to an epoch that does not come from the clock. */
+export const SKIPPED_EPOCHS = 0x10000;
 
 /** The epoch of a wall clock time; 0 if the clock is obviously wrong. */
 export function clockEpoch(wall: number): number {
   const epoch = Math.floor((wall - CLOCK_ORIGIN) / EPOCH_TIME);
   return epoch < FIRST_CLOCK_EPOCH || epoch > MAX_RESTORED_EPOCH ? 0 : epoch;
 }
+
+/** The inverse of {@link clockEpoch}. Undefined for an epoch that does not come from the clock. */
+export const timeOfEpoch = (epoch: number): number | undefined =>
+  epoch < FIRST_CLOCK_EPOCH ? undefined : CLOCK_ORIGIN + epoch * EPOCH_TIME;
 
 /**
  * The epoch that a state restored from `zxid` reaches without the clock, as under a leader of Apache

@@ -1,6 +1,5 @@
 import type { Octets } from '../../base/util/bytes.ts';
-import { LAST_BACKUP_PATH } from '../backup-age.ts';
-import { parentOf } from '../paths.ts';
+import { LAST_BACKUP_PATH, parentOf } from '../paths.ts';
 import type { Account, Charge } from './reserve.ts';
 
 /*

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { internalsOf } from '../../../src/client/session/internals.ts';
 import { compareZxid, type EnsembleNode } from '../../../src/index.ts';
-import { backupsAmong } from '../../../src/operations/archive/backup-names.ts';
+import { backupsAmong } from '../../../src/operations/archive/store/backup-names.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { sessionOf } from '../../../src/recipes/runtime/kept-session.ts';
 import { runChildSync } from '../../support/children.ts';

@@ -4,6 +4,7 @@ import { parentsOf } from '../../../recipes/queues/layout.ts';
 import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { electionPath, historyPath, lastPath } from '../../../recipes/schedules/run-log.ts';
 import type { ServiceHost } from '../../../server/node/service.ts';
+import { BACKUPS_PATH } from '../../../tree/paths.ts';
 import { contentionOf } from './locks.ts';
 import { Reader } from './reader.ts';
 import type { RecipeKind } from './views.ts';
@@ -50,6 +51,8 @@ async function search(reader: Reader): Promise<Found> {
   const recipes: Found['recipes'][number][] = [];
   for (const parents = ['/']; parents.length > 0; await reader.pause()) {
     const path = parents.pop()!;
+    // After an upgrade nobody runs this schedule, so it would be overdue for ever.
+    if (path === BACKUPS_PATH) continue;
     const { kind: structure, own = [] } = structureAt(path, reader) ?? {};
     let kind = structure;
     if (structure !== 'map')

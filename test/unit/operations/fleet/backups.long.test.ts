@@ -1,25 +1,13 @@
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { epochOf } from '../../../../src/base/model/zxid.ts';
-import { newestIn } from '../../../../src/operations/archive/backup-names.ts';
+import { newestIn } from '../../../../src/operations/archive/store/newest-in.ts';
 import { clockEpoch } from '../../../../src/server/replica/restored-state.ts';
+import { ages, linesWith, prepare, stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups, withSingleServer } from './data.ts';
-import { FleetRig } from './fleet-rig.ts';
 import { within } from './steps.ts';
 
 /* A simulated fleet that takes backups, and one that is founded from data. */
-
-const linesWith = (rig: FleetRig, text: string): string[] => rig.lines.filter((line) => line.includes(text));
-const ages = (rig: FleetRig): number[] => rig.instances.map(({ node }) => node!.metrics().backupAge);
-
-function prepare(size: number, restore = false, thread = false) {
-  const rig = new FleetRig({ seed: 1, voters: 3, writes: true, thread });
-  const store = new MemoryStore();
-  for (let i = 0; i < size; i++) rig.add();
-  useBackups(rig.sim, { to: store, every: 5000, keep: 2, restore });
-  const bootAll = (): void => rig.instances.forEach((instance) => void rig.boot(instance));
-  return Object.assign(rig, { store, bootAll });
-}
 
 test.each([false, true])('one instance takes each backup, and the newest are kept (thread: %s)', async (thread) => {
   using rig = prepare(3, true, thread);
@@ -29,7 +17,7 @@ test.each([false, true])('one instance takes each backup, and the newest are kep
   await within(rig, 40_000, () => linesWith(rig, 'wrote the backup').length === 5);
   await rig.kernel.sleep(1000);
   expect(rig.sim.now - from).toBeGreaterThan(15_000);
-  expect([...rig.store.entries.keys()]).toEqual(
+  expect(stored(rig)).toEqual(
     linesWith(rig, 'wrote the backup')
       .slice(-2)
       .map((line) => /backup\.\S+/.exec(line)![0]),
@@ -43,12 +31,12 @@ test.each(['write', 'read', 'list'] as const)(
     using rig = prepare(3);
     rig.bootAll();
     await within(rig, 20_000, () => linesWith(rig, 'wrote the backup').length > 0);
-    const good = [...rig.store.entries.keys()];
+    const good = stored(rig);
     rig.store.broken.add(method);
     await rig.kernel.sleep(30_000);
     expect(linesWith(rig, 'a backup has failed')[0]).toContain(`the store cannot ${method}`);
     for (const age of ages(rig)) expect(age).toBeGreaterThan(25_000);
-    expect([...rig.store.entries.keys()]).toEqual(expect.arrayContaining(good));
+    expect(stored(rig)).toEqual(expect.arrayContaining(good));
     rig.store.broken.clear();
     await within(rig, 30_000, () => ages(rig)[0] < 5000);
   },
@@ -79,7 +67,7 @@ test('a backup stays if the fleet stops while it is read back', async () => {
   for (const { node } of rig.instances) void node!.stop();
   await within(rig, 20_000, () => isRead);
   await rig.kernel.sleep(1000);
-  expect([...rig.store.entries.keys()]).toEqual([written]);
+  expect(stored(rig)).toEqual([written]);
 });
 
 test("a fleet that has started empty keeps another's backups, and warns of them", async () => {
@@ -112,7 +100,9 @@ test('a fleet restores no backup of a fleet with another name, and the command c
   rig.bootAll();
   await rig.settle();
   expect(linesWith(rig, 'founded from')).toEqual([expect.stringMatching(`${name}. Later writes are lost$`)]);
-  expect(() => newestIn('/backups', [...rig.store.entries.keys()])).toThrow('holds backups of the fleets');
+  await expect(newestIn('/backups', [...rig.store.entries.keys()], rig.sim)).rejects.toThrow(
+    'holds backups of the fleets',
+  );
 });
 
 test.each([
@@ -133,7 +123,7 @@ test('nor does one whose backups are compressed', async () => {
   using rig = prepare(3, true);
   rig.store.entries.set('backup.shop.20260101T000000Z.0123456789abcdef.100000001.gz', gzipSync('snapshot'));
   rig.bootAll();
-  await within(rig, 10_000, () => linesWith(rig, 'none is usable').length > 0);
+  await within(rig, 20_000, () => linesWith(rig, 'none is usable').length > 0);
   expect(rig.fleet.ensembleId).toBeUndefined();
 });
 
@@ -155,7 +145,7 @@ test('nor does one whose backups are all corrupt, or one that only some instance
 test('empty instances wait for their ensemble instead of restoring, and join it even if the store is down', async () => {
   using rig = prepare(3, true);
   rig.bootAll();
-  await within(rig, 20_000, () => rig.store.entries.size > 0);
+  await within(rig, 20_000, () => stored(rig).length > 0);
   const [, ...down] = rig.instances;
   for (const instance of down) rig.crash(instance);
   for (let i = 0; i < 3; i++) rig.boot(rig.add());

@@ -1,7 +1,7 @@
 import { makeZxid, ZXID_NONE } from '../../../../src/base/model/zxid.ts';
 import type { BackupStore } from '../../../../src/index.ts';
 import { checksumOf } from '../../../../src/io/storage/checksums.ts';
-import { backupName } from '../../../../src/operations/archive/backup-names.ts';
+import { backupName } from '../../../../src/operations/archive/store/backup-names.ts';
 import { epochAfterBackup } from '../../../../src/server/replica/restored-state.ts';
 import { FLEETS } from '../../../../src/testing/fleet/fleet.ts';
 import type { Launch } from '../../../../src/testing/fleet/instance.ts';

@@ -1,0 +1,37 @@
+import { octetsFromBytes, octetsFromText, octetsToBytes } from '../../../base/util/bytes.ts';
+import type { StoreClient } from './store-client.ts';
+
+/* A heartbeat is the entry that a running ensemble overwrites between its backups, as a sign of life. */
+
+/** The bounds of the time between two signs of life, in ms. The lower one applies until there is a heartbeat. */
+export const MIN_PERIOD = 3000;
+const MAX_PERIOD = 10_000;
+const MAX_LENGTH = 256;
+const NAME = /^alive\.([\w.-]+)\.([\da-f]{16})$/;
+
+export interface Heartbeat {
+  readonly ensembleId: string;
+  /** The writer's wall-clock time, in ms. */
+  readonly time: number;
+  /** When the next sign of life is due, in ms after this one. */
+  readonly period: number;
+}
+
+/** The period of the heartbeat of a fleet that takes a backup `every` ms. */
+export const periodOf = (every: number): number => Math.min(Math.max(every, MIN_PERIOD), MAX_PERIOD);
+
+/** Undefined if this is not the name of a heartbeat. */
+export const fleetOfHeartbeat = (name: string): string | undefined => NAME.exec(name)?.[1];
+
+export const writeHeartbeat = (store: StoreClient, fleet: string, beat: Heartbeat): Promise<void> =>
+  store.write(`alive.${fleet}.${beat.ensembleId}`, [
+    octetsToBytes(octetsFromText(`${new Date(beat.time).toISOString()} ${beat.period}\n`)),
+  ]);
+
+/** A torn heartbeat has the time 0, and the longest period. */
+export async function readHeartbeat(store: StoreClient, name: string): Promise<Heartbeat> {
+  let text = '';
+  await store.read(name, (piece) => (text += octetsFromBytes(piece.subarray(0, MAX_LENGTH - text.length))), 'small');
+  const [, time = '', period = MAX_PERIOD] = /^(\S+) (\d+)\s/.exec(text) ?? [];
+  return { ensembleId: NAME.exec(name)![2], time: Date.parse(time) || 0, period: periodOf(Number(period)) };
+}

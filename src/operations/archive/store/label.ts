@@ -1,0 +1,63 @@
+import type Long from 'long';
+import type { SnapshotDigest, SnapshotSink, ZnodeRecord } from '../../../base/model/records.ts';
+import { compareZxid } from '../../../base/model/zxid.ts';
+import type { Disk } from '../../../io/storage/disk.ts';
+import { identityIn } from '../../../io/storage/ensemble-files.ts';
+import { IDENTITY_FILE, INSTANCE_FILE } from '../../../io/storage/layout.ts';
+import type { Steps } from '../../../io/storage/steps.ts';
+import { CONFIG_PATH, LAST_BACKUP_PATH } from '../../../tree/paths.ts';
+import { parseIdentity } from '../../../zab/identity.ts';
+import { backupName, type Origin, parseBackupName } from './backup-names.ts';
+
+/*
+ * The name of a backup that is made by hand does not say whose it is, so the file has a *label*: a comment in place of
+ * the membership, with the name that an automatic backup would have. The digest does not cover that znode.
+ */
+
+const COMMENT = '# ';
+
+/** The label for a state of `dataDir`. It is empty unless the directory is that of a fleet's instance. */
+export function* labelOf(disk: Disk, dataDir: string, zxid: Long, wall: number): Steps<string> {
+  const record = yield* disk.readUtf8(`${dataDir}/${INSTANCE_FILE}`);
+  const fleet = fleetIn(record ?? '');
+  if (fleet === undefined) return '';
+  const identity = parseIdentity(identityIn((yield* disk.readUtf8(`${dataDir}/version-2/${IDENTITY_FILE}`)) ?? ''));
+  return identity === undefined ? '' : COMMENT + backupName(fleet, identity.id, zxid, wall);
+}
+
+/** A corrupt record must not prevent the backup of the data next to it. */
+function fleetIn(record: string): string | undefined {
+  try {
+    return (JSON.parse(record.split('\n')[0]) as { readonly name?: string }).name;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Checks that a backup is complete, and finds its label, without building a tree. */
+export class LabelSink implements SnapshotSink {
+  #config: ZnodeRecord | undefined;
+  #lastBackup = '';
+
+  begin(): void {}
+
+  nodes(batch: readonly ZnodeRecord[]): void {
+    for (const znode of batch) {
+      if (znode.path === CONFIG_PATH) this.#config = znode;
+      else if (znode.path === LAST_BACKUP_PATH) this.#lastBackup = znode.data ?? '';
+    }
+  }
+
+  end(digest: SnapshotDigest | null): void {
+    if (digest === null) throw new Error('it has no digest that proves it complete');
+  }
+
+  get origin(): Origin | undefined {
+    if (this.#config === undefined) return undefined;
+    const { data, pzxid: lastRestore } = this.#config;
+    if (data?.startsWith(COMMENT)) return parseBackupName(data.slice(COMMENT.length))?.origin;
+    // Release 0.5.0 wrote no label. Its last automatic backup is as good, unless the tree was restored since.
+    const last = parseBackupName(this.#lastBackup);
+    return last !== undefined && compareZxid(last.zxid, lastRestore) >= 0 ? last.origin : undefined;
+  }
+}

@@ -1,0 +1,42 @@
+import type { Clock } from '../../../seams/clock.ts';
+import { MIN_PERIOD } from './heartbeat.ts';
+import type { Contents } from './histories.ts';
+
+/** How many periods without a sign of life show that an ensemble has ended. They cover an election, and the lag. */
+const MISSED_PERIODS = 3;
+
+/** Tells from successive looks at a store whether an ensemble is writing to it. It compares no wall clocks. */
+export class LifeWatch {
+  /** A store that lags can alternate between old and new contents, so only a sign that was never seen counts. */
+  readonly #seen = new Set<string>();
+  #lookedAt: number | undefined;
+  #quietFor = 0;
+  #writer: string | undefined;
+
+  constructor(
+    private readonly fleet: string,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Returns why no ensemble may be founded yet, if there is a reason. */
+  observe({ backups, heartbeats }: Contents): string | undefined {
+    const signs = [...backups.flatMap(({ origin }) => (origin?.fleet === this.fleet ? origin : [])), ...heartbeats];
+    const now = this.clock.now();
+    // While the store did not respond to this instance, it might not have accepted writes either.
+    this.#quietFor += Math.min(now - (this.#lookedAt ?? now), MIN_PERIOD);
+    for (const { ensembleId, time } of signs) {
+      const sign = `${ensembleId} ${time}`;
+      if (this.#seen.has(sign)) continue;
+      this.#seen.add(sign);
+      this.#quietFor = 0;
+      if (this.#lookedAt !== undefined) this.#writer = ensembleId;
+    }
+    this.#lookedAt = now;
+    const silence = MISSED_PERIODS * Math.max(MIN_PERIOD, ...heartbeats.map(({ period }) => period));
+    if (this.#seen.size === 0 || this.#quietFor >= silence) return undefined;
+    if (this.#writer === undefined)
+      return `watching the store of backups for ${silence / 1000} s, to make sure that no ensemble of this name runs`;
+    const advice = 'Correct discovery or the network, or stop that ensemble. For a rehearsal, set backups.readOnly';
+    return `ensemble ${this.#writer} has this name and is writing to the store of backups, but none of its instances responds. ${advice}`;
+  }
+}

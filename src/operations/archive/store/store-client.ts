@@ -1,0 +1,121 @@
+import type { BackupStore } from '../../../api/backups.ts';
+import { asError } from '../../../base/util/assert.ts';
+import { LogThrottle } from '../../../base/util/log-throttle.ts';
+import { Timer } from '../../../io/async/timer.ts';
+import { abortable, sleep } from '../../../io/async/waits.ts';
+import type { Clock } from '../../../seams/clock.ts';
+import type { Logger } from '../../../seams/logger.ts';
+
+/** How long after a write the contract of a store allows reads and listings not to show it, in ms. */
+export const MAX_LAG = 5000;
+/** How long a call can go without progress, in ms. */
+const TIMEOUT = 20_000;
+/** A store might fetch a whole file before it returns anything, so the timeout of a read doubles up to this, in ms. */
+const MAX_READ_TIMEOUT = 600_000;
+/** A store might collect a whole file before it uploads that, so a write gets one more ms for this many bytes. */
+const MIN_BYTES_PER_MS = 100;
+/** A call is logged when it has made no progress for this long, in ms. */
+const LOG_AFTER = 5000;
+/** The first pause before a retry, in ms. Each further one is twice as long. */
+const FIRST_PAUSE = 100;
+
+class StoreTimeout extends Error {}
+
+/** Reports the progress of a call, and can extend its timeout by some ms. Throws if the call has been abandoned. */
+type Progress = (extension?: number) => void;
+
+/** The only caller of a store's methods. Every call has a timeout, and rejects with ABORTED when `signal` aborts. */
+export class StoreClient {
+  readonly #throttle = new LogThrottle();
+  #readTimeout = TIMEOUT;
+
+  constructor(
+    private readonly store: BackupStore,
+    private readonly clock: Clock,
+    private readonly logger: Logger,
+    private readonly signal: AbortSignal | undefined,
+  ) {}
+
+  list(): Promise<readonly string[]> {
+    return this.#call('list its entries', TIMEOUT, () => this.store.list());
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#call(`remove ${name}`, TIMEOUT, () => this.store.remove(name));
+  }
+
+  async write(name: string, data: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
+    async function* pieces(progress: Progress): AsyncGenerator<Uint8Array> {
+      let bytes = 0;
+      progress();
+      for await (const piece of data) {
+        bytes += piece.length;
+        progress(bytes / MIN_BYTES_PER_MS);
+        yield piece;
+        progress(bytes / MIN_BYTES_PER_MS);
+      }
+    }
+    await this.#call(`write ${name}`, TIMEOUT, (progress) => this.store.write(name, pieces(progress)));
+  }
+
+  /** Passes each piece of an entry to `consume`. */
+  async read(name: string, consume: (piece: Uint8Array) => void, size: 'small' | 'large'): Promise<void> {
+    const startedAt = this.clock.now();
+    const timeout = size === 'large' ? this.#readTimeout : TIMEOUT;
+    let stream: (AsyncIterable<Uint8Array> & { destroy?(): void }) | undefined;
+    try {
+      await this.#call(`read ${name}`, timeout, async (progress) => {
+        stream = await this.store.read(name);
+        for await (const piece of stream) {
+          progress();
+          consume(piece);
+        }
+      });
+      if (size === 'large' && this.clock.now() - startedAt < TIMEOUT) this.#readTimeout = TIMEOUT;
+    } catch (error) {
+      if (size === 'large' && error instanceof StoreTimeout)
+        this.#readTimeout = Math.min(2 * timeout, MAX_READ_TIMEOUT);
+      // A silent stream of Node.js would keep its connection.
+      stream?.destroy?.();
+      throw error;
+    }
+  }
+
+  /** Repeats `attempt` until it succeeds, or has failed for longer than a store may lag. */
+  async retry<T>(attempt: () => Promise<T>): Promise<T> {
+    const deadline = this.clock.now() + MAX_LAG;
+    for (let pause = FIRST_PAUSE; ; pause *= 2) {
+      const isLast = this.clock.now() > deadline;
+      try {
+        return await attempt();
+      } catch (error) {
+        if (isLast) throw error;
+      }
+      await sleep(this.clock, pause, this.signal);
+    }
+  }
+
+  #call<T>(action: string, timeout: number, call: (progress: Progress) => Promise<T>): Promise<T> {
+    return abortable<T>(this.signal, (resolve, reject) => {
+      const timer = new Timer(this.clock);
+      let isOver = false;
+      const progress: Progress = (extension = 0) => {
+        if (isOver) throw new Error(`the attempt to ${action} was abandoned`);
+        timer.set(LOG_AFTER, () => {
+          if (this.#throttle.admits(action, this.clock.now()))
+            this.logger('warn', `waiting for the store of backups to ${action}`);
+          const limit = timeout + extension;
+          const text = `the store timed out: no progress for ${Math.round(limit / 1000)} s on the call to ${action}`;
+          timer.set(limit - LOG_AFTER, () => reject(new StoreTimeout(text)));
+        });
+      };
+      progress();
+      // A method of the application's store can also throw synchronously.
+      new Promise<T>((done) => done(call(progress))).then(resolve, (error) => reject(asError(error)));
+      return () => {
+        isOver = true;
+        timer.clear();
+      };
+    });
+  }
+}

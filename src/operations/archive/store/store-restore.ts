@@ -1,0 +1,101 @@
+import type { Warn } from '../../../base/validation/rules.ts';
+import { type Steps, step } from '../../../io/storage/steps.ts';
+import type { ZnodeTree } from '../../../tree/tree.ts';
+import { backupIn, type ReadState } from '../backup.ts';
+import type { ArchiveOptions } from '../data-files.ts';
+import { putState } from '../restore.ts';
+import { runToCompletion } from '../run-steps.ts';
+import { StateSink } from '../state-sink.ts';
+import { backupsAmong } from './backup-names.ts';
+import { Catalogue, type Inventory } from './catalogue.ts';
+import { BadBackup, download, judged } from './download.ts';
+import { chooseBackup } from './histories.ts';
+import { LifeWatch } from './life-watch.ts';
+import type { StoreClient } from './store-client.ts';
+
+const MANUAL = 'docs/operations/backups.md';
+const HOW_TO_CHOOSE = `Move the backups that you do not want out of the store, or restore one into the empty directory of one instance with \`zab-ensemble restore FILE DATA_DIR\` (${MANUAL})`;
+
+export interface RestorePlan {
+  readonly fleet: string;
+  readonly dataDir: string;
+  readonly restore: boolean;
+  readonly readOnly: boolean;
+}
+
+/** What a store means for an instance that has no ensemble. Methods reject if the store fails. */
+export class StoreRestore {
+  readonly #catalogue: Catalogue;
+  readonly #watch: LifeWatch;
+  #inventory: Inventory = { backups: [], heartbeats: [], faults: new Map() };
+
+  constructor(
+    private readonly store: StoreClient,
+    private readonly plan: RestorePlan,
+    private readonly options: ArchiveOptions,
+    private readonly alarm: Warn,
+  ) {
+    this.#catalogue = new Catalogue(store, plan.fleet);
+    this.#watch = new LifeWatch(plan.fleet, options.clock);
+  }
+
+  async look(): Promise<{ readonly newest?: string; readonly doubt?: string; readonly life?: string }> {
+    const { fleet, restore, readOnly } = this.plan;
+    const names = await this.store.list();
+    const backups = backupsAmong(names);
+    const inventory: Inventory = restore
+      ? await this.#catalogue.inventory(names)
+      : { backups, heartbeats: await this.#catalogue.heartbeats(names), faults: new Map() };
+    this.#inventory = inventory;
+    const life = readOnly ? undefined : this.#watch.observe({ backups, heartbeats: inventory.heartbeats });
+    if (!restore) return { life };
+    const { backup, doubt } = chooseBackup(fleet, inventory);
+    const [corrupt] = inventory.faults.keys();
+    // Beside a live fleet, the instances of a rehearsal might never see the same backup as the newest.
+    const newest = readOnly && backup?.origin ? `that of ensemble ${backup.origin.ensembleId}` : backup?.name;
+    return { life, newest: newest ?? corrupt, doubt: doubt && `${doubt}. ${HOW_TO_CHOOSE}` };
+  }
+
+  /** Only a backup that was read and is corrupt makes way for an older one. */
+  async restore(check: () => void): Promise<void> {
+    const { dataDir } = this.plan;
+    const { clock, signal } = this.options;
+    const { name, loaded, faults } = await this.#loadNewest();
+    check();
+    function* reading(): Steps<ReadState> {
+      return yield* step<ReadState>((done) => clock.defer(() => done(null, { tree: loaded.pop() as ZnodeTree })));
+    }
+    await runToCompletion(clock, putState(name, reading(), dataDir, this.options), signal);
+    const skipped = faults.length === 0 ? '' : `. Newer ones are corrupt: ${faults.join('; ')}`;
+    this.alarm(`no instance has data, so the fleet is founded from ${name}. Later writes are lost${skipped}`);
+  }
+
+  foundedEmpty(): void {
+    const { fleet, restore, readOnly } = this.plan;
+    const owners = this.#inventory.backups.map(({ origin }) => (origin ? `of ${origin.fleet}` : 'made by hand'));
+    if (owners.length === 0) return readOnly ? this.alarm(`${fleet} starts empty: the store has no backup`) : undefined;
+    const reason = restore ? 'A fleet restores only those of its own name' : 'The option backups.restore is off';
+    const advice = `If it should have their data, found it again from one of them (${MANUAL}#found-a-fleet-from-data)`;
+    this.alarm(`${fleet} starts empty beside backups ${[...new Set(owners)].join(' and ')}. ${reason}. ${advice}`);
+  }
+
+  /** Only `loaded` refers to the tree, so that its memory can be free again when the written file is read back. */
+  async #loadNewest(): Promise<{ name: string; loaded: ZnodeTree[]; faults: string[] }> {
+    const corrupt = new Map<string, string>();
+    for (let inventory = this.#inventory; ; ) {
+      const faults = [...corrupt, ...inventory.faults].map(([name, fault]) => `${name}: ${fault}`);
+      const { backup, doubt } = chooseBackup(this.plan.fleet, inventory);
+      if (doubt !== undefined) throw new Error([...faults, `${doubt}. ${HOW_TO_CHOOSE}`].join('; '));
+      if (backup === undefined)
+        throw new Error(`none is usable, and the fleet starts empty only if they are removed: ${faults.join('; ')}`);
+      try {
+        const { sink } = await download(this.store, backup.name, () => new StateSink(true));
+        return { name: backup.name, loaded: [judged(() => backupIn(sink, 'it'))], faults };
+      } catch (error) {
+        if (!(error instanceof BadBackup)) throw error;
+        corrupt.set(backup.name, error.message);
+      }
+      inventory = await this.#catalogue.inventory((await this.store.list()).filter((name) => !corrupt.has(name)));
+    }
+  }
+}
