@@ -8,9 +8,9 @@ import { restorePoint } from '../../tree/tree-diff.ts';
 import { MAX_EPOCH, MAX_EPOCH_JUMP } from '../../zab/messages.ts';
 
 /*
- * Logic shared by offline and live restores (docs/operations/backups.md#zxids-and-fencing-tokens). A backup cannot know
- * which zxids were issued after it, by its ensemble or by an earlier restore. Only time orders those ensembles, so the
- * first epoch after a restore comes from the wall clock.
+ * Logic shared by offline and live restores (docs/internals/protocol/backups.md#epochs-after-a-restore). A backup
+ * cannot know which zxids were issued after it, by its ensemble or by an earlier restore. Only time orders those
+ * ensembles, so the first epoch after a restore comes from the wall clock.
  */
 
 const CLOCK_ORIGIN = Date.UTC(2019, 0);

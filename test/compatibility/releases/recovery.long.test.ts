@@ -1,9 +1,10 @@
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import type { EnsembleNode, FleetOptions } from '../../../src/index.ts';
 import { ownBoot } from '../../../src/nodejs/disk/process-lock.ts';
+import { backupsAmong } from '../../../src/operations/archive/store/backup-names.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { signerOf } from '../../../src/recipes/locks/signature.ts';
 import { runChildSync } from '../../support/children.ts';
@@ -80,4 +81,16 @@ describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (v
     expect(isEmbargoed()).toBe(true);
     expect(await new Lock(session, '/another-lock').run(isEmbargoed)).toBe(false);
   });
+});
+
+it.runIf(has('tar'))('a file of 0.5.0 that is named like a backup made by hand shows whose it is', async () => {
+  const folder = temporaryDirectory('release');
+  runChildSync('tar', ['xzf', join(releases, '37cbb266', RECOVERY_FILE), '-C', folder]);
+  const [newest] = backupsAmong(readdirSync(join(folder, 'backups')));
+  const backups = { to: join(folder, 'by-hand'), restore: true, readOnly: true };
+  mkdirSync(backups.to);
+  copyFileSync(join(folder, 'backups', newest.name), join(backups.to, `snapshot.${newest.zxid.toString(16)}`));
+  const own = await start(join(folder, 'own'), 3, { backups });
+  const other = await start(join(folder, 'other'), 3, { backups, name: 'other' });
+  expect([own, other].map(({ tree }) => Boolean(tree.exists('/app')))).toEqual([true, false]);
 });

@@ -1,5 +1,6 @@
 import type { EnsembleNode } from '../../../api/node.ts';
 import type { SnapshotSource } from '../../../base/model/records.ts';
+import { makeZxid, maxZxid } from '../../../base/model/zxid.ts';
 import { asError } from '../../../base/util/assert.ts';
 import { sleep } from '../../../io/async/waits.ts';
 import { SnapshotFileWriter } from '../../../io/wire/snapshot.ts';
@@ -99,7 +100,9 @@ export class BackupSteps {
     if (!duty.isOnDuty) return;
     const source = new ExactSnapshot(this.host.tree());
     const time = clock.wall();
-    const name = backupName(this.plan.fleet, node.ensembleId as string, source.zxid, time);
+    // The epoch shows when the ensemble was restored, also if it has had no transaction since.
+    const zxid = maxZxid(source.zxid, makeZxid(node.epoch, 0));
+    const name = backupName(this.plan.fleet, node.ensembleId as string, zxid, time);
     const upload = { hasBegun: false };
     try {
       await store.write(name, piecesOf(source, upload, clock)).finally(() => source.close());

@@ -1,4 +1,5 @@
-import { octetsFromBytes, octetsFromText, octetsToBytes } from '../../../base/util/bytes.ts';
+import { octetsFromBytes } from '../../../base/util/bytes.ts';
+import { bytesOf, checksumOf } from '../../../io/storage/checksums.ts';
 import type { StoreClient } from './store-client.ts';
 
 /* A heartbeat is the entry that a running ensemble overwrites between its backups, as a sign of life. */
@@ -23,15 +24,20 @@ export const periodOf = (every: number): number => Math.min(Math.max(every, MIN_
 /** Undefined if this is not the name of a heartbeat. */
 export const fleetOfHeartbeat = (name: string): string | undefined => NAME.exec(name)?.[1];
 
-export const writeHeartbeat = (store: StoreClient, fleet: string, beat: Heartbeat): Promise<void> =>
-  store.write(`alive.${fleet}.${beat.ensembleId}`, [
-    octetsToBytes(octetsFromText(`${new Date(beat.time).toISOString()} ${beat.period}\n`)),
-  ]);
+export function writeHeartbeat(store: StoreClient, fleet: string, beat: Heartbeat): Promise<void> {
+  const line = `${new Date(beat.time).toISOString()} ${beat.period}`;
+  return store.write(`alive.${fleet}.${beat.ensembleId}`, [bytesOf(`${line}\n${checksumOf(line)}\n`)]);
+}
 
-/** A torn heartbeat has the time 0, and the longest period. */
+/** A corrupt heartbeat has the time 0, and the longest period. */
 export async function readHeartbeat(store: StoreClient, name: string): Promise<Heartbeat> {
   let text = '';
   await store.read(name, (piece) => (text += octetsFromBytes(piece.subarray(0, MAX_LENGTH - text.length))), 'small');
-  const [, time = '', period = MAX_PERIOD] = /^(\S+) (\d+)\s/.exec(text) ?? [];
-  return { ensembleId: NAME.exec(name)![2], time: Date.parse(time) || 0, period: periodOf(Number(period)) };
+  const [line, checksum] = text.split('\n');
+  const [time = '', period] = checksum === String(checksumOf(line)) ? line.split(' ') : [];
+  return {
+    ensembleId: NAME.exec(name)![2],
+    time: Date.parse(time) || 0,
+    period: periodOf(Number(period) || MAX_PERIOD),
+  };
 }

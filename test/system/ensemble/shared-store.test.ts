@@ -1,0 +1,44 @@
+import { mkdirSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { freePortRanges } from '../../../examples/support/ports.ts';
+import { backup, createEnsembleNode, restore } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../support/directories.ts';
+import { eventually } from '../../support/waiting.ts';
+
+/* Backups that are made by hand into a store that two fleets share, on real disks. */
+
+test('each fleet restores its own latest backup, whoever took it', async () => {
+  const root = temporaryDirectory('store');
+  const to = join(root, 'backups');
+  mkdirSync(to);
+  const [port] = await freePortRanges(1, 3);
+  const start = (name: string, directory: string, backups?: object) =>
+    createEnsembleNode({
+      name,
+      dataDir: join(root, directory),
+      discover: `127.0.0.1:${port}`,
+      voters: 1,
+      backups,
+      logger: () => {},
+    });
+  {
+    await using _ = await start('production', 'production', { to, every: 1000 });
+    await eventually('an automatic backup', () => readdirSync(to).some((name) => name.startsWith('backup.')));
+  }
+  // Each start is an election, so staging has the highest zxid.
+  for (const name of ['production', 'staging', 'staging', 'staging']) {
+    await using node = await start(name, name);
+    await node.session.set('/orders', name);
+  }
+  for (const name of ['production', 'staging']) await backup(join(root, name), to);
+
+  for (const name of ['production', 'staging', 'third']) {
+    await using node = await start(name, `new-${name}`, { to, restore: true, readOnly: true });
+    expect(node.tree.getData('/orders')?.text()).toBe(name === 'third' ? undefined : name);
+  }
+  await expect(restore(to, join(root, 'by-hand'))).rejects.toThrow(
+    'holds backups of the fleets staging and production',
+  );
+  await expect(start('third', 'unused', { to, readOnly: true })).rejects.toThrow('requires backups.restore');
+});
