@@ -10,8 +10,10 @@ import { newEnsembleId } from '../../zab/identity.ts';
 import { acknowledge, chosenPlan, type EnsembleInfo, propose } from './ballots.ts';
 import { Domains } from './domains.ts';
 import type { InstanceRecord } from './instance-file.ts';
+import { abandoned, isLost, withoutReplaced } from './lost-ensemble.ts';
+import { noDataAdvice } from './outage.ts';
 import { type PeerInstance, type Round, withGaps } from './peers.ts';
-import { isInstanceState, specOf } from './status.ts';
+import { type InstanceState, isInstanceState, specOf } from './status.ts';
 
 /** How long no new address must have appeared before an ensemble is founded, in ms. */
 const SETTLE_TIME = 1000;
@@ -26,7 +28,7 @@ const DISCOVERY_WAIT = 10_000;
  */
 export const FIRST_VERSION: Long = makeZxid(0, 1);
 
-/** What an instance without an ensemble knows. */
+/** What an instance knows that has no ensemble, or none of its data. */
 export interface BootstrapView {
   readonly record: InstanceRecord;
   /** Known once a round has had a response. */
@@ -54,18 +56,81 @@ export interface BootstrapView {
  * FOREIGN if the instance has data that the fleet would not get.
  */
 export function nextRecord(view: BootstrapView, random: Random): InstanceRecord {
+  const { record } = view;
+  const lost = lostIn(view);
+  const plan = record.accepted?.plan.id;
+  if (plan !== undefined && lost.includes(plan)) return abandoned(record, plan);
+  // The knowledge must outlast a replacement of all instances, one at a time.
+  if (record.lost === undefined && lost.length > 0) return { ...record, lost: lost[0] };
+  const next = joinOrFound(withoutRemains(view), random);
+  const acceptsEmpty = next.accepted !== record.accepted && next.accepted && next.accepted.plan.seed === undefined;
+  return acceptsEmpty && lost.length > 0 ? record : next;
+}
+
+const statusesOf = (peers: readonly PeerInstance[]): InstanceState[] => peers.map(({ status }) => status);
+
+const lostIn = ({ record, peers }: BootstrapView): string[] =>
+  [record, ...statusesOf(peers)].flatMap(({ lost }) => lost ?? []);
+
+/** Omits the last statuses of the instances that a lost ensemble has lost, and the plan for that ensemble. */
+function withoutRemains(view: BootstrapView): BootstrapView {
+  if (view.record.lost === undefined) return view;
+  const lost = lostIn(view);
+  const withoutPlan = (peer: PeerInstance): PeerInstance =>
+    lost.includes(peer.status.accepted?.plan.id ?? '')
+      ? { ...peer, status: { ...peer.status, accepted: undefined } }
+      : peer;
+  const peers = withoutReplaced(view.peers, view.address).map(withoutPlan);
+  return { ...view, peers, round: { ...view.round, peers: view.round.peers.map(withoutPlan) } };
+}
+
+/** Whether `ensemble` is lost, as far as the last round and `others` show. This instance must have none of its data. */
+export const seemsLost = (
+  { record, round }: BootstrapView,
+  ensemble: EnsembleInfo,
+  others: readonly PeerInstance[] = [],
+): boolean => isLost(ensemble, [{ id: record.id }, ...statusesOf([...round.peers, ...others])]);
+
+/** Whether an instance of a lost ensemble could get data elsewhere: from a backup, a seed or a forced survivor. */
+export function hasOtherData(view: BootstrapView): boolean {
+  const { record, round, backup, ensembleId } = view;
+  if (ensembleId !== undefined || round.listed === undefined) return false;
+  const hasOther = ({ ensemble, isEmpty }: InstanceState): boolean =>
+    ensemble !== undefined && ensemble.id !== record.ensemble?.id && !isEmpty;
+  return (
+    Boolean(backup) || seedsIn(view).length > 0 || round.listed.some((one) => typeof one === 'object' && hasOther(one))
+  );
+}
+
+/** Whether an empty instance is to abandon its ensemble. Like a founding, that needs a response from every address. */
+export function shouldAbandon(view: BootstrapView, ensemble: EnsembleInfo): boolean {
+  const { round, peers, address } = view;
+  const isComplete = round.gaps.length === 0 && round.quietFor >= SETTLE_TIME;
+  return isComplete && hasOtherData(view) && seemsLost(view, ensemble, withoutReplaced(peers, address));
+}
+
+/** A lost ensemble is not joined once its instances have begun to abandon it, or will do so for this one's seed. */
+function joinable(view: BootstrapView, found: readonly EnsembleInfo[]): readonly EnsembleInfo[] {
+  if (view.record.lost === undefined && view.seed === undefined) return found;
+  return found.filter((ensemble) => !seemsLost(view, ensemble, view.peers));
+}
+
+function joinOrFound(view: BootstrapView, random: Random): InstanceRecord {
   const { record, peers, round, ensembleId } = view;
+  // The promise still binds if the ensemble is lost.
+  const kept = { id: record.id, name: record.name, promised: record.promised };
   const found = ensemblesIn(view);
-  const joined = found.find(({ id }) => id === ensembleToJoin(view, found));
+  const candidates = joinable(view, found);
+  const joined = candidates.find(({ id }) => id === ensembleToJoin(view, candidates));
   if (view.seed !== undefined) checkSeed(view, joined);
-  if (joined !== undefined) return { id: record.id, name: record.name, ensemble: joined };
+  if (joined !== undefined) return { ...kept, ensemble: joined };
   if (ensembleId !== undefined || found.length > 0) return record;
   const statuses = peers.map(({ status }) => status);
   const own = acknowledge(record, statuses);
   if (own !== record || obstacleOf(view) !== null) return own;
   const group = round.peers.map(({ status }) => status);
   const ensemble = chosenPlan(own, group);
-  if (ensemble !== undefined) return { id: record.id, name: record.name, ensemble };
+  if (ensemble !== undefined) return { ...kept, ensemble };
   const proposed = propose(own, group, () => newPlan(view, random));
   // Other instances determine its numbers, and a record that is invalid would fail every later start.
   return isInstanceState(proposed) ? proposed : own;
@@ -95,7 +160,7 @@ function checkSeed({ seed, peers, record }: BootstrapView, joined: EnsembleInfo 
 
 /** The backup that this instance must restore before it proposes a plan, if any. */
 export function backupToRestore(view: BootstrapView): string | undefined {
-  const { record, round, backup } = view;
+  const { record, round, backup } = withoutRemains(view);
   const statuses = round.peers.map(({ status }) => status);
   const isProposer = statuses.every(({ id }) => id > record.id);
   const hasPlan = [record, ...statuses].some(({ accepted }) => accepted !== undefined);
@@ -130,11 +195,15 @@ function dataObstacle(view: BootstrapView): string | null {
     if (status.backup !== undefined && status.backup !== (view.backup ?? ''))
       return `${other} sees another newest backup (${status.backup || 'none'}): all instances must have the same option backups, and share its store`;
   }
-  return null;
+  const [lost] = lostIn(view);
+  return lost === undefined || view.backup
+    ? null
+    : `no instance has the data of ensemble ${lost}. ${noDataAdvice(view)}`;
 }
 
 /** The ensembles of the other instances, first as their leaders describe them. */
-export function ensemblesIn({ peers, round }: BootstrapView): EnsembleInfo[] {
+export function ensemblesIn(view: BootstrapView): EnsembleInfo[] {
+  const { peers, round } = withoutRemains(view);
   const statuses = [...peers, ...round.peers].map(({ status }) => status);
   return [...statuses.filter(({ leader }) => leader), ...statuses].flatMap(({ ensemble }) => ensemble ?? []);
 }
@@ -165,7 +234,10 @@ export function obstacleOf(view: BootstrapView): string | null {
     const hint = other === undefined ? '' : `, but one of ensemble ${other}: check the option ensembleId`;
     return withGaps(`no instance of ensemble ${ensembleId} has responded${hint}`, round);
   }
-  const found = [...new Set(ensemblesIn(view).map(({ id }) => id))];
+  const ensembles = ensemblesIn(view);
+  const found = [...new Set(ensembles.map(({ id }) => id))];
+  if (found.length > 0 && joinable(withoutRemains(view), ensembles).length === 0)
+    return withGaps(`empty instances still belong to ensemble ${found[0]}, and their logs say why`, round);
   if (found.length > 1)
     return `discovery leads to the ensembles ${found.join(' and ')}: correct it, or set the option ensembleId`;
   if (found.length > 0) return withGaps(`checking that discovery leads to no ensemble but ${found[0]}`, round);

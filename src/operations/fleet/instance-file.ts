@@ -8,6 +8,7 @@ import { storageError } from '../../io/storage/storage-error.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { FileSystem, LockNotes } from '../../seams/file-system.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';
+import { type Content, clearReplica, contentOf } from './empty-directory.ts';
 import { hasHistory, readSeed, type Seed, storedIdentity } from './seed.ts';
 import { isInstanceState, type NamedHost, parseJson } from './status.ts';
 
@@ -16,6 +17,8 @@ export interface InstanceRecord extends BallotState {
   readonly name: string;
   /** The ensemble that it has founded or found. */
   readonly ensemble?: EnsembleInfo;
+  /** See {@link InstanceState.lost}. */
+  readonly lost?: string;
   readonly hasServed?: boolean;
   /** Whether the instance has seen every member encrypt, and therefore refuses plaintext. */
   readonly isSealed?: boolean;
@@ -62,6 +65,16 @@ export class InstanceFile {
   /** Gives the seed the identity of the ensemble that it founds, unless it has one of a fleet already. */
   adoptSeed(ensembleId: string, notes: LockNotes): Promise<void> {
     return this.#run(this.#adoptSeed(ensembleId, notes));
+  }
+
+  /** What the directory holds of the ensemble in `record`. */
+  async content({ id, ensemble, hasServed }: InstanceRecord): Promise<Content> {
+    return hasServed ? 'data' : this.#run(contentOf(this.#disk, this.#directory, id, ensemble!));
+  }
+
+  /** For a stopped replica that has no data. */
+  clearReplica(keepsSeed: boolean): Promise<void> {
+    return this.#run(clearReplica(this.#disk, this.#directory, keepsSeed));
   }
 
   unlockSeed(): Promise<void> {

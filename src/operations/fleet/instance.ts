@@ -34,16 +34,21 @@ import {
   FIRST_VERSION,
   foundingStep,
   foundsEmpty,
+  hasOtherData,
   nextRecord,
   obstacleOf,
+  seemsLost,
+  shouldAbandon,
 } from './bootstrap.ts';
 import { Discovery } from './discovery.ts';
 import { DiscoveryPort } from './discovery-port.ts';
+import type { Content } from './empty-directory.ts';
 import { Encryption } from './encryption.ts';
 import { HostNames } from './host-names.ts';
 import { InstanceFile, type InstanceRecord } from './instance-file.ts';
+import { abandoned } from './lost-ensemble.ts';
 import { Membership } from './membership.ts';
-import { leaderlessReason } from './outage.ts';
+import { leaderlessReason, noDataAdvice } from './outage.ts';
 import { type FirstQueries, type Pace, type PollRole, paceOf } from './pace.ts';
 import { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
@@ -61,7 +66,8 @@ import { addressOf, type InstanceState, specOf } from './status.ts';
  *    is *tentative* until then.
  * 3. `#findEnsemble` finds the ensemble, or founds it by a ballot among the instances (bootstrap.ts). A *seed* is data
  *    to found it from: that of a single server, or a restored backup.
- * 4. `#serve` creates the node, and waits until it serves as a member. The leader decides its role (policy.ts).
+ * 4. `#serve` creates the node, and waits until it serves as a member. The leader decides its role (policy.ts). If
+ *    the ensemble is lost before the node has got data, `#abandon` leads back to stage 3 (lost-ensemble.ts).
  *
  * The *record* is what an instance remembers across restarts: its id, its promises in the ballot, and its ensemble.
  * Other instances see a change of the record only once it is durable (`#store`). Otherwise an instance could accept one
@@ -145,7 +151,11 @@ class Instance {
   #discovery!: Discovery;
   /** Whether another running instance might have the stored id. */
   #isTentative = false;
-  /** Until this instance has an ensemble: the data in its directory, or its search for a backup. */
+  /** What the directory held of the ensemble at the last look. */
+  #content: Content = 'nothing';
+  /** Set while the node stops and the instance continues. */
+  #isAbandoning = false;
+  /** Until this instance has the data of an ensemble: the data in its directory, or its search for a backup. */
   #seed: Seed | undefined;
   #backups: BackupSearch | undefined;
   #node: LocalNode | null = null;
@@ -184,7 +194,11 @@ class Instance {
       await this.#claim();
       void this.#poll();
       if (this.#isTentative) await this.#claimId();
-      return await this.#serve(await this.#findEnsemble());
+      for (;;) {
+        const node = await this.#serve(await this.#findEnsemble());
+        if (node !== null) return node;
+        await this.#abandon();
+      }
     } catch (error) {
       await this.#node?.stop();
       await this.#close();
@@ -212,6 +226,7 @@ class Instance {
     // Treating data as empty would discard it, or let this instance found an ensemble although it has a history.
     if (stored?.ensemble === undefined)
       this.#seed = await release.repeat(() => this.#file.seed(this.#lockNotes), signal);
+    else this.#content = await this.#file.content(stored);
     const seededId = this.#seed?.serverId;
     const record = stored ?? { name, id: seededId ?? this.#host.newId?.() ?? randomServerId(random) };
     // A single server can have run in the directory since an earlier attempt to start.
@@ -298,33 +313,41 @@ class Instance {
   }
 
   get #state(): InstanceState {
-    const { id, promised, accepted, ensemble } = this.#record;
+    const { id, promised, accepted, ensemble, lost } = this.#record;
     const membership = this.#membership;
     const own = {
       id,
-      promised,
+      promised: ensemble === undefined ? promised : undefined,
       accepted,
       ensemble,
+      lost,
+      isEmpty: this.#isEmpty || undefined,
       client: this.#host.client,
       place: this.#place,
       hostName: this.#host.hostName,
       hosts: membership?.isActive === false ? this.#hostNames.of(voterIds(membership.latestMembers)) : undefined,
       encryption: this.#encryption.state,
     };
-    return { ...own, ...this.#data, ...(this.#isTentative && { isTentative: true }), ...membership?.state };
+    const data = ensemble === undefined && this.#data;
+    return { ...own, ...data, ...(this.#isTentative && { isTentative: true }), ...membership?.state };
   }
 
   get #data(): Pick<InstanceState, 'seed' | 'backup'> {
-    if (this.#record.ensemble !== undefined) return {};
-    if (this.#seed !== undefined) return { seed: this.#seed.name };
-    return this.#host.backups?.restores ? { backup: this.#backups?.newest ?? null } : {};
+    const { ensemble } = this.#record;
+    if (ensemble === undefined && this.#seed !== undefined) return { seed: this.#seed.name };
+    const backup = this.#host.backups?.restores ? (this.#backups?.newest ?? null) : undefined;
+    // The store comes before a copy of the ensemble's seed, because the ensemble might have taken backups since.
+    const hasNoBackup = backup === undefined || backup === '';
+    return ensemble !== undefined && this.#content === 'seed' && hasNoBackup ? { seed: ensemble.seed } : { backup };
   }
 
   async #poll(): Promise<void> {
     while (this.#closed === null) {
       // The members might be reachable although discovery fails.
       const members = this.#members;
-      for (const server of members) this.#peers.add(addressOf(server));
+      // The addresses of lost members must expire, or they would prevent a restore for good.
+      if (!(this.#seemsLost && hasOtherData(this.#view)))
+        for (const server of members) this.#peers.add(addressOf(server));
       const pace = this.#paceAmong(members);
       const delays = [this.#discovery.poll(pace.discovery), this.#peers.poll(pace)];
       await this.#schedule.wait(Math.min(...delays, this.#graceLeft || Number.POSITIVE_INFINITY));
@@ -478,10 +501,14 @@ class Instance {
     );
   }
 
+  #searchBackups(): void {
+    const { backups, clock } = this.#host;
+    if (backups !== undefined) this.#backups ??= new BackupSearch(backups, clock, () => this.#update());
+  }
+
   async #findEnsemble(): Promise<EnsembleInfo> {
-    const { backups, clock, random, signal } = this.#host;
-    if (backups !== undefined && this.#record.ensemble === undefined)
-      this.#backups = new BackupSearch(backups, clock, () => this.#update());
+    const { random, signal } = this.#host;
+    if (this.#record.ensemble === undefined) this.#searchBackups();
     while (this.#record.ensemble === undefined) {
       const view = this.#view;
       if (this.#seed !== undefined && this.#peers.twin !== undefined) throw this.#twinError(this.#peers.twin);
@@ -494,10 +521,10 @@ class Instance {
       // A restore that has failed at its end has left the data too.
       if (needsBackup) this.#seed = await this.#file.seed(this.#lockNotes);
     }
-    this.#backups?.stop();
     const { ensemble } = this.#record;
     if (this.#isSeeding) await this.#file.adoptSeed(ensemble.id, this.#lockNotes);
     await this.#file.unlockSeed();
+    if (this.#isEmpty) this.#searchBackups();
     this.#update();
     return ensemble;
   }
@@ -524,7 +551,8 @@ class Instance {
 
   // ---- the node ----
 
-  async #serve(ensemble: EnsembleInfo): Promise<LocalNode> {
+  /** Resolves to null if the ensemble is to be abandoned. */
+  async #serve(ensemble: EnsembleInfo): Promise<LocalNode | null> {
     const { id, hasServed = false } = this.#record;
     const { clock, client } = this.#host;
     const address = (): Address => this.#peers.ownAddress ?? { host: '127.0.0.1', port: this.#slot.port };
@@ -557,6 +585,7 @@ class Instance {
     node.start().then(() => node.closed.catch(fail), fail);
     for (;;) {
       if (failure !== undefined) throw failure;
+      if (node.serving) this.#backups?.stop();
       // A forced membership changes the identity.
       const isRecorded = this.#record.hasServed && this.#record.ensemble?.id === membership.ensembleId;
       // A mismatch of encryption holds back the start even if the node serves, so that a rollout stops here.
@@ -569,8 +598,45 @@ class Instance {
       if (node.serving && !isRecorded)
         await this.#store({ ...this.#record, hasServed: true, ensemble: membership.state.ensemble });
       else if (membership.isActive && hindrance === undefined) return node;
+      else if (this.#seemsLost && (await this.#mustAbandon(node))) return null;
       else await this.#wait(hindrance ?? this.#waitReason(node));
     }
+  }
+
+  /** Can be outdated while the node synchronises, so only the directory of a stopped node decides. */
+  get #isEmpty(): boolean {
+    const { ensemble, hasServed } = this.#record;
+    return ensemble !== undefined && !hasServed && this.#content !== 'data' && !this.#node?.serving && !this.#isSeeding;
+  }
+
+  get #seemsLost(): boolean {
+    return this.#isEmpty && seemsLost(this.#view, this.#state.ensemble!);
+  }
+
+  async #mustAbandon(node: LocalNode): Promise<boolean> {
+    if (node.role !== 'looking') return false;
+    const content = await this.#file.content(this.#record);
+    // A replica that runs and has written nothing here has another storage, which might have data.
+    this.#content = content === 'nothing' ? 'data' : content;
+    return this.#isEmpty && shouldAbandon(this.#view, this.#state.ensemble!);
+  }
+
+  /** Stops the node, and gives up its ensemble unless data has arrived in the meantime. */
+  async #abandon(): Promise<void> {
+    const { id } = this.#record.ensemble!;
+    const keepsSeed = this.#content === 'seed' && !this.#data.backup;
+    this.#isAbandoning = true;
+    this.#membership!.stop();
+    await this.#node!.stop();
+    this.#isAbandoning = false;
+    this.#node = null;
+    this.#membership = null;
+    this.#content = await this.#file.content(this.#record);
+    if (this.#content === 'data') return;
+    await this.#file.clearReplica(keepsSeed);
+    this.#seed = await this.#file.seed(this.#lockNotes);
+    await this.#store(abandoned(this.#record, id));
+    this.#logger('warn', `no instance has the data of ensemble ${id}, so this one, which never got it, has left it`);
   }
 
   /** How the node calls this instance. */
@@ -582,7 +648,7 @@ class Instance {
       explainOutage: () => `Cause: ${this.#waitReason(this.#node!)}`,
       shutdownBegun: () => this.#membership?.leave(),
       beforeStop: (signal) => this.#membership?.handOver(signal),
-      close: () => this.#close(),
+      close: () => (this.#isAbandoning ? Promise.resolve() : this.#close()),
     };
   }
 
@@ -593,7 +659,8 @@ class Instance {
     const { round } = this.#peers;
     const leader = round.peers.find(({ status }) => status.leader !== undefined);
     if (leader !== undefined) return `not yet synchronised with the leader at ${formatAddress(leader.address)}`;
-    return leaderlessReason(this.#state, this.#membership!.latestMembers, round);
+    const advice = this.#seemsLost ? (this.#backups?.failure ?? noDataAdvice(this.#view)) : undefined;
+    return leaderlessReason(this.#state, this.#membership!.latestMembers, round, advice);
   }
 
   /** A server must be in its own options. A non-member is listed as an observer in version 0, which nobody adopts. */

@@ -5,20 +5,46 @@ import { addressOf, type InstanceState } from './status.ts';
 
 const MANUAL = 'docs/operations/fleet.md#when-a-majority-is-lost';
 
-/** Why the instance `own` finds no leader. If too few voters respond, it names their hosts and the way out. */
-export function leaderlessReason(own: InstanceState, members: readonly ServerSpec[], round: Round): string {
+/** The ways out if no instance has data. `backup` is that of {@link InstanceState}, and `ensembleId` the option. */
+export function noDataAdvice({ backup, ensembleId }: Pick<InstanceState, 'backup'> & { ensembleId?: string }): string {
+  const byHand = 'start one instance on a directory from `npx zab-ensemble restore`';
+  const empty = 'To start without data, stop all instances and empty their directories';
+  if (ensembleId !== undefined)
+    return `If the data is lost, remove the option ensembleId, and set backups.restore or ${byHand}`;
+  if (backup === undefined) return `If the data is lost, set the option backups.restore, or ${byHand}. ${empty}`;
+  if (backup === '') return `The store has no backup: if the data is lost, put one there, or ${byHand}. ${empty}`;
+  return 'The newest backup is restored once the store allows it and every address responds';
+}
+
+/**
+ * Why the instance `own` finds no leader. If too few voters respond, it names their hosts and the way out, which is
+ * `lostAdvice` if no instance that responds has data.
+ */
+export function leaderlessReason(
+  own: InstanceState,
+  members: readonly ServerSpec[],
+  round: Round,
+  lostAdvice?: string,
+): string {
   const voters = members.filter(({ role }) => role !== 'observer').sort((a, b) => a.id - b.id);
   const found = [own, ...round.peers.map(({ status }) => status)];
   const missing = voters.filter((voter) => !found.some(({ id }) => id === voter.id));
   const needed = Math.floor(voters.length / 2) + 1 - (voters.length - missing.length);
   const names = (servers: readonly ServerSpec[]): string => servers.map((one) => describe(one, found)).join(', ');
+  if (lostAdvice !== undefined) {
+    const start = `Start its voters on their data directories: ${names(voters)}`;
+    return withGaps(
+      `no instance that responds has the data of ensemble ${own.ensemble?.id}. ${start}. ${lostAdvice}`,
+      round,
+    );
+  }
   if (needed <= 0) return withGaps(`no leader among the voters ${names(voters)}`, round);
   // The log repeats a reason at once only if its beginning has changed, so the count comes early.
   const text = `no leader, as ${missing.length} of ${voters.length} voters are missing: ${names(missing)}`;
   const restart = `Start at least ${needed} of them on their data directories, even if they shut down cleanly`;
   const scale = 'If you have scaled down, return to the earlier size, and scale down once the fleet is ready';
   const command = '`npx zab-ensemble members DATA_DIR --force`';
-  const force = `If their data is lost, stop all instances, run ${command} on the one with the latest transaction, and empty the others (${MANUAL})`;
+  const force = `If their data is lost, stop all instances, run ${command} on the one with the latest transaction, start that one first, and then the others with empty directories. If none has a transaction, empty them all (${MANUAL})`;
   return withGaps(`${text}. ${restart}. ${scale}. ${force}`, round);
 }
 

@@ -2,7 +2,7 @@ import { DataError } from '../../base/model/errors.ts';
 import { checksumOf } from '../../io/storage/checksums.ts';
 import type { Disk } from '../../io/storage/disk.ts';
 import { identityIn } from '../../io/storage/ensemble-files.ts';
-import { IDENTITY_FILE, readServerId, snapshotAt, WATERMARK_FILE } from '../../io/storage/layout.ts';
+import { IDENTITY_FILE, nameOf, readServerId, snapshotAt, WATERMARK_FILE } from '../../io/storage/layout.ts';
 import type { Steps } from '../../io/storage/steps.ts';
 import { parseIdentity } from '../../zab/identity.ts';
 
@@ -23,7 +23,7 @@ export function* hasHistory(disk: Disk, dataDir: string): Steps<boolean> {
   return (yield* namesOf(disk, dataDir)).length > 0;
 }
 
-function* namesOf(disk: Disk, dataDir: string): Steps<string[]> {
+export function* namesOf(disk: Disk, dataDir: string): Steps<string[]> {
   return (yield* disk.namesIn(`${dataDir}/version-2`)).filter((name) => !NO_HISTORY.test(name));
 }
 
@@ -47,8 +47,13 @@ export function* readSeed(disk: Disk, dataDir: string): Steps<Seed> {
     const advice = 'use an empty directory, or found a fleet from this data with `zab-ensemble restore`';
     throw new DataError('FOREIGN', `${problem}. Nothing was changed: ${advice} (docs/operations/backups.md)`);
   }
+  return { name: yield* restoredName(disk, path), serverId };
+}
+
+/** The name of the seed that consists of the snapshot at `path`. */
+export function* restoredName(disk: Disk, path: string): Steps<string> {
   const size = yield* disk.size(path);
   const tail: number[] = [];
   yield* disk.readChunks(path, size, (chunk) => tail.push(...chunk) > 0, Math.max(0, size - TAIL_BYTES));
-  return { name: `restored ${name} ${checksumOf(tail.join()).toString(16)}`, serverId };
+  return `restored ${nameOf(path)} ${checksumOf(tail.join()).toString(16)}`;
 }

@@ -50,6 +50,10 @@ export interface NamedHost {
 export interface InstanceState extends BallotState {
   /** Set once it belongs to an ensemble. */
   readonly ensemble?: EnsembleInfo;
+  /** Set while it has got no data from its ensemble. Releases up to 0.5.0 never send it. */
+  readonly isEmpty?: boolean;
+  /** Until it has an ensemble: the id of an earlier one whose data is lost. It then founds no empty one. */
+  readonly lost?: string;
   /** Set while it is the leader. An instance that is shutting down waits while its id is `needed`. */
   readonly leader?: { readonly failuresTolerated: number; readonly needed: readonly number[] };
   readonly isLeaving?: boolean;
@@ -135,6 +139,7 @@ const STATE = {
   promised: optional(isBallot),
   accepted: optional(shape({ ballot: isBallot, plan: isEnsemble })),
   ensemble: optional(isEnsemble),
+  lost: optional(isEnsembleId),
   hosts: optional(listOf(shape({ id: isId, name: isHost }), MAX_INSTANCES)),
 };
 
@@ -144,6 +149,7 @@ export const isInstanceState = shape(STATE) as (value: unknown) => value is Inst
 export const isInstanceStatus = shape({
   ...STATE,
   leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId, MAX_INSTANCES) })),
+  isEmpty: optional(isFlag),
   isLeaving: optional(isFlag),
   isDraining: optional(isFlag),
   isTentative: optional(isFlag),

@@ -20,6 +20,9 @@ export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers
   readonly isInstance?: boolean;
 }
 
+const START_ORDER =
+  'Start empty instances only when this one runs and discovery lists it: otherwise they can found a second ensemble.';
+
 const NOTHING: RecoverySink = { begin() {}, nodes() {}, end() {}, entry() {} };
 
 /**
@@ -95,6 +98,7 @@ export async function forceMembers(
         ? []
         : [`Never start ${serversOf(lost)} with the old data again: a second ensemble could form (split brain).`]),
       ...(others.length === 0 ? [] : [`Run the same command on ${serversOf(others)} before any of them starts.`]),
+      ...(server.isInstance ? [START_ORDER] : []),
       force ? 'The members are saved.' : 'Nothing has changed.',
     ].join('\n');
   } finally {

@@ -135,8 +135,12 @@ export class SimInstance extends SimServer {
       close: async () => {},
     };
     const sessionRecord: SessionRecord = { read: () => this.#sessionIds, write: (ids) => (this.#sessionIds = ids) };
+    // An instance that abandons a lost ensemble creates another node in the same start.
+    let hasNode = false;
     const create: InstanceHost['create'] = (own, service) => {
       const tcp = tcpTransport({ sockets: secure(sockets, this.machine.clock), listenHost: own.listenHost });
+      if (hasNode) this.tapped.probe.booted(this.id);
+      hasNode = true;
       this.#hasHadNode = true;
       this.#owner.decided(this, own);
       return this.assemble(

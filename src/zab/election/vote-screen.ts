@@ -16,6 +16,7 @@ interface ScreenHost {
   readonly identity: Identity;
   readonly out: Outbox;
   readonly now: number;
+  readonly isGuided?: boolean;
 }
 
 /** Why the votes of a member are ignored, and until when, monotonic ms. */
@@ -220,6 +221,8 @@ export class VoteScreen {
         `not bootstrapping a new ensemble, because server ${this.#survivor} has a history. If it cannot be elected, ${force}`,
       );
     } else if (history.empty !== undefined && !quorum.isVoter(config.id)) {
+      // An instance of a fleet gives its own advice, because it knows whether a survivor exists.
+      if (this.#host.isGuided) return;
       this.warn(
         `waiting for a quorum of the voters ${quorum.ids.join(', ')}. If most of them are permanently lost, ${force}`,
       );

@@ -5,6 +5,9 @@
  * has at least two of the three instances, so any two groups share one. A plan is named by the ballot that created it.
  *
  * With DATA, instance 2 has data, as does a proposer that has restored a backup. It must take part in no other plan.
+ *
+ * No disk is lost here, so the model ends with the first ensemble. It does not cover the abandoning of a lost one
+ * (src/operations/fleet/lost-ensemble.ts), nor the promise that an instance keeps, and shows to nobody, for that case.
  */
 #define N 3
 #define ROUNDS 2
