@@ -9,6 +9,9 @@ import type { Surveyed } from '../fleet/survey.ts';
 /** How often an inquiry looks for its answer, in ms. */
 const PERIOD = 10;
 
+/** What a caller that may not monitor the fleet learns of a split. */
+const SPLIT = 'two ensembles have the name of this fleet. Follow docs/operations/failures.md#two-ensembles';
+
 /** Why the health is unknown. */
 type Obstacle = 'no quorum' | 'no answer' | 'old leader' | 'not permitted';
 
@@ -23,6 +26,8 @@ export interface FleetOverview {
   readonly failuresTolerated: number | null;
   /** The machine or zone that has a majority of the votes. Null if there is none, and absent if that is unknown. */
   readonly majorityIn?: string | null;
+  /** The warning about another ensemble of this name. Absent unless this instance has recently met one. */
+  readonly split?: string;
   readonly instances: readonly (InstanceDiagnosis | Undiagnosed)[];
   readonly decisions: readonly Decision[] | null;
 }
@@ -33,12 +38,13 @@ export async function fleetOverview(host: ServiceHost, fleet: Surveyed, canMonit
   const health = canMonitor ? await askLeader(host, fleet) : 'not permitted';
   const leaderId = node.serving ? (node.leaderId ?? null) : null;
   const decisions = canMonitor ? fleet.reports.decisions : null;
-  if (typeof health !== 'string') return { state: 'current', leaderId, ...health, decisions };
+  const split = fleet.guidance.split && (canMonitor ? fleet.guidance.split : SPLIT);
+  if (typeof health !== 'string') return { state: 'current', leaderId, ...health, decisions, split };
   const failuresTolerated = health === 'old leader' ? node.metrics().failuresTolerated : null;
   const { version, servers } = node.members;
   // Leave this instance out of a membership of version 0: until it has synchronised, its entry is only a placeholder.
   const instances = servers.filter(({ id }) => id !== node.id || !version.isZero()).map(undiagnosed);
-  return { state: health, leaderId, targetVoters: null, failuresTolerated, instances, decisions };
+  return { state: health, leaderId, targetVoters: null, failuresTolerated, instances, decisions, split };
 }
 
 async function askLeader({ node, clock, isCutOff }: ServiceHost, fleet: Surveyed): Promise<FleetHealth | Obstacle> {

@@ -89,6 +89,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
   }
 
   guide(guidance: Guidance): void {
+    this.#host.countForeign(guidance.foreignRefusals - (this.guidance?.foreignRefusals ?? 0));
     this.guidance = guidance;
     this.#host.setNew(guidance.isNew);
     this.#host.route(guidance);

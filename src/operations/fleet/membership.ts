@@ -2,6 +2,7 @@ import type { ServerSpec } from '../../api/members.ts';
 import { DataError } from '../../base/model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { silent } from '../../client/session/listeners.ts';
 import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
 import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
 import { NO_VERDICT, type Place } from '../../server/node/guidance.ts';
@@ -10,7 +11,7 @@ import { configText, serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import type { BackupRota } from './backup-rota.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import { Departure, type DepartureHost } from './departure.ts';
-import type { Peers } from './peers.ts';
+import type { PeerInstance, Peers } from './peers.ts';
 import { type InstanceState, specOf } from './status.ts';
 
 export interface MembershipHost extends DepartureHost {
@@ -28,13 +29,16 @@ export interface MembershipHost extends DepartureHost {
   plaintext(): Plaintext;
   /** The shutdown no longer needs a quorum for its own work. */
   drained?(): void;
-  dataError(error: DataError): void;
 }
 
 /** The part of an instance that runs alongside the application's node: it connects discovery with the replica. */
 export class Membership {
   readonly #host: MembershipHost;
   readonly #throttle = new LogThrottle();
+  /** The statuses from other ensembles that have been counted. */
+  readonly #refused = new WeakSet<InstanceState>();
+  #foreignRefusals = 0;
+  #split: string | undefined;
   #wasLeader = false;
   #isStopped = false;
   #failuresTolerated = 0;
@@ -107,8 +111,8 @@ export class Membership {
     const verdict = replica.verdict ?? peers.get(node.leaderId)?.status.leader;
     this.#failuresTolerated = node.serving ? (verdict?.failuresTolerated ?? 0) : 0;
     const hasChanged = this.#failuresTolerated !== before;
-    this.#guide();
     this.#reportConflicts();
+    this.#guide();
     if (isLeader && (hasChanged || !wasLeader)) peers.announce();
     this.#departure?.update();
     const warning = replica.verdict?.warning;
@@ -182,25 +186,36 @@ export class Membership {
     const { name, secrets, voters, replaceAfter, stableAfter } = fleet;
     const own = { isNew: this.#isNew, plaintext: this.#host.plaintext(), failuresTolerated: this.#failuresTolerated };
     const backedUpAt = this.#host.backupRota?.backedUpAt;
-    const guidance = { ...own, backedUpAt, isHeldBack: this.#isHeldBack, addresses, config, instances };
+    const conflicts = { foreignRefusals: this.#foreignRefusals, split: this.#split };
+    const guidance = { ...own, ...conflicts, backedUpAt, isHeldBack: this.#isHeldBack, addresses, config, instances };
     const before = this.#guidance;
     this.#guidance = JSON.stringify(guidance);
     if (this.#guidance !== before)
       replica.guide({ ...guidance, name, secrets, autopilot: { voters, replaceAfter, stableAfter } });
   }
 
+  /** Two ensembles do not list each other as members, so only their discovery ports meet. */
   #reportConflicts(): void {
-    const { node, peers, fleet, clock, logger } = this.#host;
-    const foreign = peers.all.find(({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId);
-    if (foreign === undefined || node.ensembleId === undefined || !this.#throttle.admits('foreign', clock.now()))
-      return;
-    const other = `the instance at ${formatAddress(foreign.address)} belongs to ensemble ${foreign.status.ensemble?.id}`;
-    const advice =
-      'Decide whose data to keep, and only then stop the instances of the other and empty their directories';
-    const text = `two ensembles have the name ${fleet.name}: ${other}, and this one to ${this.ensembleId}. ${advice}`;
-    logger('error', text, { server: node.id });
-    this.#host.dataError(new DataError('FOREIGN', text));
+    const { node, peers, fleet, clock, logger, alarm } = this.#host;
+    if (node.ensembleId === undefined) return;
+    const foreign = peers.all.filter(({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId);
+    const fresh = foreign.filter(({ status }) => !this.#refused.has(status));
+    for (const { status } of fresh) this.#refused.add(status);
+    this.#foreignRefusals += fresh.length;
+    const text = foreign.length === 0 ? undefined : describeSplit(fleet.name, this.ensembleId, foreign[0]);
+    this.#split = text;
+    if (text === undefined || fresh.length === 0 || !this.#throttle.admits('foreign', clock.now())) return;
+    if (logger === silent) alarm(text);
+    else logger('error', text, { server: node.id });
+    node.emit('dataError', new DataError('FOREIGN', text));
   }
+}
+
+function describeSplit(name: string, ownId: string, { address, status }: PeerInstance): string {
+  const other = `the instance at ${formatAddress(address)} belongs to ensemble ${status.ensemble?.id}`;
+  const advice = 'Decide whose data to keep, and only then stop the instances of the other and empty their directories';
+  const page = 'docs/operations/failures.md#two-ensembles';
+  return `two ensembles have the name ${name}: ${other}, and this one to ${ownId}. ${advice} (${page})`;
 }
 
 const isNewer = (a: string, b: string): boolean =>

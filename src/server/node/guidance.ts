@@ -44,6 +44,10 @@ export interface Guidance extends Routing {
   readonly isHeldBack: boolean;
   /** The latest committed configuration that another server of the ensemble has reported. */
   readonly config: string | undefined;
+  /** How many messages from other ensembles the discovery port has had since the node was created. */
+  readonly foreignRefusals: number;
+  /** The warning about another ensemble of this name, while one of its instances is known. */
+  readonly split: string | undefined;
   readonly autopilot: AutopilotOptions;
   /** The wall-clock time from which the metric `backupAge` counts, in ms. Set if this instance takes backups. */
   readonly backedUpAt?: number;

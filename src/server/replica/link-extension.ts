@@ -76,6 +76,8 @@ export interface ExtensionHost {
   limitBudget(budget: Budget, isVoter: boolean): void;
   /** States whether this server id has never served, so that an empty history cannot mean lost writes. */
   setNew(isNew: boolean): void;
+  /** Adds messages from other ensembles that did not reach the replica to the metric `foreignRefusals`. */
+  countForeign(messages: number): void;
   /** Connects with these credentials and addresses from now on. */
   route(routing: Routing): void;
 }

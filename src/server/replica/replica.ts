@@ -232,6 +232,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       capacity: () => this.#budget.own,
       limitBudget: (budget, isVoter) => this.#budget.limit(budget, isVoter),
       setNew: (isNew) => (this.#isNew = isNew),
+      countForeign: (messages) => this.#options.metrics.foreignRefusals.add(messages),
       route: (routing) => this.#transport.route(routing),
     };
   }

@@ -69,7 +69,6 @@ export class MemoryFleet {
       logger: silent,
       alarm: () => {},
       drained: () => this.changed(),
-      dataError: node.reportDataError,
       isNew: former === undefined && spec.role !== 'observer',
       client: spec.client as MembershipHost['client'],
       address: () => addressOf(spec),

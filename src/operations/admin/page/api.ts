@@ -32,6 +32,7 @@ export interface FleetView {
   readonly targetVoters: number | null;
   readonly failuresTolerated: number | null;
   readonly majorityIn?: string | null;
+  readonly split?: string;
   readonly instances: readonly InstanceView[];
   readonly decisions: readonly DecisionView[] | null;
 }

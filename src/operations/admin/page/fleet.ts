@@ -24,9 +24,10 @@ export class FleetCards {
   ];
 
   show(fleet: FleetView, ownId: number): void {
-    const { state, decisions } = fleet;
+    const { state, decisions, split } = fleet;
     fill(
       this.#summary,
+      split !== undefined && h('div', { class: 'bad' }, h('strong', {}, 'The fleet is split'), `, because ${split}.`),
       state !== 'current' && h('div', { class: 'warn' }, OBSTACLES[state]),
       h('dl', { class: 'facts' }, ...summaryFacts(fleet).map(factElement)),
     );

@@ -51,6 +51,34 @@ test('the overview has the zxids of the other members unless it is brief', async
   expect(await known('/api/overview?brief')).toHaveLength(1);
 });
 
+test.runIf(has('chromium')).each([false, true])(
+  'both sides of a split say so without a logger (thread: %s)',
+  async (thread) => {
+    const warnings: string[] = [];
+    const warned = ({ message }: Error) => warnings.push(message);
+    process.on('warning', warned);
+    onTestFinished(() => void process.off('warning', warned));
+    const ports = await freePortRanges(2, 3);
+    const nodes: EnsembleNode[] = [];
+    for (const port of ports) {
+      const discover = () => (nodes.length < 2 ? [port] : ports).map((listed) => `127.0.0.1:${listed}`);
+      nodes.push(...(await startFleet(1, { thread, voters: 1, host: '127.0.0.1', port, discover, logger: undefined })));
+    }
+    // A listener does not silence the warning.
+    nodes[0].on('dataError', () => {});
+    await using browser = await openBrowser();
+    const page = await browser.newPage();
+    for (const [own, other] of [nodes, nodes.toReversed()]) {
+      const text = `ensemble ${other.ensembleId}, and this one to ${own.ensembleId}. Decide whose data to keep`;
+      await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
+      await shows(page, '#summary', new RegExp(`^The fleet is split.*${text}`));
+      expect(warnings.join()).toContain(text);
+      expect((await ask(own.ports.prometheus!, '/metrics')).text).toMatch(/^foreign_refusals_count [1-9]/m);
+      await eventually('the metric of the node', () => own.metrics().foreignRefusals > 0, WAIT);
+    }
+  },
+);
+
 describe.each([false, true])('thread: %s', (thread) => {
   test('an instance without a quorum has no metrics of queues', async () => {
     const [own, ...others] = await startFleet(3, { thread });
