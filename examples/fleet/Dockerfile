@@ -5,7 +5,7 @@ COPY . .
 RUN npm install && npx --yes esbuild service.ts --bundle --platform=node --format=esm --target=node22 --outfile=service.mjs
 
 FROM node:22-slim
-RUN install --directory --owner=node /data
+RUN install --directory --owner=node /data /backups
 USER 1000
 COPY --from=build /app/service.mjs /app/service.mjs
 ENV DATA_DIR=/data METRICS_PORT=7000

@@ -2,6 +2,13 @@
 groups:
   - name: zab-ensemble
     rules:
+      - alert: FleetIsSplit
+        expr: max(increase(foreign_refusals_count[3m])) > 0
+        annotations:
+          summary: Two ensembles have the name of this fleet, and their data differs.
+          description: >-
+            Decide whose data to keep, and only then stop the instances of the other and empty their directories.
+            See docs/operations/failures.md#two-ensembles.
       - alert: FleetCannotLoseAVoter
         expr: max(failures_tolerated) < 1 or absent(failures_tolerated)
         for: 5m
@@ -9,7 +16,13 @@ groups:
         expr: max(majority_in_one_domain) > 0
         for: 30m
       - alert: BackupIsOld
-        expr: min(backup_age_seconds) > 4 * 3600
+        expr: min(backup_age_seconds) > 4 * 3600 or absent(backup_age_seconds)
+        for: 5m
+        annotations:
+          summary: The fleet has no backup from the last four hours, or reports none.
+          description: >-
+            Look for "a backup has failed" in the logs, and check that every instance has the option backups
+            (BACKUP_DIR in the example). Remove this rule only if the fleet needs no backups.
       # The budget covers memory and disk. The instances' warnings say which of them limits it, and where.
       - alert: TreeIsNearItsBudget
         expr: max(memory_budget_used_bytes / memory_budget_bytes) > 0.8

@@ -5,11 +5,15 @@
 #   docker compose up --build --wait
 #   docker compose ps
 #   docker compose down
+# After the first start, add ENSEMBLE_ID=ID to .env, with the ID from "an instance of ensemble ID" in the log. Empty
+# instances then cannot found a second ensemble. Remove it to restore a backup.
 x-instance: &instance
   build: .
   environment:
     DISCOVER: flags1,flags2,flags3,flags4,flags5
     SECRET: ${SECRET:?store a secret in .env, as the top of compose.yaml shows}
+    ENSEMBLE_ID: ${ENSEMBLE_ID:-}
+    BACKUP_DIR: /backups # in production, mount storage that outlives this machine
   ports:
     - "127.0.0.1::8080"
   restart: unless-stopped
@@ -26,10 +30,10 @@ x-instance: &instance
 # named volume, and anonymous volumes are not mounted again after `down` and `up`. The log names a missing voter by its
 # hostname, which would otherwise be a random id.
 services:
-  flags1: { <<: *instance, hostname: flags1, volumes: ["data1:/data"] }
-  flags2: { <<: *instance, hostname: flags2, volumes: ["data2:/data"] }
-  flags3: { <<: *instance, hostname: flags3, volumes: ["data3:/data"] }
-  flags4: { <<: *instance, hostname: flags4, volumes: ["data4:/data"] }
-  flags5: { <<: *instance, hostname: flags5, volumes: ["data5:/data"] }
+  flags1: { <<: *instance, hostname: flags1, volumes: ["data1:/data", "backups:/backups"] }
+  flags2: { <<: *instance, hostname: flags2, volumes: ["data2:/data", "backups:/backups"] }
+  flags3: { <<: *instance, hostname: flags3, volumes: ["data3:/data", "backups:/backups"] }
+  flags4: { <<: *instance, hostname: flags4, volumes: ["data4:/data", "backups:/backups"] }
+  flags5: { <<: *instance, hostname: flags5, volumes: ["data5:/data", "backups:/backups"] }
 
-volumes: { data1: {}, data2: {}, data3: {}, data4: {}, data5: {} }
+volumes: { data1: {}, data2: {}, data3: {}, data4: {}, data5: {}, backups: {} }

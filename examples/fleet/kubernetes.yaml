@@ -1,5 +1,9 @@
 # kubectl create secret generic flags --from-literal=secret=$(openssl rand -hex 32)
 # kubectl apply --filename kubernetes.yaml
+# Then pin the ID from "an instance of ensemble ID" in the log, so that new pods cannot found a second ensemble while the
+# old ones wait for their volumes. Delete this map to restore a backup.
+# kubectl create configmap flags --from-literal=ensembleId=ID
+# For backups, mount one ReadWriteMany volume in all pods and set BACKUP_DIR to it. BackupIsOld fires until you do.
 # After scaling to 0, return to the earlier number of replicas first, because any of their volumes can have a vote.
 apiVersion: v1
 kind: Service
@@ -81,6 +85,9 @@ spec:
             - name: SECRET
               valueFrom:
                 secretKeyRef: { name: flags, key: secret }
+            - name: ENSEMBLE_ID
+              valueFrom:
+                configMapKeyRef: { name: flags, key: ensembleId, optional: true }
           resources: # under memory pressure, pods that exceed their requests are evicted first, perhaps without SIGTERM
             requests: { cpu: 100m, memory: 256Mi }
             limits: { memory: 256Mi } # the memory budget follows from it

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -52,6 +52,23 @@ test('the service stores concurrent first writes, and survives bad requests', as
   expect(await (await fetch(`${url}/flags`)).json()).toEqual({ 'dark mode/eu': { percent: 10 } });
   expect((await fetch(flag, { method: 'DELETE' })).status).toBe(200);
   expect((await fetch(flag)).status).toBe(404);
+});
+
+test('with ENSEMBLE_ID an empty instance waits for that ensemble', async () => {
+  const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
+  const { stderr } = await startService({ DISCOVER, SECRET: 'example', ENSEMBLE_ID: '0123456789abcdef' });
+  let log = '';
+  stderr.on('data', (chunk) => (log += chunk));
+  await expect.poll(() => log, { timeout: 60_000 }).toContain('no instance of ensemble 0123456789abcdef');
+});
+
+test('with BACKUP_DIR and an empty ENSEMBLE_ID, as in Compose, a fleet starts and takes a backup', async () => {
+  const BACKUP_DIR = mkdtempSync(join(tmpdir(), 'zab-backups-'));
+  onTestFinished(() => rmSync(BACKUP_DIR, { recursive: true, force: true, maxRetries: 5 }));
+  const DISCOVER = (await freePortRanges(3, 3)).map((port) => `127.0.0.1:${port}`).join();
+  const settings = { DISCOVER, SECRET: 'example', HOST: '127.0.0.1', PORT: '0', BACKUP_DIR, ENSEMBLE_ID: '' };
+  for (let i = 0; i < 3; i++) (await startService(settings)).stderr.resume();
+  await expect.poll(() => readdirSync(BACKUP_DIR).join(), { timeout: 60_000 }).toContain('backup.flags.');
 });
 
 /* Process 1 of a container ignores a signal without a handler. Any other process is killed by it, and has no code. */

@@ -12,12 +12,17 @@ const {
   DATA_DIR: dataDir = './data',
   PORT = '8080',
   METRICS_PORT,
+  BACKUP_DIR,
+  ENSEMBLE_ID,
   HOST,
 } = process.env;
 // The port for /metrics and /readyz. It offers no administration, so the kubelet can be allowed to reach it.
 const prometheus = METRICS_PORT === undefined ? undefined : { host: HOST ?? '::', port: Number(METRICS_PORT) };
+// Instances with a pinned identity never found an ensemble, not even from a backup. An empty variable pins nothing.
+const ensembleId = ENSEMBLE_ID || undefined;
+const backups = BACKUP_DIR ? { to: BACKUP_DIR, restore: ensembleId === undefined } : undefined;
 // With a SECRET, an unset DISCOVER is an error. Without one it causes a warning.
-const fleet = { discover, secret, ...(discover !== undefined && { name: 'flags', zone }) };
+const fleet = { discover, secret, ...(discover !== undefined && { name: 'flags', zone, ensembleId, backups }) };
 // As process 1 of a container, Node.js ignores a signal without a handler, and the start can wait for long.
 let stop = (): unknown => process.exit();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop());

@@ -37,7 +37,10 @@ describe.for(Object.keys(services))('the Compose service %s', (name) => {
   test('discovers all others, and has a host name and a named volume of its own', () => {
     expect(service.environment.DISCOVER).toBe(Object.keys(services).join());
     expect(service.hostname).toBe(name);
-    expect(service.volumes).toEqual([`${Object.keys(volumes)[Object.keys(services).indexOf(name)]}:/data`]);
+    expect(service.volumes).toEqual([
+      `${Object.keys(volumes)[Object.keys(services).indexOf(name)]}:/data`,
+      `backups:${service.environment.BACKUP_DIR}`,
+    ]);
   });
 
   test('has a memory limit, and the time to stop', () => {
@@ -49,6 +52,13 @@ describe.for(Object.keys(services))('the Compose service %s', (name) => {
 test('the secret is stored where every command of Compose finds it, and stays out of the build', () => {
   expect(example('compose.yaml')).toMatch(/^# .*SECRET=.*> \.env/m);
   expect(example('.dockerignore').split('\n')).toContain('.env');
+});
+
+test('the identity can be pinned, and the first start needs none', () => {
+  expect(services.flags1.environment.ENSEMBLE_ID).toMatch(/^\$\{ENSEMBLE_ID:-\}$/);
+  const [, name, key] = /create configmap (\w+) --from-literal=(\w+)=/.exec(example('kubernetes.yaml'))!;
+  const valueFrom = { configMapKeyRef: { name, key, optional: true } };
+  expect(container.env).toContainEqual({ name: 'ENSEMBLE_ID', valueFrom });
 });
 
 describe('the pod', () => {

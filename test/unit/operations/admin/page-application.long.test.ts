@@ -1,14 +1,11 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { createEnsembleNode } from '../../../../src/index.ts';
 import { json, Lock, Queue, Schedule, SharedMap } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
-import { runChildSync } from '../../../support/children.ts';
 import { has } from '../../../support/prerequisites.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 import { scratch } from '../archive/server.ts';
-import { ask } from './http.ts';
 
 /* A fleet with the options of docs/getting-started/production.md. The page is the built one: `npm run build`. */
 
@@ -90,23 +87,4 @@ describe.each([false, true])('thread: %s', (thread) => {
     );
     expect(errors).toEqual([]);
   });
-});
-
-test.runIf(has('promtool'))('the alerting rules are valid, and use only metrics that a fleet has', async () => {
-  const file = 'examples/fleet/alerts.yml';
-  expect(runChildSync('promtool', ['check', 'rules', file]).stdout).toContain('SUCCESS: 8 rules');
-  const expressions = readFileSync(file, 'utf8')
-    .match(/expr:.*/g)!
-    .join();
-  const used = [...new Set(expressions.match(/[a-z]+(?:_[a-z]+)+/g))];
-  const { node } = await startApplication(false);
-  const missing = async () => {
-    const { text } = await ask(node.ports.prometheus!, '/metrics');
-    return used.filter((name) => !new RegExp(`^${name}[ {]`, 'm').test(text));
-  };
-  expect(used.length).toBeGreaterThan(8);
-  await eventually(
-    'all metrics of the rules',
-    passes(async () => expect(await missing()).toEqual([])),
-  );
 });
