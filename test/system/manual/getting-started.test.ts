@@ -134,7 +134,8 @@ describe.runIf(HAS_TOOLS)('the shop in production', () => {
     const project = await newProject();
     const overview = 'curl -s -H "Authorization: secret $ZAB_CLIENT_SECRET" 127.0.0.1:9081/api/overview';
     await project.run(`${commandsOf(PRODUCTION)}${overview} | grep '"fleet":{' | grep -v 'not permitted'`);
-    expect(readdirSync(join(project.directory, 'backups'))).toEqual([expect.stringMatching(/^snapshot\./)]);
+    const byHand = readdirSync(join(project.directory, 'backups')).filter((name) => name.includes('snapshot'));
+    expect(byHand).toEqual([expect.stringMatching(/^snapshot\./)]);
     expect((await fetch(`http://127.0.0.1:${project.ports[9081]}/api/znode?path=/stock`)).status).toBe(401);
   });
 
@@ -154,7 +155,7 @@ describe.runIf(HAS_TOOLS)('the shop in production', () => {
     const project = await newProject();
     const [start] = commandsOf(PRODUCTION).split('\n\n');
     copyFileSync(new URL('drill.mjs', import.meta.url), join(project.directory, 'drill.mjs'));
-    project.edit('main.mjs', 'restore: true', 'restore: true, every: 1000');
+    project.edit('main.mjs', 'backups: {', 'backups: { every: 1000,');
     project.edit('main.mjs', 'stop = await', "await (await import('./drill.mjs')).report(node);\nstop = await");
     const reports = (): { token: string; stock: number; jobs: number; runs: number }[] =>
       ['a', 'b', 'c'].map((name) =>
