@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
+import { FIRST_VERSION } from '../../../../src/operations/fleet/bootstrap.ts';
+import { isLost } from '../../../../src/operations/fleet/lost-ensemble.ts';
+import { specOf } from '../../../../src/operations/fleet/status.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { recordOf } from '../../../../src/testing/fleet/memberships.ts';
 import { DATA_DIR } from '../../../../src/testing/server.ts';
-import { serversIn } from '../../../../src/zab/ensemble-config.ts';
+import { configText, serversIn } from '../../../../src/zab/ensemble-config.ts';
 import { addBackup, MemoryStore, useBackups } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
 import { started, within } from './steps.ts';
@@ -137,3 +140,12 @@ test.for([true, false])(
     expect(hasLogged(rig, 'founded from')).toBe(hasBackup);
   },
 );
+
+test('an ensemble is not lost while most first voters respond, or an instance of 0.5.0 does', () => {
+  const voters = [1, 2, 3].map((id) => specOf(id, { host: `10.0.0.${id}`, port: 2880 }));
+  const ensemble = { id: '0123456789abcdef', config: configText(voters, FIRST_VERSION) };
+  const empty = { id: 1, ensemble, isEmpty: true };
+  expect(isLost(ensemble, [empty, { id: 2 }])).toBe(false);
+  expect(isLost(ensemble, [empty, { id: 4, ensemble }])).toBe(false);
+  expect(isLost(ensemble, [empty, { ...empty, id: 4 }])).toBe(true);
+});
