@@ -3,7 +3,7 @@ import type { SnapshotDigest, SnapshotHead, SnapshotSink, ZnodeRecord } from '..
 import { maxZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import type { SavedState } from '../../server/replica/restore.ts';
 import { OPEN_KEY } from '../../tree/acl-table.ts';
-import { outer } from '../../tree/paths.ts';
+import { CONFIG_PATH, outer } from '../../tree/paths.ts';
 import { TreeLoader } from '../../tree/tree-loader.ts';
 
 /** A snapshot file that is read without its name and without a log. */
@@ -20,6 +20,7 @@ export class StateSink implements SnapshotSink {
   readonly #aclKeys = new Set([OPEN_KEY]);
   #withoutAcl: string | undefined;
   #highest: Long = ZXID_NONE;
+  #hasHistory = false;
   #digest: SnapshotDigest | null = null;
 
   constructor(digest: boolean) {
@@ -33,7 +34,10 @@ export class StateSink implements SnapshotSink {
 
   nodes(batch: readonly ZnodeRecord[]): void {
     for (const { path, aclKey, czxid, mzxid, pzxid } of batch) {
-      this.#highest = maxZxid(maxZxid(this.#highest, czxid), maxZxid(mzxid, pzxid));
+      const latest = maxZxid(czxid, maxZxid(mzxid, pzxid));
+      this.#highest = maxZxid(this.#highest, latest);
+      // The first configuration of a fleet has a version, although no transaction has written it.
+      this.#hasHistory ||= !latest.isZero() && path !== CONFIG_PATH;
       if (!this.#aclKeys.has(aclKey)) this.#withoutAcl ??= outer(path);
     }
     this.#loader.nodes(batch);
@@ -50,7 +54,7 @@ export class StateSink implements SnapshotSink {
     const highest = maxZxid(this.#highest, digest?.zxid ?? ZXID_NONE);
     let isExact: boolean | undefined;
     // A block with zxid 0 has no digest. That is correct only for an empty history.
-    if (digest?.zxid.isZero()) isExact = highest.isZero() ? true : undefined;
+    if (digest?.zxid.isZero()) isExact = this.#hasHistory ? undefined : true;
     else if (digest !== null && tree.digestOn) isExact = tree.digest().equals(digest.value);
     return { tree, highest, isExact, withoutAcl: this.#withoutAcl };
   }

@@ -123,7 +123,11 @@ export class InstanceFile {
       throw corrupt(`${directory}/${INSTANCE_FILE} is corrupt. ${advice}`);
     const stored = record as InstanceRecord;
     if (stored.name === name) return yield* this.#withForcedIdentity(stored);
-    throw new DataError('FOREIGN', `${directory} belongs to the name ${stored.name}, not to ${name}. ${advice}`);
+    const renaming = 'To keep the data under the new name, found the fleet from it with `zab-ensemble restore`';
+    throw new DataError(
+      'FOREIGN',
+      `${directory} belongs to the name ${stored.name}, not to ${name}. ${advice}. ${renaming}`,
+    );
   }
 
   /** `members --force` changes the identity of the replica, which must be known before the first status is sent. */

@@ -140,6 +140,8 @@ class Instance {
   readonly #schedule: Wakeup;
   readonly #throttle = new LogThrottle();
   readonly #startedAt: number;
+  /** When the start began, or found its ensemble. The brief steps after a long search are not worth a warning. */
+  #waitingSince: number;
   readonly #place: Place;
   #slot!: Slot;
   /** The record that is durable, and the one that is once all writes have ended. */
@@ -181,6 +183,7 @@ class Instance {
     this.#progress = new Wakeup(clock);
     this.#schedule = new Wakeup(clock);
     this.#startedAt = clock.now();
+    this.#waitingSince = this.#startedAt;
   }
 
   async start(): Promise<LocalNode> {
@@ -382,7 +385,8 @@ class Instance {
     if (ensemble === undefined) {
       // A slow proposer must not turn every founder into a candidate that queries all the others.
       const [lowest] = [...peers.round.peers, ...peers.silent].sort((a, b) => a.status.id - b.status.id);
-      if (promised?.by === id && obstacleOf(this.#view) === null) return pace('proposing');
+      if (promised?.by === id && obstacleOf(this.#view) === null && backupToRestore(this.#view) === undefined)
+        return pace('proposing');
       return lowest?.status.id < id ? pace('lost', [lowest.address]) : pace('candidate');
     }
     const node = this.#node;
@@ -518,6 +522,7 @@ class Instance {
       if (record !== this.#record) await this.#store(record);
       else if (!needsBackup || !(await this.#backups!.restore(signal, () => ensemblesIn(this.#view).length === 0)))
         await this.#wait(this.#backups?.failure ?? obstacleOf(view) ?? foundingStep(view));
+      if (record.ensemble !== undefined) this.#waitingSince = this.#host.clock.now();
       // A restore that has failed at its end has left the data too.
       if (needsBackup) this.#seed = await this.#file.seed(this.#lockNotes);
     }
@@ -560,10 +565,9 @@ class Instance {
     const parts = { fleet: this.#fleet, peers: this.#peers, logger: this.#logger, clock, client, address };
     const isNew = !hasServed && voterIds(node.members.servers).includes(id);
     const plaintext = (): Plaintext => this.#encryption.plaintext;
-    const reports = { alarm: node.alarms!.raise, dataError: node.reportDataError };
     const membership = new Membership({
       ...parts,
-      ...reports,
+      alarm: node.alarms!.raise,
       place: this.#place,
       backupRota: this.#host.backups?.rota,
       plaintext,
@@ -684,7 +688,7 @@ class Instance {
   #reportWait(reason: string): void {
     const { clock, logger } = this.#host;
     const now = clock.now();
-    if (now - this.#startedAt < (logger ? LOG_AFTER : WARN_AFTER)) return;
+    if (now - this.#waitingSince < (logger ? LOG_AFTER : WARN_AFTER)) return;
     if (!this.#throttle.admits(reason.slice(0, 20), now)) return;
     const text = `${this.#fleet.name} is waiting to start: ${reason}`;
     if (logger) logger('warn', text);

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { READ_ACL } from '../../../../src/index.ts';
+import { backupIn } from '../../../../src/operations/archive/backup.ts';
+import { StateSink } from '../../../../src/operations/archive/state-sink.ts';
 import { backupName } from '../../../../src/operations/archive/store/backup-names.ts';
+import { download } from '../../../../src/operations/archive/store/download.ts';
 import { writeHeartbeat } from '../../../../src/operations/archive/store/heartbeat.ts';
 import { ages, linesWith, prepare, stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups } from './data.ts';
@@ -263,4 +266,15 @@ test('a fleet with a long name restores', async () => {
   rig.bootAll();
   await rig.settle();
   expect(linesWith(rig, `founded from ${backup}`)).toHaveLength(1);
+});
+
+test('the backup of a fleet that has had no transaction is valid', async () => {
+  using rig = Object.assign(new FleetRig({ seed: 1, voters: 3 }), { store: new MemoryStore() });
+  useBackups(rig.sim, { to: rig.store });
+  for (const instance of [rig.add(), rig.add(), rig.add()]) rig.boot(instance);
+  await logs(rig, WROTE);
+  expect(rig.leader!.node!.tree.lastZxid.isZero()).toBe(true);
+  const read = async (name, consume) => consume(rig.store.entries.get(name));
+  const { sink } = await download({ read }, stored(rig)[0], () => new StateSink(true));
+  expect(backupIn(sink, 'it').has('/zookeeper')).toBe(true);
 });
