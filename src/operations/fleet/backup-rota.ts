@@ -25,8 +25,9 @@ export class BackupRota implements BackupDuty {
   /** @param startedAt the wall-clock time, in ms */
   constructor(private readonly startedAt: number) {}
 
+  /** An instance that abandons a lost ensemble attaches another node, to which the old ledger does not apply. */
   attach(host: RotaHost): void {
-    this.#host = host;
+    [this.#host, this.ledger, this.#version] = [host, {}, 0];
   }
 
   get state(): BackupState {

@@ -198,7 +198,9 @@ export class Membership {
   #reportConflicts(): void {
     const { node, peers, fleet, clock, logger, alarm } = this.#host;
     if (node.ensembleId === undefined) return;
-    const foreign = peers.all.filter(({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId);
+    const foreign = peers.all.filter(
+      ({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId && !status.isEmpty,
+    );
     const fresh = foreign.filter(({ status }) => !this.#refused.has(status));
     for (const { status } of fresh) this.#refused.add(status);
     this.#foreignRefusals += fresh.length;

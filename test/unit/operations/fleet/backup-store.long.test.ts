@@ -185,10 +185,11 @@ test('backups are taken and pruned under restricted ACLs and at the memory budge
 
 /** Writes the heartbeat of another ensemble, whose clock is years off, until the result is called. */
 function liveElsewhere({ store, kernel }): () => void {
+  const theirs = Object.assign(new MemoryStore(), { entries: store.entries });
   let isAlive = true;
   void (async () => {
     for (let time = 0; isAlive; await kernel.sleep(10_000))
-      await writeHeartbeat(store, 'shop', { ensembleId: '0123456789abcdef', time: ++time, period: 10_000 });
+      await writeHeartbeat(theirs, 'shop', { ensembleId: '0123456789abcdef', time: ++time, period: 10_000 });
   })().catch(() => {});
   return () => (isAlive = false);
 }
