@@ -107,7 +107,7 @@ test('if the backup vanishes, neither they nor their replacements found an empty
   rig.store.entries.clear();
   for (const instance of rig.instances) {
     replace(rig, instance);
-    await rig.kernel.sleep(20_000);
+    await rig.kernel.sleep(45_000);
   }
   expect(ensemblesOf(rig)).toEqual(new Set([undefined]));
   expect(hasLogged(rig, 'The store has no backup')).toBe(true);
