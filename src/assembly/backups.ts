@@ -12,6 +12,9 @@ import type { FileSystem } from '../seams/file-system.ts';
 import type { ResolvedBackups } from '../server/options/backups.ts';
 import type { AssembledNode } from './assemble.ts';
 
+/** This many characters of a cause tell it from others. */
+const KIND_LENGTH = 12;
+
 /** What the option `backups` adds to an instance: a source for its start, and a job for its node. */
 export interface FleetBackups {
   readonly source: InstanceHost['backups'];
@@ -57,7 +60,9 @@ export function fleetBackups(
         logger: logger ?? silent,
         signal,
         alarm(problem, detail) {
-          if (!node.isStopping && throttle.admits(problem, clock.now())) alarm(`${problem}: ${detail}`);
+          // Repetitions of one cause differ only in names and numbers.
+          const kind = problem + detail.replace(/\S+/g, (word) => (/\d/.test(word) ? '' : word)).slice(0, KIND_LENGTH);
+          if (!node.isStopping && throttle.admits(kind, clock.now())) alarm(`${problem}: ${detail}`);
         },
       }).start();
     },

@@ -5,8 +5,9 @@ import { freePortRanges } from '../../../examples/support/ports.ts';
 import { backup, createEnsembleNode, restore } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
+import { run } from '../../unit/cli/server-process.ts';
 
-/* Backups that are made by hand into a store that two fleets share, on real disks. */
+/* A store of automatic backups that operators use too, on real disks. */
 
 test('each fleet restores its own latest backup, whoever took it', async () => {
   const root = temporaryDirectory('store');
@@ -41,4 +42,22 @@ test('each fleet restores its own latest backup, whoever took it', async () => {
     'holds backups of the fleets staging and production',
   );
   await expect(start('third', 'unused', { to, readOnly: true })).rejects.toThrow('requires backups.restore');
+});
+
+test('a live restore is followed by a backup, without waiting for the interval', async () => {
+  const [dataDir, to] = [temporaryDirectory('data'), temporaryDirectory('store')];
+  const [port] = await freePortRanges(1, 3);
+  const options = {
+    dataDir,
+    discover: `127.0.0.1:${port}`,
+    voters: 1,
+    admin: { port: 0, restore: true },
+    logger: () => {},
+  };
+  await using node = await createEnsembleNode({ ...options, backups: { to, every: 2_000_000_000 } });
+  await node.session.create('/orders');
+  const count = () => readdirSync(to).filter((name) => name.startsWith('backup.')).length;
+  await eventually('the first backup', () => count() > 0, { timeout: Infinity });
+  expect((await run('restore', to, `http://127.0.0.1:${node.ports.admin}`)).code).toBe(0);
+  await eventually('a backup of the restored state', () => count() === 2);
 });

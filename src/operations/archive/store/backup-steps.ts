@@ -1,6 +1,6 @@
 import type { EnsembleNode } from '../../../api/node.ts';
 import type { SnapshotSource } from '../../../base/model/records.ts';
-import { makeZxid, maxZxid } from '../../../base/model/zxid.ts';
+import { compareZxid, makeZxid, maxZxid } from '../../../base/model/zxid.ts';
 import { asError } from '../../../base/util/assert.ts';
 import { sleep } from '../../../io/async/waits.ts';
 import { SnapshotFileWriter } from '../../../io/wire/snapshot.ts';
@@ -9,7 +9,8 @@ import type { Logger } from '../../../seams/logger.ts';
 import type { BackupDuty, TakenBackup } from '../../../server/node/backup-duty.ts';
 import { ExactSnapshot } from '../../../tree/exact-snapshot.ts';
 import type { ZnodeTree } from '../../../tree/tree.ts';
-import { backupName, backupsAmong } from './backup-names.ts';
+import { restorePoint } from '../../../tree/tree-diff.ts';
+import { backupName, backupsAmong, parseBackupName } from './backup-names.ts';
 import { Catalogue } from './catalogue.ts';
 import { BadBackup, download } from './download.ts';
 import { chooseBackup } from './histories.ts';
@@ -40,7 +41,7 @@ export interface BackupHost {
   readonly logger: Logger;
   /** Aborts when the node has stopped. */
   readonly signal: AbortSignal;
-  /** Warns of a problem, at most once a minute. */
+  /** Warns of a problem, at most once a minute for each cause. */
   alarm(problem: string, detail: string): void;
 }
 
@@ -72,6 +73,8 @@ export class BackupSteps {
   get #isDue(): boolean {
     const { written } = this.host.duty.ledger;
     if (written === undefined) return this.host.clock.now() >= this.#firstAt;
+    // Otherwise a loss of the disks would bring back the state that a live restore has replaced.
+    if (compareZxid(restorePoint(this.host.tree().table), parseBackupName(written.name)!.zxid) > 0) return true;
     const now = this.host.clock.wall();
     // A backup in the same second could get the name of the last one, and overwrite it.
     return [this.plan.every, SECOND].every((unit) => Math.floor(now / unit) !== Math.floor(written.time / unit));

@@ -73,7 +73,11 @@ export class StoreRestore {
   foundedEmpty(): void {
     const { fleet, restore, readOnly } = this.plan;
     const owners = this.#inventory.backups.map(({ origin }) => (origin ? `of ${origin.fleet}` : 'made by hand'));
-    if (owners.length === 0) return readOnly ? this.alarm(`${fleet} starts empty: the store has no backup`) : undefined;
+    if (owners.length === 0) {
+      if (readOnly || this.#inventory.heartbeats.length > 0)
+        this.alarm(`${fleet} starts empty, because the store has no backup of its earlier ensemble`);
+      return;
+    }
     const reason = restore ? 'A fleet restores only those of its own name' : 'The option backups.restore is off';
     const advice = `If it should have their data, found it again from one of them (${MANUAL}#found-a-fleet-from-data)`;
     this.alarm(`${fleet} starts empty beside backups ${[...new Set(owners)].join(' and ')}. ${reason}. ${advice}`);

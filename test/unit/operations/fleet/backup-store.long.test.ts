@@ -206,6 +206,7 @@ test.each([true, false])(
     expect(rig.fleet.ensembleId).toBeUndefined();
     end();
     await rig.settle(60_000);
+    expect(linesWith(rig, 'no backup of its earlier ensemble').length > 0).toBe(!restore);
   },
 );
 
