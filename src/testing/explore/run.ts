@@ -76,6 +76,8 @@ export interface RunOptions {
 export interface OwnRunOptions extends RunOptions {
   /** Replaces {@link Simulation.start}, for example to let the faults hit a founding. */
   readonly start?: (sim: Simulation) => Promise<unknown>;
+  /** Replaces the final check, for a scenario that runs and checks instances of its own. */
+  readonly finale?: (sim: Simulation) => Promise<unknown>;
   /** Whether the scenario causes all faults, and also restarts the servers itself. */
   readonly isUnsupervised?: boolean;
 }
@@ -219,7 +221,7 @@ async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duratio
   const counts = await sim.run(() => options.scenario(sim, control));
   if (sim.now === began) warnOnce('a scenario ended before any simulated time had passed; await sim.advance(duration)');
   nemesis.end();
-  await finale(sim);
+  await (options.finale ?? finale)(sim);
   return counts instanceof Map ? (counts as ReadonlyMap<string, number>) : new Map<string, number>();
 }
 

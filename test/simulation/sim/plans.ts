@@ -2,6 +2,7 @@ import type { RunOptions } from '../../../src/testing/explore/run.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { recipes } from '../serial/plan.ts';
 import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
+import { backups } from './backups/plan.ts';
 import { bursts } from './bursts.ts';
 import { changeStreams } from './change-streams.ts';
 import {
@@ -47,6 +48,7 @@ export const SEPARATE = {
   liveness,
   fleet,
   departures,
+  backups,
   recipes,
   'fleet-liveness': fleetLiveness,
   'largest-fleet': largeFleet(200),

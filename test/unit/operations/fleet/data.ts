@@ -7,7 +7,7 @@ import { FLEETS } from '../../../../src/testing/fleet/fleet.ts';
 import type { Launch } from '../../../../src/testing/fleet/instance.ts';
 import { type Simulation, Violation } from '../../../../src/testing/simulation.ts';
 import { LogEntry } from '../../../../src/zab/entry.ts';
-import { epochFiles, Past, prepareDisk } from '../../../simulation/scenarios/past.ts';
+import { epochFiles, Past, type PastFile, prepareDisk } from '../../../simulation/scenarios/past.ts';
 
 /* Data from which a simulated fleet is founded. */
 
@@ -55,19 +55,19 @@ function demandData(sim: Simulation): void {
   });
 }
 
+/** The directory of a single server that has created `path`, which becomes the first entry of `past`. */
+export function singleServerFiles(past: Past, epoch: number, path: string): PastFile[] {
+  const empty = past.snapshot();
+  past.create(epoch, 1, path);
+  const identity = `${FORMER} alone`;
+  const identityFile = bytesOf(`${identity}\n${checksumOf(identity).toString(16).padStart(8, '0')}\n`);
+  return [empty, past.log(0, 1), ...epochFiles(epoch, epoch), ['version-2/zab-ensemble.identity', identityFile]];
+}
+
 /** Gives an instance that has never run the directory of a single server. */
 export function withSingleServer(sim: Simulation, id: number): void {
   const past = new Past();
-  const empty = past.snapshot();
-  past.create(3, 1, '/kept');
-  const identity = `${FORMER} alone`;
-  const identityFile = bytesOf(`${identity}\n${checksumOf(identity).toString(16).padStart(8, '0')}\n`);
-  prepareDisk(
-    sim,
-    id,
-    [empty, past.log(0, 1), ...epochFiles(3, 3), ['version-2/zab-ensemble.identity', identityFile]],
-    past,
-  );
+  prepareDisk(sim, id, singleServerFiles(past, 3, '/kept'), past);
   demandData(sim);
 }
 
