@@ -22,9 +22,12 @@ const STAGING_EPOCH = 0x3000000;
  * - KeepsRunning: no start is refused, and no node fails.
  */
 export function backups(seed: number): OwnRunOptions {
-  const hasThreads = new Chance(seed, 'backups').chance(0.1);
+  const chance = new Chance(seed, 'backups');
+  const threadLatency = chance.chance(0.1) ? ([0.05, 2] as const) : undefined;
+  // Pings would be most of the events.
+  const ensemble = chance.chance(0.1) ? {} : { leaderTimeout: 4000 };
   return {
-    simulation: { fleet: true, servers: [], threadLatency: hasThreads ? [0.05, 2] : undefined, story: 20_000 },
+    simulation: { fleet: true, servers: [], threadLatency, ensemble, story: 20_000 },
     faults: false,
     isUnsupervised: true,
     start: async () => {},
@@ -49,7 +52,7 @@ class Disasters implements World {
     this.ids = idsOf(sim.seed);
     this.rules = new BackupRules(kernel, 3 * Math.min(Math.max(every, 3000), 10_000));
     this.store = new SimStore(kernel, chance.fork('store'), this.rules);
-    this.#production = new Site(this, { owner: 'production', name: 'shop', voters: chance.pick([1, 3, 3]), backups });
+    this.#production = new Site(this, { owner: 'production', name: 'shop', voters: chance.pick([1, 3]), backups });
     const name = chance.pick(['staging', 'shop.eu', 'shop-2']);
     this.#staging = new Site(this, { owner: 'staging', name, voters: 1, backups: { every: 7000, keep: 1 } });
   }
@@ -64,7 +67,7 @@ class Disasters implements World {
     };
     this.#staging.add(singleServerFiles(new Past(), STAGING_EPOCH, '/staging-0'));
     await this.#recover();
-    for (let left = chance.pick([1, 1, 2, 2, 3]); left > 0; left--) {
+    for (let left = chance.pick([1, 1, 1, 1, 2, 2, 3]); left > 0; left--) {
       await this.#operate();
       const [name, strike] = chance.pick(Object.entries(disasters));
       this.sim.note(`disaster: ${name}`);
@@ -219,6 +222,7 @@ class Disasters implements World {
     rules.partitionedAt = sim.now;
     empty.fill();
     sim.partition(idsAt(live), idsAt(empty));
+    if (live.instances.length > 1 && chance.chance(0.3)) await live.reboot(chance.pick(live.instances));
     await this.#pass(rules.patience + chance.between(3000, 10_000), () => empty.serves);
     sim.heal();
     if (rules.wasInvisible) return empty.lose();

@@ -12,6 +12,8 @@ export type Owner = 'production' | 'staging' | 'rehearsal';
 const MARK = /^(production|staging|rehearsal)-/;
 /** How long a fleet waits for a call that hangs, in ms. */
 const CALL_TIMEOUT = 20_000;
+/** For how long founders watch a store in which no heartbeat names a longer period, in ms. */
+const MIN_PATIENCE = 9000;
 
 interface Entry {
   readonly name: string;
@@ -24,7 +26,7 @@ interface Entry {
 }
 
 /**
- * Judges by who has written an entry and by its content, and never by its name.
+ * Judges a backup by who has written it and by its content, and never by its name.
  *
  * - OwnHistory: no instance serves a znode of another fleet, and no rehearsal changes the store.
  * - NewestBackup: an ensemble begins with the newest intact backup that the store showed at the loss, or a later one.
@@ -49,6 +51,8 @@ export class BackupRules implements StoreObserver {
   /** When the store began to show each write of production, and when faults held up such writes. */
   readonly #signs: number[] = [];
   readonly #hindrances: { from: number; to: number }[] = [];
+  /** When the store began to show a heartbeat of production. */
+  #heartbeatAt = Number.POSITIVE_INFINITY;
   #lostAt = 0;
 
   /** @param patience for how long founders watch the store, in ms */
@@ -106,7 +110,11 @@ export class BackupRules implements StoreObserver {
     if (old && old.owner !== owner) this.#fail('LastBackupStays', `${owner} changes ${name} of ${old.owner}`);
     if (bytes === undefined) this.entries.delete(name);
     else this.record(change, by);
-    if (bytes && owner === 'production') this.#signs.push(this.entries.get(name)!.shownAt);
+    if (bytes && owner === 'production') {
+      const { shownAt } = this.entries.get(name)!;
+      this.#signs.push(shownAt);
+      if (name.startsWith('alive.')) this.#heartbeatAt = Math.min(this.#heartbeatAt, shownAt);
+    }
     if (old?.marks === undefined) return;
     const reported = this.reported.get(owner);
     if (!this.intact(owner).some((kept) => reported === undefined || this.#compare(kept, reported) >= 0))
@@ -138,7 +146,7 @@ export class BackupRules implements StoreObserver {
       .sort((a, b) => a - b)
       .some(
         (begin, i) =>
-          times[i + 1] - begin >= this.patience &&
+          times[i + 1] - begin >= (this.#heartbeatAt <= begin ? this.patience : MIN_PATIENCE) &&
           this.#hindrances.some(({ from, to }) => from <= times[i + 1] && to >= begin),
       );
   }
@@ -190,7 +198,9 @@ function marksIn(file: Uint8Array): string[] | undefined {
   const reader = new SnapshotFileReader(ZXID_NONE, {
     begin() {},
     nodes: (records) => void names.push(...records.map(({ path }) => path.slice(1))),
-    end() {},
+    end(digest) {
+      if (digest === null) throw new Error('it is torn before its last block');
+    },
   });
   try {
     reader.push(file);
