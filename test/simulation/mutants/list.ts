@@ -1,6 +1,7 @@
 import type { Mutant } from './mutant.ts';
 import { accidentMutants } from './of-accidents.ts';
 import { backpressureMutants } from './of-backpressure.ts';
+import { backupMutants } from './of-backups.ts';
 import { changeStreamMutants } from './of-change-streams.ts';
 import { fleetMutants } from './of-fleets.ts';
 import { memberMutants } from './of-members.ts';
@@ -34,6 +35,7 @@ export const mutants: readonly Mutant[] = [
   ...restoreMutants,
   ...changeStreamMutants,
   ...timeMutants,
+  ...backupMutants,
   ...fleetMutants,
   ...recipeMutants,
 ].sort((a, b) => b.seeds - a.seeds);

@@ -46,15 +46,20 @@ class Disasters implements World {
 
   constructor(readonly sim: Simulation) {
     const { chance, kernel } = sim;
-    const every = chance.pick([1000, 2000, 2000, 3000, 3000, 4000, 5000, 15_000]);
+    const every = chance.pick([1000, 2000, 2000, 2000, 3000, 3000, 3000, 4000, 5000, 15_000]);
     const backups = { every, keep: chance.pick([1, 1, 2, 3]), restore: true };
     this.#chance = chance;
     this.ids = idsOf(sim.seed);
     this.rules = new BackupRules(kernel, 3 * Math.min(Math.max(every, 3000), 10_000));
     this.store = new SimStore(kernel, chance.fork('store'), this.rules);
-    this.#production = new Site(this, { owner: 'production', name: 'shop', voters: chance.pick([1, 3]), backups });
+    this.#production = new Site(this, {
+      owner: 'production',
+      name: 'shop',
+      voters: chance.pick([1, 1, 1, 3, 3]),
+      backups,
+    });
     const name = chance.pick(['staging', 'shop.eu', 'shop-2']);
-    this.#staging = new Site(this, { owner: 'staging', name, voters: 1, backups: { every: 7000, keep: 1 } });
+    this.#staging = new Site(this, { owner: 'staging', name, voters: 1, backups: { every: 10_000, keep: 1 } });
   }
 
   async run(): Promise<Map<string, number>> {
@@ -67,7 +72,7 @@ class Disasters implements World {
     };
     this.#staging.add(singleServerFiles(new Past(), STAGING_EPOCH, '/staging-0'));
     await this.#recover();
-    for (let left = chance.pick([1, 1, 1, 1, 2, 2, 3]); left > 0; left--) {
+    for (let left = chance.pick(this.#production.options.voters > 1 ? [1, 1, 1, 2] : [1, 1, 2, 3]); left > 0; left--) {
       await this.#operate();
       const [name, strike] = chance.pick(Object.entries(disasters));
       this.sim.note(`disaster: ${name}`);
@@ -75,6 +80,10 @@ class Disasters implements World {
       if (chance.chance(0.5)) this.#drawFaults();
       await strike();
       await this.#recover();
+    }
+    if (chance.chance(0.3)) {
+      this.#drawFaults();
+      await this.#pass(chance.below(10_000));
     }
     const last = this.rules.reported.get('production');
     await this.#require('BacksUp', this.#production, () => this.rules.reported.get('production') !== last);
@@ -106,12 +115,12 @@ class Disasters implements World {
     for (const deadline = sim.now + RESTORE_TIME; !holds(); await this.#pass(2000, holds)) {
       this.store.faults.clear();
       if (sim.now > deadline) throw new Violation(rule, `not within ${RESTORE_TIME} ms: ${site.lines.at(-1)}`);
-      if (site.holders.length === 0) this.#tidy();
+      if (site.holders.length === 0) this.#intervene(site);
     }
   }
 
-  /** Does what the manual leaves to an operator: moves unrelated histories away, and backups of which none is usable. */
-  #tidy(): void {
+  /** Does what is left to an operator if the store has unrelated histories, or no intact backup. */
+  #intervene(site: Site): void {
     const { rules, store } = this;
     const isHopeless = rules.intact('production').every(({ ensemble }) => rules.abandoned.has(ensemble));
     for (const { name, owner, ensemble } of rules.entries.values()) {
@@ -122,6 +131,11 @@ class Disasters implements World {
       rules.entries.delete(name);
       store.set(name, undefined);
     }
+    if (!isHopeless || !site.lines.some((line) => line.includes('To start without data'))) return;
+    rules.count('fleets that an operator has emptied');
+    site.lines.length = 0;
+    site.lose();
+    site.fill();
   }
 
   async #recover(site = this.#production): Promise<void> {

@@ -108,7 +108,7 @@ export class Site {
 
   #crash(instance: SimInstance): void {
     const { network, chance } = this.world.sim;
-    const how = chance.pick(['power', 'process'] as const);
+    const how = chance.chance(0.2) ? 'power' : 'process';
     network.crashed(instance.machine, how);
     instance.crash(how);
   }
