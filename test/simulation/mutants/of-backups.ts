@@ -36,7 +36,7 @@ export const backupMutants: readonly Mutant[] = [
     find: 'await this.#readBack(name)',
     replace: '0',
     plan: 'backups',
-    seeds: 50,
+    seeds: 100,
   },
   {
     name: 'backups: founders ignore signs of life',
@@ -63,7 +63,7 @@ export const backupMutants: readonly Mutant[] = [
     find: 'return isComplete && hasOtherData(view)',
     replace: 'return false && hasOtherData(view)',
     plan: 'backups',
-    seeds: 50,
+    seeds: 100,
   },
   {
     name: 'backups: a failure ends the job',
