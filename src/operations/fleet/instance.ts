@@ -568,6 +568,7 @@ class Instance {
     const membership = new Membership({
       ...parts,
       alarm: node.alarms!.raise,
+      isEmpty: () => this.#isEmpty,
       place: this.#place,
       backupRota: this.#host.backups?.rota,
       plaintext,

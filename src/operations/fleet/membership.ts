@@ -27,6 +27,8 @@ export interface MembershipHost extends DepartureHost {
   /** The address of this instance, or a guess while that is unknown. */
   address(): Address;
   plaintext(): Plaintext;
+  /** See {@link InstanceState.isEmpty}. */
+  isEmpty?(): boolean;
   /** The shutdown no longer needs a quorum for its own work. */
   drained?(): void;
 }
@@ -39,6 +41,7 @@ export class Membership {
   readonly #refused = new WeakSet<InstanceState>();
   #foreignRefusals = 0;
   #split: string | undefined;
+  readonly #startedAt: number;
   #wasLeader = false;
   #isStopped = false;
   #failuresTolerated = 0;
@@ -50,6 +53,7 @@ export class Membership {
 
   constructor(host: MembershipHost) {
     this.#host = host;
+    this.#startedAt = host.clock.now();
     this.#isNew = host.isNew;
     host.backupRota?.attach({
       ...host,
@@ -197,10 +201,12 @@ export class Membership {
   /** Two ensembles do not list each other as members, so only their discovery ports meet. */
   #reportConflicts(): void {
     const { node, peers, fleet, clock, logger, alarm } = this.#host;
-    if (node.ensembleId === undefined) return;
-    const foreign = peers.all.filter(
-      ({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId && !status.isEmpty,
-    );
+    // An instance without data is no second ensemble.
+    if (node.ensembleId === undefined || this.#host.isEmpty?.()) return;
+    // An earlier status can be the last one of the lost ensemble that this one replaces.
+    const foreign = peers.all
+      .filter(({ heardAt }) => heardAt >= this.#startedAt)
+      .filter(({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId && !status.isEmpty);
     const fresh = foreign.filter(({ status }) => !this.#refused.has(status));
     for (const { status } of fresh) this.#refused.add(status);
     this.#foreignRefusals += fresh.length;

@@ -81,12 +81,13 @@ async function force(dataDir: string): Promise<string> {
 const withBackups = (root: string) => ({ backups: { to: join(root, 'store'), every: 1000, restore: true } });
 
 test('the loss of the last disk leads to a restore, also with a thread and a dataLogDir', LIMIT, async () => {
-  const { start, empty } = await fleetWithOneDisk((root, name) => ({
+  const { start, empty, lines } = await fleetWithOneDisk((root, name) => ({
     ...withBackups(root),
     thread: name === 'new1',
     dataLogDir: join(root, `${name}-log`),
   }));
   await expectData([start(0, 'new0'), ...empty]);
+  expect(lines.filter((line) => line.includes('two ensembles'))).toEqual([]);
 });
 
 test('restarted instances wait with ensembleId, and restore without it', LIMIT, async () => {

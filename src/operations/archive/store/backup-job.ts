@@ -67,11 +67,15 @@ export class BackupJob {
 
   async #showLife(): Promise<void> {
     const { node, duty, clock, signal } = this.host;
+    let servedAt = clock.now();
     for (let written: string | undefined; !signal.aborted; await this.#sleep(TICK)) {
       // A backup is a sign of life too.
       if (duty.ledger.written?.name !== written) [written, this.#signedAt] = [duty.ledger.written?.name, clock.now()];
+      if (node.serving) servedAt = clock.now();
+      // A survivor without a quorum has later writes than any backup.
+      const isSurvivor = node.role === 'looking' && clock.now() - servedAt >= MIN_PERIOD;
       // The leader covers the time until the loss of another instance on duty is noticed.
-      const isWriter = (node.serving && node.role === 'leading') || duty.isOnDuty;
+      const isWriter = (node.serving && node.role === 'leading') || duty.isOnDuty || isSurvivor;
       // A heartbeat that hangs must not delay the next one.
       if (isWriter && clock.now() - this.#signedAt >= this.#period) void this.#beat();
     }

@@ -36,7 +36,8 @@ export class LifeWatch {
     if (this.#seen.size === 0 || this.#quietFor >= silence) return undefined;
     if (this.#writer === undefined)
       return `watching the store of backups for ${silence / 1000} s, to make sure that no ensemble of this name runs`;
-    const advice = 'Correct discovery or the network, or stop that ensemble. For a rehearsal, set backups.readOnly';
+    const advice =
+      'Correct discovery or the network. For a rehearsal, set backups.readOnly: otherwise these instances replace that ensemble when it stops';
     return `ensemble ${this.#writer} has this name and is writing to the store of backups, but none of its instances responds. ${advice}`;
   }
 }

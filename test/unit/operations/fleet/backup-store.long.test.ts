@@ -210,11 +210,12 @@ test.each([true, false])(
   },
 );
 
-test('a fleet with hourly backups shows life every 10 s', async () => {
+test.each([3, 1])('%i of three instances with hourly backups show life every 10 s', async (running) => {
   using rig = prepare(3);
   useBackups(rig.sim, { to: rig.store });
   rig.bootAll();
   await logs(rig, WROTE);
+  for (const instance of rig.instances.slice(running)) rig.crash(instance);
   const beats = new Set();
   for (let i = 0; i < 4; i++, await rig.kernel.sleep(12_000))
     beats.add(String(rig.store.entries.get(`alive.shop.${rig.fleet.ensembleId}`)));

@@ -63,7 +63,7 @@ test.each([{ decisions: [null] }, { inquiry: -1 }, { health: { ...healthOf(0), i
 test('under a leader of release 0.3.0, the overview has only the failures tolerated', async () => {
   const members = { version: makeZxid(1, 1), servers: [{ id: 1, host: 'a', quorumPort: 2881 }] };
   const node = { serving: true, members, metrics: () => ({ failuresTolerated: 1 }) };
-  const fleet = { verdict: null, reports: new FleetReports() } as Surveyed;
+  const fleet = { guidance: {}, verdict: null, reports: new FleetReports() } as Surveyed;
   expect(await fleetOverview({ node } as unknown as ServiceHost, fleet, true)).toMatchObject({
     state: 'old leader',
     failuresTolerated: 1,
