@@ -20,6 +20,8 @@ export interface InstanceRecord extends BallotState {
   /** See {@link InstanceState.lost}. */
   readonly lost?: string;
   readonly hasServed?: boolean;
+  /** Keeps a backup of this directory that is made by hand from counting as one of the real fleet. */
+  readonly isRehearsal?: true;
   /** Whether the instance has seen every member encrypt, and therefore refuses plaintext. */
   readonly isSealed?: boolean;
   /** The hosts of the other instances that it has met. */

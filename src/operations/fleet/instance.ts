@@ -238,7 +238,8 @@ class Instance {
     this.#hostNames = new HostNames(stored?.hosts);
     this.#isTentative = stored !== undefined || seededId !== undefined;
     this.#encryption.begin(stored);
-    if (stored?.isSealed && !this.#encryption.isSealed) await this.#store(stored);
+    const isUnsealed = stored?.isSealed && !this.#encryption.isSealed;
+    if (stored !== undefined && (isUnsealed || stored.isRehearsal !== this.#isRehearsal)) await this.#store(stored);
     this.#slot = await release.repeat(() => this.#listen(), signal);
     this.#discovery = new Discovery({
       source: this.#fleet.discover,
@@ -545,9 +546,19 @@ class Instance {
     );
   }
 
+  get #isRehearsal(): true | undefined {
+    const { backups } = this.#host;
+    return (backups !== undefined && backups.rota === undefined) || undefined;
+  }
+
   /** Writes the record, and then makes it the one that other instances see. */
   async #store(changed: InstanceRecord): Promise<void> {
-    const record = { ...changed, isSealed: this.#encryption.isSealed || undefined, hosts: this.#hostNames.all };
+    const record = {
+      ...changed,
+      isRehearsal: this.#isRehearsal,
+      isSealed: this.#encryption.isSealed || undefined,
+      hosts: this.#hostNames.all,
+    };
     this.#nextRecord = record;
     await this.#file.write(record);
     this.#record = record;

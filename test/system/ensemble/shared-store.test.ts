@@ -41,6 +41,9 @@ test('each fleet restores its own latest backup, whoever took it', async () => {
   await expect(restore(to, join(root, 'by-hand'))).rejects.toThrow(
     'holds backups of the fleets staging and production',
   );
+  const other = join(root, 'other');
+  for (const directory of ['production', 'new-production']) await backup(join(root, directory), other);
+  await expect(restore(other, join(root, 'by-hand')), 'a rehearsal is no successor').rejects.toThrow('names no fleet');
   await expect(start('third', 'unused', { to, readOnly: true })).rejects.toThrow('requires backups.restore');
 });
 

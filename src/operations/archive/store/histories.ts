@@ -1,7 +1,7 @@
 import { epochOf } from '../../../base/model/zxid.ts';
 import { SKIPPED_EPOCHS, timeOfEpoch } from '../../../server/replica/restored-state.ts';
 import { FORCED_EPOCHS } from '../../../zab/identity.ts';
-import { parseBackupName, type StoredBackup } from './backup-names.ts';
+import type { StoredBackup } from './backup-names.ts';
 import type { Heartbeat } from './heartbeat.ts';
 
 /* Which backup has a fleet's latest state (docs/internals/protocol/backups.md#choosing-a-history). */
@@ -40,9 +40,7 @@ export function chooseBackup(fleet: string | undefined, contents: Contents): Cho
     return { backup, doubt: doubtAbout([`${backup.name} (names no fleet)`, ...histories.map(describe)]) };
   }
   const [latest, ...others] = histories;
-  // An ensemble that has never written to the store itself can be a rehearsal, which somebody has backed up by hand.
-  const isOutsider = !hasWritten(latest, contents);
-  const rivals = others.filter((other) => !succeeds(latest, other) || (isOutsider && hasWritten(other, contents)));
+  const rivals = others.filter((other) => !succeeds(latest, other));
   return rivals.length === 0 ? { backup } : { backup, doubt: doubtAbout([latest, ...rivals].map(describe)) };
 }
 
@@ -62,11 +60,6 @@ function historiesOf(fleet: string | undefined, { backups, heartbeats }: Content
   }
   return [...histories.values()];
 }
-
-const hasWritten = ({ newest }: History, { backups, heartbeats }: Contents): boolean =>
-  [...backups.map(({ name }) => parseBackupName(name)?.origin), ...heartbeats].some(
-    (sign) => sign?.ensembleId === newest.origin?.ensembleId,
-  );
 
 /** Whether `later` began with a restore or a forced membership, after the last sign of `earlier`. */
 function succeeds(later: History, earlier: History): boolean {

@@ -16,7 +16,7 @@ import { backupName, type Origin, parseBackupName } from './backup-names.ts';
 
 const COMMENT = '# ';
 
-/** The label for a state of `dataDir`. It is empty unless the directory is that of a fleet's instance. */
+/** The label for a state of `dataDir`. It is empty for a rehearsal, and for a server outside a fleet. */
 export function* labelOf(disk: Disk, dataDir: string, zxid: Long, wall: number): Steps<string> {
   const record = yield* disk.readUtf8(`${dataDir}/${INSTANCE_FILE}`);
   const fleet = fleetIn(record ?? '');
@@ -28,7 +28,8 @@ export function* labelOf(disk: Disk, dataDir: string, zxid: Long, wall: number):
 /** A corrupt record must not prevent the backup of the data next to it. */
 function fleetIn(record: string): string | undefined {
   try {
-    return (JSON.parse(record.split('\n')[0]) as { readonly name?: string }).name;
+    const { name, isRehearsal } = JSON.parse(record.split('\n')[0]) as { name?: string; isRehearsal?: true };
+    return isRehearsal ? undefined : name;
   } catch {
     return undefined;
   }

@@ -49,10 +49,3 @@ test("a backup that names no fleet might be that of the store's other fleet", ()
   expect(choose([staging])).toEqual({});
   expect(choose([staging, 'snapshot.100000001']).doubt).toContain('names no fleet');
 });
-
-test('a backup made by hand of a rehearsal leaves the choice open, also after the loss of the fleet', () => {
-  const [rehearsal, own] = backupsAmong([of('b', 3, restoredAt(2)), of('a', 1, 5)]);
-  const backups = [{ ...rehearsal, name: 'snapshot.1' }, own];
-  expect(chooseBackup('shop', { backups, heartbeats: [] }).doubt).toContain('snapshot.1');
-  expect(chooseBackup('shop', { backups, heartbeats: [rehearsal.origin] }).doubt).toBeUndefined();
-});
