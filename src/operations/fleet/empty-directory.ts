@@ -11,10 +11,11 @@ import { namesOf, restoredName } from './seed.ts';
  * What the directory of an instance that has never served holds:
  * - `nothing`: no replica has started in it, or the replica has another storage;
  * - `empty`: the tree with which every replica starts;
+ * - `promise`: that tree, and an epoch that it has accepted as a voter;
  * - `seed`: its own restore of the backup from which another instance has founded the ensemble;
  * - `data`: anything else, on which the ensemble might rely.
  */
-export type Content = 'nothing' | 'empty' | 'seed' | 'data';
+export type Content = 'nothing' | 'empty' | 'promise' | 'seed' | 'data';
 
 const EMPTY_SNAPSHOT = 'snapshot.0';
 
@@ -22,14 +23,15 @@ const EMPTY_SNAPSHOT = 'snapshot.0';
 export function* contentOf(disk: Disk, dataDir: string, id: number, ensemble: EnsembleInfo): Steps<Content> {
   const snapshots = `${dataDir}/version-2`;
   const isVoter = voterIds(serversIn(ensemble.config) ?? []).includes(id);
-  // No quorum has counted the epoch that an instance without a vote has accepted.
-  const ignored = [WATERMARK_FILE, nameOf(markerPath(snapshots)), ...(isVoter ? [] : ['acceptedEpoch'])];
+  const ignored = [WATERMARK_FILE, nameOf(markerPath(snapshots)), 'acceptedEpoch'];
   const marker = yield* readMarker(disk, snapshots);
   if (marker !== undefined && (yield* namesOf(disk, marker.dataLogDir)).length > 0) return 'data';
-  const [name, ...others] = (yield* namesOf(disk, dataDir)).filter((file) => !ignored.includes(file));
+  const names = yield* namesOf(disk, dataDir);
+  const [name, ...others] = names.filter((file) => !ignored.includes(file));
   if (name === undefined) return 'nothing';
   if (others.length > 0 || snapshotAt(name) === undefined) return 'data';
-  if (name === EMPTY_SNAPSHOT) return 'empty';
+  // No quorum has counted the epoch that an instance without a vote has accepted.
+  if (name === EMPTY_SNAPSHOT) return isVoter && names.includes('acceptedEpoch') ? 'promise' : 'empty';
   return !isVoter && (yield* restoredName(disk, `${snapshots}/${name}`)) === ensemble.seed ? 'seed' : 'data';
 }
 

@@ -554,6 +554,7 @@ class Instance {
   /** Writes the record, and then makes it the one that other instances see. */
   async #store(changed: InstanceRecord): Promise<void> {
     const record = {
+      forgotten: this.#nextRecord.forgotten,
       ...changed,
       isRehearsal: this.#isRehearsal,
       isSealed: this.#encryption.isSealed || undefined,
@@ -574,7 +575,8 @@ class Instance {
     const address = (): Address => this.#peers.ownAddress ?? { host: '127.0.0.1', port: this.#slot.port };
     const { node, guided } = this.#host.create(this.#optionsOf(ensemble, address()), this.#service());
     const parts = { fleet: this.#fleet, peers: this.#peers, logger: this.#logger, clock, client, address };
-    const isNew = !hasServed && voterIds(node.members.servers).includes(id);
+    const isNew =
+      !hasServed && !this.#record.forgotten?.includes(ensemble.id) && voterIds(node.members.servers).includes(id);
     const plaintext = (): Plaintext => this.#encryption.plaintext;
     const membership = new Membership({
       ...parts,
@@ -649,6 +651,8 @@ class Instance {
     this.#membership = null;
     this.#content = await this.#file.content(this.#record);
     if (this.#content === 'data') return;
+    if (this.#content === 'promise')
+      await this.#store({ ...this.#record, forgotten: [...(this.#record.forgotten ?? []), id] });
     await this.#file.clearReplica(keepsSeed);
     this.#seed = await this.#file.seed(this.#lockNotes);
     await this.#store(abandoned(this.#record, id));

@@ -127,8 +127,7 @@ class Disasters implements World {
       if (owner !== 'production' || !(rules.abandoned.has(ensemble) || (isHopeless && name.startsWith('backup.'))))
         continue;
       this.sim.note(`an operator moves ${name} away`);
-      rules.count('entries that an operator has moved away');
-      rules.entries.delete(name);
+      rules.moveAway(name);
       store.set(name, undefined);
     }
     if (!isHopeless || !site.lines.some((line) => line.includes('To start without data'))) return;

@@ -127,6 +127,13 @@ export class BackupRules implements StoreObserver {
     this.entries.set(name, { name, owner, ensemble, marks: marksIn(bytes!), shownAt: Math.max(readAt, listedAt) });
   }
 
+  /** An operator takes an entry out of the store. Without any entry, the store shows no sign of production. */
+  moveAway(name: string): void {
+    this.count('entries that an operator has moved away');
+    this.entries.delete(name);
+    if (![...this.entries.values()].some(({ owner }) => owner === 'production')) this.#signs.length = 0;
+  }
+
   /** The intact backups of a fleet, newest first. */
   intact(owner: Owner): Entry[] {
     const own = [...this.entries.values()].filter((entry) => entry.owner === owner && entry.marks);

@@ -149,3 +149,30 @@ test('an ensemble is not lost while most first voters respond, or an instance of
   expect(isLost(ensemble, [empty, { id: 4, ensemble }])).toBe(false);
   expect(isLost(ensemble, [empty, { ...empty, id: 4 }])).toBe(true);
 });
+
+test('a first voter that has only accepted an epoch leaves, and is no new voter if its ensemble returns', async () => {
+  using rig = new FleetRig({ seed: 1, voters: 3 });
+  const store = new MemoryStore();
+  useBackups(rig.sim, { to: store, restore: true });
+  for (const instance of [rig.add(), rig.add(), rig.add()]) rig.boot(instance);
+  const has = ({ disk }: SimInstance, name: string) => disk.get(`${DATA_DIR}/version-2/${name}`) !== undefined;
+  const promised = () => rig.instances.find((one) => has(one, 'acceptedEpoch') && !has(one, 'currentEpoch'));
+  await within(rig, 10_000, () => promised() !== undefined);
+  const voter = promised()!;
+  const others = rig.instances.filter((one) => one !== voter);
+  rig.crash(voter);
+  await within(rig, 60_000, () => others.every(({ isReady }) => isReady) && store.entries.size > 1);
+  for (const other of others) rig.crash(other);
+  rig.dns = () => [voter.address];
+  rig.sim.checks.forgot(voter.id);
+  rig.boot(voter);
+  await within(rig, 90_000, () => recordOf(voter)?.lost !== undefined);
+
+  rig.sim.checks.forgot(voter.id);
+  rig.dns = () => rig.instances.map(({ address }) => address);
+  rig.boot(others[0]);
+  await rig.kernel.sleep(20_000);
+  expect([recordOf(voter)?.ensemble?.id, voter.isReady]).toEqual([rig.fleet.ensembleId, false]);
+  rig.boot(others[1]);
+  await rig.settle();
+});
