@@ -8,7 +8,7 @@ import type { Session, SessionOptions } from '../../api/session.ts';
 import type { TreeReader } from '../../api/tree.ts';
 import type { WatchEvent, WatchOptions } from '../../api/watches.ts';
 import { Op } from '../../base/model/codes.ts';
-import type { ZabError } from '../../base/model/errors.ts';
+import type { DataError, ZabError } from '../../base/model/errors.ts';
 import type { Id, Request, Txn } from '../../base/model/records.ts';
 import { frozenLong, ZXID_NONE } from '../../base/model/zxid.ts';
 import { detached } from '../../base/util/detached.ts';
@@ -420,6 +420,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (!this.emit('fatal', error) && hasStarted) this.alarms?.failed(error);
   }
 
+  readonly reportDataError = (error: DataError): void => {
+    if (!this.emit('dataError', error)) this.alarms?.dataError(error);
+  };
+
   /** Settles all pending calls, rejects further ones, and then stops the replica. */
   #end(cause: Error | null): void {
     if (this.#life.hasEnded) return;
@@ -674,7 +678,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       dataError: (error) => {
         // A digest mismatch, which is reported while serving, does not concern the log.
         if (error.code === 'DIVERGED' && !this.serving) this.#changes.diverged();
-        if (!this.emit('dataError', error)) this.alarms?.dataError(error);
+        this.reportDataError(error);
       },
       fatal: (error) => this.#fail(error),
     };
