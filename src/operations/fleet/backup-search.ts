@@ -65,6 +65,7 @@ export class BackupSearch {
     const restored = this.#store.restore(() => {
       if (this.obstacle !== undefined || !isNeeded()) throw new Error('the ensemble might still be running');
     });
+    // An abort ends the restore, which must release the directory before the start fails. Its error is handled below.
     await until(signal, restored).catch(() => signal?.aborted && this.stop());
     try {
       await restored;

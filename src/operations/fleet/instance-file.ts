@@ -20,7 +20,7 @@ export interface InstanceRecord extends BallotState {
   /** See {@link InstanceState.lost}. */
   readonly lost?: string;
   readonly hasServed?: boolean;
-  /** The abandoned ensembles whose accepted epoch it has discarded. There it counts as a voter that has lost its disk. */
+  /** The abandoned ensembles whose accepted epoch it has discarded. There it counts as having lost its disk. */
   readonly forgotten?: readonly string[];
   /** Keeps a backup of this directory that is made by hand from counting as one of the real fleet. */
   readonly isRehearsal?: true;

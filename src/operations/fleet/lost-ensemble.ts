@@ -7,8 +7,8 @@ import { voterIds } from './policy.ts';
 import type { InstanceState } from './status.ts';
 
 /*
- * An ensemble is *lost* if only empty instances are left of it, and too few of its first voters to elect a leader. Those
- * instances *abandon* it for other data (docs/internals/protocol/discovery.md#a-lost-ensemble).
+ * An ensemble is *lost* if only empty instances are left of it, and too few of its first voters to elect a leader.
+ * Those instances *abandon* it for other data (docs/internals/protocol/discovery.md#a-lost-ensemble).
  */
 
 /** Whether `ensemble` is lost, if the instances in `states` are all that exist. */
@@ -21,8 +21,8 @@ export function isLost(ensemble: EnsembleInfo, states: readonly InstanceState[])
 }
 
 /**
- * The record of an instance that has given up the ensemble `lost`, or the plan for it. It promises a new ballot, because
- * no ballot may have two plans.
+ * The record of an instance that has given up the ensemble `lost`, or the plan for it. It promises a new ballot,
+ * because no ballot may have two plans.
  */
 export function abandoned({ name, id, promised }: InstanceRecord, lost: string): InstanceRecord {
   return { name, id, lost, promised: { round: Math.min((promised?.round ?? 0) + 1, Number.MAX_SAFE_INTEGER), by: id } };
