@@ -79,11 +79,12 @@ export function* putState(
 }
 
 /** The counter is kept, so that different backups never result in the same zxid. */
+export const restoredZxid = (zxid: Long): Long => makeZxid(epochAfterBackup(zxid), counterOf(zxid));
+
 function zxidAfter(zxid: Long): Long {
-  const epoch = epochAfterBackup(zxid);
-  if (epoch > MAX_RESTORED_EPOCH)
+  if (epochAfterBackup(zxid) > MAX_RESTORED_EPOCH)
     throw badArgument(`too few epochs are left after ${formatZxid(zxid)}: nothing was restored`);
-  return makeZxid(epoch, counterOf(zxid));
+  return restoredZxid(zxid);
 }
 
 /** Records that the snapshot is the entire history, although it has no log. */

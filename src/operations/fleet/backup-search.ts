@@ -1,3 +1,4 @@
+import type Long from 'long';
 import { asError } from '../../base/util/assert.ts';
 import { until } from '../../io/async/waits.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
@@ -25,6 +26,8 @@ interface OpenStore {
   restore(check: () => void): Promise<void>;
   /** Warns of the backups that the new ensemble has not used. */
   foundedEmpty(): void;
+  /** Warns if a backup is later than the restored data of this instance, whose restore has `zxid`. */
+  foundedFrom(zxid: Long): void;
 }
 
 /** The store of backups, as a start uses it. */
@@ -80,6 +83,10 @@ export class BackupSearch {
 
   foundedEmpty(): void {
     this.#store.foundedEmpty();
+  }
+
+  foundedFrom(zxid: Long): void {
+    this.#store.foundedFrom(zxid);
   }
 
   stop(): void {

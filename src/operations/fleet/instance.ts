@@ -529,6 +529,7 @@ class Instance {
     }
     const { ensemble } = this.#record;
     if (this.#isSeeding) await this.#file.adoptSeed(ensemble.id, this.#lockNotes);
+    if (this.#isSeeding && this.#seed?.zxid !== undefined) this.#backups?.foundedFrom(this.#seed.zxid);
     await this.#file.unlockSeed();
     if (this.#isEmpty) this.#searchBackups();
     this.#update();

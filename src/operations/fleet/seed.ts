@@ -1,3 +1,4 @@
+import type Long from 'long';
 import { DataError } from '../../base/model/errors.ts';
 import { checksumOf } from '../../io/storage/checksums.ts';
 import type { Disk } from '../../io/storage/disk.ts';
@@ -12,6 +13,8 @@ export interface Seed {
   readonly name: string;
   /** The id that the directory already has. */
   readonly serverId: number | undefined;
+  /** The zxid of the restore, if the data is a restored backup. */
+  readonly zxid?: Long;
 }
 
 /** Where a snapshot has its digest and its checksums. */
@@ -42,12 +45,13 @@ export function* readSeed(disk: Disk, dataDir: string): Steps<Seed> {
   if (identity?.isAlone) return { name: `single server ${identity.id}`, serverId };
   const [name, ...others] = (yield* namesOf(disk, dataDir)).filter((file) => file !== WATERMARK_FILE);
   const path = `${dataDir}/version-2/${name}`;
-  if (others.length > 0 || snapshotAt(path) === undefined) {
+  const snapshot = snapshotAt(path);
+  if (others.length > 0 || snapshot === undefined) {
     const problem = `${dataDir} has the data of a server that did not use discover, and is not known to have run alone`;
     const advice = 'use an empty directory, or found a fleet from this data with `zab-ensemble restore`';
     throw new DataError('FOREIGN', `${problem}. Nothing was changed: ${advice} (docs/operations/backups.md)`);
   }
-  return { name: yield* restoredName(disk, path), serverId };
+  return { name: yield* restoredName(disk, path), serverId, zxid: snapshot.zxid };
 }
 
 /** The name of the seed that consists of the snapshot at `path`. */

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
@@ -12,6 +12,7 @@ import {
 import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
 import { readZooCfgOrDirectory } from '../../../src/nodejs/zoo-cfg/zoo-cfg-file.ts';
 import { restore } from '../../../src/operations/archive/restore.ts';
+import { backupName, backupsAmong } from '../../../src/operations/archive/store/backup-names.ts';
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
@@ -103,6 +104,19 @@ test('the empty instances take the data that an operator has restored', LIMIT, a
   const { root, start, survivor, empty } = await fleetWithOneDisk();
   await restore(survivor.dataDir, join(root, 'seed'), { fs: nodeFileSystem(), clock: systemClock() });
   await expectData([start(0, 'seed'), ...empty]);
+});
+
+test.for([true, false])('a restored directory warns only of a later backup (later: %s)', LIMIT, async (isLater) => {
+  const { root, start, empty, lines } = await fleetWithOneDisk(withBackups);
+  await Promise.all(empty.map(({ stop }) => stop()));
+  const store = join(root, 'store');
+  const [{ name, origin, zxid }] = backupsAmong(readdirSync(store));
+  await restore(join(store, name), join(root, 'seed'), { fs: nodeFileSystem(), clock: systemClock() });
+  const later = backupName(origin!.fleet, origin!.ensembleId, zxid.add(1), origin!.time);
+  if (isLater) writeFileSync(join(store, later), '');
+  await expectData(['seed', 'fresh1', 'fresh2'].map((directory, slot) => start(slot, directory)));
+  const warnings = lines.filter((line) => line.includes('can have later writes'));
+  expect(warnings).toEqual(isLater ? [expect.stringContaining(later)] : []);
 });
 
 test('empty instances that were left running join a forced survivor', LIMIT, async () => {

@@ -1,9 +1,11 @@
+import type Long from 'long';
+import { compareZxid } from '../../../base/model/zxid.ts';
 import type { Warn } from '../../../base/validation/rules.ts';
 import { type Steps, step } from '../../../io/storage/steps.ts';
 import type { ZnodeTree } from '../../../tree/tree.ts';
 import { backupIn, type ReadState } from '../backup.ts';
 import type { ArchiveOptions } from '../data-files.ts';
-import { putState } from '../restore.ts';
+import { putState, restoredZxid } from '../restore.ts';
 import { runToCompletion } from '../run-steps.ts';
 import { StateSink } from '../state-sink.ts';
 import { backupsAmong } from './backup-names.ts';
@@ -28,6 +30,7 @@ export class StoreRestore {
   readonly #catalogue: Catalogue;
   readonly #watch: LifeWatch;
   #inventory: Inventory = { backups: [], heartbeats: [], faults: new Map() };
+  #hasRestored = false;
 
   constructor(
     private readonly store: StoreClient,
@@ -66,6 +69,7 @@ export class StoreRestore {
       return yield* step<ReadState>((done) => clock.defer(() => done(null, { tree: loaded.pop() as ZnodeTree })));
     }
     await runToCompletion(clock, putState(name, reading(), dataDir, this.options), signal);
+    this.#hasRestored = true;
     const skipped = faults.length === 0 ? '' : `. Newer ones are corrupt: ${faults.join('; ')}`;
     this.alarm(`no instance has data, so the fleet is founded from ${name}. Later writes are lost${skipped}`);
   }
@@ -81,6 +85,15 @@ export class StoreRestore {
     const reason = restore ? 'A fleet restores only those of its own name' : 'The option backups.restore is off';
     const advice = `If it should have their data, found it again from one of them (${MANUAL}#found-a-fleet-from-data)`;
     this.alarm(`${fleet} starts empty beside backups ${[...new Set(owners)].join(' and ')}. ${reason}. ${advice}`);
+  }
+
+  /** An operator can have chosen the older data, but it can also be left from a start that was interrupted long ago. */
+  foundedFrom(zxid: Long): void {
+    const { fleet, dataDir } = this.plan;
+    const newest = this.#inventory.backups.find(({ origin }) => origin?.fleet === fleet);
+    if (this.#hasRestored || newest === undefined || compareZxid(restoredZxid(newest.zxid), zxid) <= 0) return;
+    const problem = `${fleet} is founded from the data in ${dataDir}, although ${newest.name} can have later writes`;
+    this.alarm(`${problem}. If it should have them, restore that backup (${MANUAL})`);
   }
 
   /** Only `loaded` refers to the tree, so that its memory can be free again when the written file is read back. */
