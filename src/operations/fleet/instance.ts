@@ -49,9 +49,10 @@ import { InstanceFile, type InstanceRecord } from './instance-file.ts';
 import { abandoned } from './lost-ensemble.ts';
 import { Membership } from './membership.ts';
 import { leaderlessReason, noDataAdvice } from './outage.ts';
-import { type FirstQueries, type Pace, type PollRole, paceOf } from './pace.ts';
+import type { Pace } from './pace.ts';
 import { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
+import { choosePace } from './poll-role.ts';
 import { Resolver } from './resolver.ts';
 import type { Seed } from './seed.ts';
 import { addressOf, type InstanceState, specOf } from './status.ts';
@@ -374,54 +375,17 @@ class Instance {
   }
 
   #paceAmong(members: readonly ServerSpec[]): Pace {
-    const peers = this.#peers;
-    const pace = (role: PollRole, awaited: readonly Address[] = []): Pace =>
-      paceOf(role, peers.addressCount, {
-        first: this.#firstQueries(role),
-        awaited,
-        members: members.map(addressOf),
-        exempt: role === 'member' ? this.#exemptAmong(members) : [],
-      });
-    const { id, ensemble, promised } = this.#record;
-    if (ensemble === undefined) {
-      // A slow proposer must not turn every founder into a candidate that queries all the others.
-      const [lowest] = [...peers.round.peers, ...peers.silent].sort((a, b) => a.status.id - b.status.id);
-      if (promised?.by === id && obstacleOf(this.#view) === null && backupToRestore(this.#view) === undefined)
-        return pace('proposing');
-      return lowest?.status.id < id ? pace('lost', [lowest.address]) : pace('candidate');
-    }
-    const node = this.#node;
-    if (node === null || !this.#membership?.isActive) {
-      if (this.#graceLeft > 0) return pace('member');
-      const found = peers.round.peers.map(({ status }) => status.id);
-      const missing = members.filter((server) => server.role !== 'observer' && ![id, ...found].includes(server.id));
-      return pace(
-        'lost',
-        missing.map((voter) => peers.get(voter.id)?.address ?? addressOf(voter)),
-      );
-    }
-    if (node.role === 'leading') return pace('leader');
-    // The leader announces itself only to the instances that it knows.
-    const leader = members.filter((server) => server.id === node.leaderId && !peers.get(server.id)?.status.leader);
-    return pace('member', leader.map(addressOf));
-  }
-
-  #firstQueries(role: PollRole): FirstQueries {
-    const { ensemble, accepted } = this.#record;
-    if (role === 'leader' || this.#isTentative) return 'now';
-    if (ensemble !== undefined) return 'new';
-    // Which ensemble to join depends on all addresses.
-    const isJoining = this.#peers.all.some(({ status }) => status.ensemble && status.ensemble.id !== accepted?.plan.id);
-    if (isJoining || this.#host.ensembleId !== undefined) return 'now';
-    return role === 'lost' ? 'later' : 'gradually';
-  }
-
-  /**
-   * The observers, which an ordinary member need not query because the leader watches them. If every member did, the
-   * number of queries would be quadratic.
-   */
-  #exemptAmong(members: readonly ServerSpec[]): Address[] {
-    return this.#encryption.watchesMembers ? [] : members.filter(({ role }) => role === 'observer').map(addressOf);
+    return choosePace({
+      record: this.#record,
+      peers: this.#peers,
+      members,
+      activeNode: this.#membership?.isActive ? this.#node : null,
+      isInGrace: this.#graceLeft > 0,
+      isTentative: this.#isTentative,
+      isPinned: this.#host.ensembleId !== undefined,
+      watchesMembers: this.#encryption.watchesMembers,
+      canPropose: () => obstacleOf(this.#view) === null && backupToRestore(this.#view) === undefined,
+    });
   }
 
   #update(): void {
