@@ -3,9 +3,9 @@ import { STABLE_INTEROP } from '../support/projects.ts';
 import { SLOW } from '../support/slow-first.ts';
 import { listFiles, readText } from './files.ts';
 
-/** `.ci/run` without its comments and the function that only `--full` calls. */
+/** `.ci/run` without its comments and the functions that only `--full` calls. */
 const gate = readText('.ci/run')
-  .replace(/^beyond_the_gate\(\) \{$.*?^\}$/ms, '')
+  .replace(/^(?:fresh_seeds|beyond_the_gate)\(\) \{$.*?^\}$/gms, '')
   .split('\n')
   .filter((line) => !/^\s*#/.test(line));
 
@@ -21,4 +21,10 @@ test('the gate names the first seed of its simulations, which would otherwise fo
   const simulations = gate.filter((line) => line.includes('npm run sim'));
   expect(simulations).not.toEqual([]);
   expect(simulations.filter((line) => !/--from \d/.test(line))).toEqual([]);
+});
+
+test('only --full calls the functions that these checks omit', () => {
+  const calls = gate.filter((line) => /fresh_seeds|beyond_the_gate/.test(line));
+  expect(calls).toHaveLength(2);
+  for (const call of calls) expect(call).toMatch(/if \[ "\$full" = yes \]; then (?:fresh_seeds|beyond_the_gate);/);
 });
