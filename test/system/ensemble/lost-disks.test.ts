@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFailed, test } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
 import {
   createEnsembleNode,
@@ -28,6 +28,7 @@ async function fleetWithOneDisk(optionsOf: (root: string, name: string) => Parti
   mkdirSync(join(root, 'store'));
   const ports = await freePortRanges(3, 3);
   const lines: string[] = [];
+  onTestFailed(() => console.log([...new Set(lines)].join('\n')));
   function start(slot: number, name: string, more: Partial<FleetOptions> = {}) {
     const [dataDir, abort] = [join(root, name), new AbortController()];
     const started = createEnsembleNode({
@@ -59,6 +60,8 @@ async function fleetWithOneDisk(optionsOf: (root: string, name: string) => Parti
       () => lines.filter((line) => line.includes('wrote the backup')).length > 1,
     );
   await Promise.all(lost.map(({ stop }) => stop()));
+  // A leader that has not yet noticed the loss would give the new instances its data, and they would be survivors.
+  await eventually('the survivor has lost its quorum', () => node.role === 'looking');
   const empty = [1, 2].map((slot) => start(slot, `new${slot}`));
   await eventually('they have joined', () =>
     empty.every(({ dataDir }) => existsSync(join(dataDir, 'version-2/snapshot.0'))),
