@@ -12,6 +12,8 @@ interface Course {
   /** When the instance came up or went down. */
   since: number;
   failures: number;
+  /** The last progress whose pauses have been counted or excused. */
+  counted?: Progress;
   hasHungDisk?: boolean;
   /** Since when it has had strangers; undefined if it has none. */
   estrangedAt?: number;
@@ -65,7 +67,11 @@ export class HealthHistory {
       });
     }
     // If most voters fail together, as on shared storage, that says nothing about any one of them.
-    if (timelyVoters.length <= voters.length / 2) for (const course of this.#courses.values()) course.failures = 0;
+    if (timelyVoters.length <= voters.length / 2)
+      for (const [id, course] of this.#courses) {
+        course.failures = 0;
+        course.counted = progress.find((one) => one.id === id);
+      }
     return result;
   }
 }
@@ -82,11 +88,14 @@ function advance(course: Course, current: Progress | undefined, member: ServerSp
     // An instance reconnects when its role changes, and disconnects when it has shut down.
     const isExpected = before?.isFollower === (member?.role === 'observer') || course.report?.isLeaving === true;
     // One report can bring several pauses, because a loop that rarely turns also rarely reports.
-    const pauses = before?.connection === up?.connection ? pausesOf(up) - pausesOf(before) : 0;
-    if (before !== undefined && !isExpected) course.failures += Math.max(1, pauses);
+    const pauses = course.counted?.connection === up?.connection ? pausesOf(up) - pausesOf(course.counted) : 0;
+    // One of the pauses of an instance that returns was counted when it went down.
+    if (before === undefined) course.failures += Math.max(0, pauses - 1);
+    else if (!isExpected) course.failures += Math.max(1, pauses);
     course.since = now;
   } else if (up !== undefined && now - course.since >= FAILURE_MEMORY) course.failures = 0;
   course.up = up;
+  course.counted = up ?? course.counted;
   course.hasHungDisk = up === undefined && (course.hasHungDisk || current?.lateBecause === 'hung disk');
   if (up !== undefined || current?.report !== undefined) course.report = current?.report;
 }
