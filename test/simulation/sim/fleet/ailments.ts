@@ -188,14 +188,14 @@ export class Ailments {
     }
     // The pauses of a hung application overlap, and the last one ends soon after the cure.
     const [pause, period] = slice === null ? [200, 100] : [slice, slice + 1];
+    const isFailure = pause > FORMS.fleet.defaults.leaderTimeout;
     const end = this.#repeat(0, () => {
       machine.pause(pause);
+      if (isFailure) this.#env.of({ id }).interruptions++;
       return period;
     });
     if (slice === null) return { harm: 'total', end };
-    return slice > FORMS.fleet.defaults.leaderTimeout
-      ? { harm: 'unsteady', end }
-      : { harm: 'partial', turn: slice, end };
+    return isFailure ? { harm: 'unsteady', end } : { harm: 'partial', turn: slice, end };
   }
 
   /** Calls `step` after `delay` ms, and then after the ms that it returns. Returns a function that ends this. */
