@@ -19,6 +19,7 @@ const COMMITS = {
   '0.3.0': 'bc18f75c',
   '0.4.0': 'c07c989f',
   '0.5.0': '37cbb266',
+  '0.6.0': '8f3415c9',
 };
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const WAIT = { timeout: 90_000 };
@@ -87,6 +88,8 @@ test.for([
   { release: '0.4.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
   { release: '0.5.0', order: 'last', settings: { leaderTimeout: 2000 } },
   { release: '0.5.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+  { release: '0.6.0', order: 'last', settings: { leaderTimeout: 2000 } },
+  { release: '0.6.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
 ])('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
   const { release, order, settings } = scenario;
   const released = releases.get(release)!;
@@ -161,12 +164,14 @@ describe.concurrent('a fleet of processes under load', () => {
     }),
   );
 
-  test.for(['0.4.0', '0.5.0'] as const)('upgrades from %s on kept disks, and rolls back on empty ones', (release) =>
-    RollingFleet.run(buildOf(release), { secret: OLD }, async (fleet) => {
-      await fleet.roll(CURRENT, { secret: OLD }, 'kept');
-      await fleet.refuses(PLAINTEXT, { secret: OLD }, 'does not encrypt: it is not an instance');
-      await fleet.roll(buildOf(release), { secret: OLD }, 'empty');
-    }),
+  test.for(['0.4.0', '0.5.0', '0.6.0'] as const)(
+    'upgrades from %s on kept disks, and rolls back on empty ones',
+    (release) =>
+      RollingFleet.run(buildOf(release), { secret: OLD }, async (fleet) => {
+        await fleet.roll(CURRENT, { secret: OLD }, 'kept');
+        await fleet.refuses(PLAINTEXT, { secret: OLD }, 'does not encrypt: it is not an instance');
+        await fleet.roll(buildOf(release), { secret: OLD }, 'empty');
+      }),
   );
 
   test('goes from no secret to one, and then to another', () =>

@@ -11,6 +11,7 @@ import { buildRelease } from './release-build.ts';
 test.for([
   ['0.4.0', 'c07c989f'],
   ['0.5.0', '37cbb266'],
+  ['0.6.0', '8f3415c9'],
 ])(
   'instances of %s share maps and queues with the transactions of this version',
   async ([, commit], { onTestFinished }) => {

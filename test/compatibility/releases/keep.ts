@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { readDeclarations, withoutComments } from './declarations.ts';
 import { ENSEMBLE_FILE, packEnsemble } from './ensemble.ts';
 import { FLEET_FILE, packFleet } from './fleet.ts';
+import { JOBS_FILE, packJobs } from './jobs.ts';
 import { makeRelease } from './make.ts';
 import { programsOf, releases, root, runProgram } from './programs.ts';
 import { packRecovery, RECOVERY_FILE } from './recovery.ts';
@@ -27,6 +28,7 @@ for (const name of programsOf(version)) writeFileSync(join(folder, `${name}.txt`
 keepTutorial(join(folder, 'tutorial'));
 await makeRelease(join(releases, `${version}.tar.gz`));
 await packEnsemble(join(folder, ENSEMBLE_FILE));
+await packJobs(join(folder, JOBS_FILE));
 // Instances dial their former addresses, so those are outside the range that other tests use.
 await packFleet(join(folder, FLEET_FILE), [9880, 9883, 9886, 9889]);
 await packRecovery(join(folder, RECOVERY_FILE), [9880, 9883, 9886]);

@@ -2,9 +2,13 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSyn
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
-import type { EnsembleNode, FleetOptions } from '../../../src/index.ts';
+import { type EnsembleNode, type FleetOptions, systemClock } from '../../../src/index.ts';
+import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
 import { ownBoot } from '../../../src/nodejs/disk/process-lock.ts';
 import { backupsAmong } from '../../../src/operations/archive/store/backup-names.ts';
+import { Catalogue } from '../../../src/operations/archive/store/catalogue.ts';
+import { directoryStore } from '../../../src/operations/archive/store/directory-store.ts';
+import { StoreClient } from '../../../src/operations/archive/store/store-client.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { signerOf } from '../../../src/recipes/locks/signature.ts';
 import { runChildSync } from '../../support/children.ts';
@@ -16,7 +20,7 @@ import { releases } from './programs.ts';
 import { type ExpectedRecovery, packRecovery, RECOVERY_FILE } from './recovery.ts';
 import { treeOf } from './release.ts';
 
-/* The automatic backups, session records, lock names and embargoes of released versions keep their meaning. */
+/* The backups, heartbeats, session records, lock names and embargoes of released versions keep their meaning. */
 
 const THIS_VERSION = 'this version';
 const versions = readdirSync(releases).filter((name) => existsSync(join(releases, name, RECOVERY_FILE)));
@@ -38,6 +42,7 @@ describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (v
     const file = version === THIS_VERSION ? at(RECOVERY_FILE) : join(releases, version, RECOVERY_FILE);
     if (version === THIS_VERSION) await packRecovery(file, await freePortRanges(3, 3));
     runChildSync('tar', ['xzf', file, '-C', folder]);
+    if (version === '37cbb266') copyAsMadeByHand(at('backups'), at('by-hand'));
     expected = JSON.parse(readFileSync(at('expected.json'), 'utf8')) as ExpectedRecovery;
   });
 
@@ -81,16 +86,32 @@ describe.runIf(has('tar')).each([...versions, THIS_VERSION])('a fleet of %s', (v
     expect(isEmbargoed()).toBe(true);
     expect(await new Lock(session, '/another-lock').run(isEmbargoed)).toBe(false);
   });
+
+  it('has a backup made by hand, which shows whose it is', async () => {
+    const backups = { to: at('by-hand'), restore: true, readOnly: true };
+    const own = await start(at('own'), 3, { backups });
+    const other = await start(at('other'), 3, { backups, name: 'other' });
+    expect([own, other].map(({ tree }) => Boolean(tree.exists('/app')))).toEqual([true, false]);
+  });
 });
 
-it.runIf(has('tar'))('a file of 0.5.0 that is named like a backup made by hand shows whose it is', async () => {
-  const folder = temporaryDirectory('release');
-  runChildSync('tar', ['xzf', join(releases, '37cbb266', RECOVERY_FILE), '-C', folder]);
-  const [newest] = backupsAmong(readdirSync(join(folder, 'backups')));
-  const backups = { to: join(folder, 'by-hand'), restore: true, readOnly: true };
-  mkdirSync(backups.to);
-  copyFileSync(join(folder, 'backups', newest.name), join(backups.to, `snapshot.${newest.zxid.toString(16)}`));
-  const own = await start(join(folder, 'own'), 3, { backups });
-  const other = await start(join(folder, 'other'), 3, { backups, name: 'other' });
-  expect([own, other].map(({ tree }) => Boolean(tree.exists('/app')))).toEqual([true, false]);
-});
+/** Release 0.5.0 wrote no label, so its backups made by hand differ from its automatic ones only in their names. */
+function copyAsMadeByHand(store: string, to: string): void {
+  const [newest] = backupsAmong(readdirSync(store));
+  mkdirSync(to);
+  copyFileSync(join(store, newest.name), join(to, `snapshot.${newest.zxid.toString(16)}`));
+}
+
+it.runIf(has('tar')).each(versions.filter((name) => name !== '37cbb266'))(
+  'the heartbeat of %s names its ensemble, its time and its period',
+  async (version) => {
+    const folder = temporaryDirectory('release');
+    runChildSync('tar', ['xzf', join(releases, version, RECOVERY_FILE), '-C', folder]);
+    const [to, clock] = [join(folder, 'backups'), systemClock()];
+    const store = new StoreClient(directoryStore(to, nodeFileSystem(), clock), clock, () => {}, undefined);
+    const { ensembleId, time } = backupsAmong(readdirSync(to))[0].origin!;
+    expect(await new Catalogue(store, 'shop').heartbeats(readdirSync(to))).toEqual([
+      { ensembleId, period: 5000, time: expect.closeTo(time, -5) },
+    ]);
+  },
+);

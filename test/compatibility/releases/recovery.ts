@@ -3,12 +3,13 @@ import { join, resolve } from 'node:path';
 import { internalsOf } from '../../../src/client/session/internals.ts';
 import { compareZxid, type EnsembleNode } from '../../../src/index.ts';
 import { backupsAmong } from '../../../src/operations/archive/store/backup-names.ts';
+import { fleetOfHeartbeat } from '../../../src/operations/archive/store/heartbeat.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
 import { sessionOf } from '../../../src/recipes/runtime/kept-session.ts';
-import { runChildSync } from '../../support/children.ts';
+import { runChild, runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
-import { run } from '../../unit/cli/server-process.ts';
+import { COMMAND } from '../../unit/cli/server-process.ts';
 import { instanceIn } from './fleet.ts';
 import { type Expected, treeOf } from './release.ts';
 
@@ -24,9 +25,9 @@ export interface ExpectedRecovery {
 }
 
 /**
- * Packs what a fleet on three `ports` recovers from. `backups` is its store of automatic backups. `killed` has its
- * directories as a kill would leave them, with a session record and a held lock. `forced/0` is the directory of a
- * survivor during the embargo after a forced membership.
+ * Packs what a fleet on three `ports` recovers from. `backups` is its store, with automatic backups and a heartbeat,
+ * and `by-hand` has a backup with a label. `killed` has its directories as a kill would leave them, with a session
+ * record and a held lock. `forced/0` is the directory of a survivor during the embargo after a forced membership.
  */
 export async function packRecovery(file: string, ports: readonly number[]): Promise<void> {
   const folder = temporaryDirectory('release');
@@ -35,7 +36,8 @@ export async function packRecovery(file: string, ports: readonly number[]): Prom
     cpSync(from, join(kept, name), { recursive: true, filter: (path) => !path.includes('.lock') });
   const to = join(kept, 'backups');
   mkdirSync(to, { recursive: true });
-  const nodes = await Promise.all(ports.map((_, i) => instanceIn(live, i, ports, { backups: { to, every: 1000 } })));
+  // More frequent backups would replace every heartbeat.
+  const nodes = await Promise.all(ports.map((_, i) => instanceIn(live, i, ports, { backups: { to, every: 5000 } })));
   const stopAll = (): Promise<unknown> => Promise.all(nodes.map((node) => node.stop()));
   try {
     const [holder] = nodes;
@@ -51,6 +53,7 @@ export async function packRecovery(file: string, ports: readonly number[]): Prom
     await backedUp();
     await placeOrder(holder);
     await backedUp();
+    await eventually('a heartbeat', () => readdirSync(to).some(fleetOfHeartbeat));
     await Promise.all(nodes.map((node) => node.sync()));
     const { processName } = internalsOf(await sessionOf(holder.session, undefined));
     const expected: ExpectedRecovery = { holder: processName, tree: treeOf(holder) };
@@ -58,8 +61,8 @@ export async function packRecovery(file: string, ports: readonly number[]): Prom
     keep(live, 'killed');
     await stopAll();
 
-    const forced = await run('members', join(live, '0'), '--force');
-    if (forced.code !== 0) throw new Error(forced.stderr);
+    await runChild(process.execPath, [COMMAND, 'backup', join(live, '0'), join(kept, 'by-hand')]);
+    await runChild(process.execPath, [COMMAND, 'members', join(live, '0'), '--force']);
     // The embargo lasts for half of this timeout.
     nodes[0] = await instanceIn(live, 0, ports, { maxSessionTimeout: 16_000 });
     await nodes[0].session.create('/after-the-force');

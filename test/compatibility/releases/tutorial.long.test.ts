@@ -35,3 +35,19 @@ describe.runIf(HAS_TOOLS).each(versions)('the tutorial of %s', (version) => {
       );
   });
 });
+
+const withService = versions.filter((name) => existsSync(join(releases, name, 'tutorial/own-service.txt')));
+
+test('includes the first release that had a guide to a service', () => expect(withService).toContain('8f3415c9'));
+
+test.runIf(HAS_TOOLS).for(withService)(
+  'the broker of %s passes its test and its exploration',
+  { timeout: 900_000 },
+  async (version) => {
+    const page = `test/compatibility/releases/${version}/tutorial/own-service.txt`;
+    const project = await Project.of(runner.directory(), [page]);
+    const seeds = Number(process.env.SEEDS ?? 1);
+    project.edit('broker.explore.mjs', 'seeds: 20', `seeds: ${seeds}`);
+    expect((await project.run(blocksOf(page, 'sh').join(''))).output).toContain(`${seeds} runs passed`);
+  },
+);
