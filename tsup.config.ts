@@ -1,13 +1,11 @@
 import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { brotliCompress } from 'node:zlib';
 import { type BuildOptions, type BuildResult, build, type Plugin } from 'esbuild';
 import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
-import { compacted } from './test/compatibility/package/build/compacted.ts';
-import { licenceNotices } from './test/compatibility/package/build/notices.ts';
 
 const TARGET = 'node20';
 
@@ -28,8 +26,63 @@ declare global {
   interface AbortSignal {}
 }`;
 
+// ---- the licences of bundled packages ----
+
+const INTRODUCTION = `The files in this directory contain code from the packages below. Distribute these notices with any bundle
+that contains zab-ensemble. Where a package offers a choice of licences, zab-ensemble uses the first.`;
+
+const PACKAGE_DIRECTORY = /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/;
+const LICENCE_TERMS = /permission is hereby granted|redistribution and use|software is provided/i;
+
+const read = (path: string): string => readFileSync(path, 'utf8').replaceAll('\r\n', '\n').trimEnd();
+
+/** A source file that a package took from another project has that project's licence in a comment. */
+const licenceComments = (source: string): string[] =>
+  (read(source).match(/^\/\*.*?\*\//gms) ?? []).filter((comment) => LICENCE_TERMS.test(comment));
+
+function noticeOf(directory: string, sources: ReadonlySet<string>): string {
+  const { name, version, license } = JSON.parse(read(join(directory, 'package.json'))) as Record<string, string>;
+  const textsOf = (pattern: RegExp): string[] =>
+    readdirSync(directory)
+      .filter((file) => pattern.test(file))
+      .map((file) => read(join(directory, file)))
+      .filter((text) => text !== '');
+  const licences = textsOf(/^(?:licen[cs]e|copying)\b/i);
+  if (licences.length === 0) throw new Error(`${name} is bundled, but ${directory} has no licence text`);
+  const texts = new Set([...licences, ...textsOf(/^notice\b/i), ...[...sources].sort().flatMap(licenceComments)]);
+  return [`===== ${name} ${version}: ${license ?? 'see below'} =====`, ...texts].join('\n\n');
+}
+
+/**
+ * Writes to `file` the licences of the packages in the output of all builds that share this plugin. A package without
+ * a licence text fails its build.
+ */
+export function licenceNotices(file: string): Plugin {
+  const packages = new Map<string, Set<string>>();
+  return {
+    name: 'licence notices',
+    setup({ initialOptions, onEnd }) {
+      initialOptions.metafile = true;
+      const base = initialOptions.absWorkingDir ?? '.';
+      onEnd(({ metafile }) => {
+        for (const input of Object.values(metafile?.outputs ?? {}).flatMap(({ inputs }) => Object.keys(inputs))) {
+          const match = PACKAGE_DIRECTORY.exec(input);
+          if (match === null) continue;
+          const directory = resolve(base, match[0]);
+          packages.set(directory, (packages.get(directory) ?? new Set<string>()).add(resolve(base, input)));
+        }
+        // tsup has no hook for the end of all builds, so each one writes what is known so far.
+        const notices = [...packages].map(([directory, sources]) => noticeOf(directory, sources)).sort();
+        writeFileSync(file, `${[INTRODUCTION, ...notices].join('\n\n\n')}\n`);
+      });
+    },
+  };
+}
+
 /** Every build needs this plugin. The declarations do not: they import the types of other packages. */
 const notices = licenceNotices('dist/THIRD-PARTY-NOTICES.txt');
+
+// ---- the builds ----
 
 /** The public entry points. */
 const PUBLISHED = {
@@ -75,7 +128,7 @@ const playerScript: Plugin = {
   setup: ({ onLoad }) =>
     onLoad({ filter: /[\\/]player[\\/]script\.ts$/ }, async ({ path }) => {
       const code = await bundleToText(path, { target: 'es2022', globalName: 'exported' });
-      const script = await compacted(runInNewContext(`${code}exported.PLAYER_SCRIPT`), path);
+      const script: string = runInNewContext(`${code}exported.PLAYER_SCRIPT`);
       return { contents: `export const PLAYER_SCRIPT = ${JSON.stringify(script)};` };
     }),
 };
@@ -150,9 +203,8 @@ async function buildDeclarations(silent: boolean | undefined): Promise<void> {
 const buildApiReference = (): Promise<unknown> =>
   promisify(execFile)(process.execPath, ['node_modules/typedoc/bin/typedoc']);
 
-/** Source maps would be larger than the rest of the package. Instead, the code keeps its names and line breaks. */
+/** Source maps would be larger than the rest of the package. Instead, the code keeps its names and its layout. */
 const library: Options = {
-  plugins: [{ name: 'compacted', renderChunk: async (code, { path }) => ({ code: await compacted(code, path) }) }],
   target: TARGET,
   platform: 'node',
   removeNodeProtocol: false,
@@ -178,7 +230,9 @@ export default defineConfig(async ({ dts, silent }) => {
   cpSync('src/nodejs/package-files.cjs', 'dist/package-files.cjs');
   await Promise.all([
     buildPage().then(buildWorkerScript),
-    ...(dts === false ? [] : [buildDeclarations(silent), buildApiReference()]),
+    dts !== false && buildDeclarations(silent),
+    // For an install from git, npm runs `npm install` in a clone, and packs the result without running `prepack`.
+    process.env.npm_command === 'install' && buildApiReference(),
   ]);
   return BUILDS;
 });

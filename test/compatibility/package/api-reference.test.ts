@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { anchorOf } from '../../system/manual/anchors.ts';
-import { Declarations } from './build/declarations.ts';
+import { Declarations } from './declarations.ts';
 import { root } from './project.ts';
 
 const read = (path: string): string => readFileSync(join(root, 'docs', path), 'utf8');

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { expect, test } from 'vitest';
-import { Declarations, hasTag, sourceName } from './build/declarations.ts';
+import { Declarations, hasTag, sourceName } from './declarations.ts';
 import { root } from './project.ts';
 
 /*

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import ts from 'typescript';
 import { expect, test } from 'vitest';
+import { licenceNotices } from '../../../tsup.config.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
-import { licenceNotices } from './build/notices.ts';
 import { root } from './project.ts';
 
 /* The build finds the bundled packages in its metafiles. These tests find them in the imports of the source. */

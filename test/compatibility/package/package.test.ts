@@ -7,8 +7,8 @@ import { temporaryDirectory } from '../../support/directories.ts';
 import { install, NODE, root, run, runFirstExample } from './project.ts';
 
 /*
- * What a user gets: the packed tarball, installed by npm in an empty project. Needs `npm run build` first (`npm run
- * pack:check` does both).
+ * What a user gets: the packed tarball, installed by npm in an empty project. `npm run pack:check` first builds the
+ * code and the API reference.
  */
 
 // Type checkers and packers take their time on a small machine.
@@ -69,11 +69,12 @@ test('the package has at most 5 MB, and 20 MB unpacked', () => {
 test.each([
   ['module', "import { createEnsembleNode } from 'zab-ensemble';"],
   ['commonjs', "const { createEnsembleNode } = require('zab-ensemble');"],
-])('a stack frame leads to the function and its source file (%s)', (type, load) => {
+])('a stack frame leads to indented code, its function and its source file (%s)', (type, load) => {
   const program = `${load} try { createEnsembleNode({ id: 'one', servers: [] }); } catch (error) { console.log(error.stack); }`;
   const stack = node(`--input-type=${type}`, '--stack-trace-limit=50', '-e', program);
   const [, file, line] = /at createEnsembleNode \(.*(dist.[\w.-]+):(\d+):\d{1,3}\)/.exec(stack) ?? expect.fail(stack);
   const above = readFileSync(join(installed, file), 'utf8').split('\n', Number(line));
+  expect(above.at(-1)).toMatch(/^ {2}/);
   const source = above.findLast((text) => text.startsWith('// src/'))!.slice('// '.length);
   expect(readFileSync(join(root, source), 'utf8')).toContain('function createEnsembleNode');
 });
