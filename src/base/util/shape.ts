@@ -17,9 +17,10 @@ export const listOf =
   (value) =>
     Array.isArray(value) && value.length <= max && value.every(check);
 
-export const shape =
-  (checks: Readonly<Record<string, Check>>): Check =>
-  (value) =>
+export function shape(checks: Readonly<Record<string, Check>>): Check {
+  const fields = Object.entries(checks).map(([name, check]) => ({ name, check }));
+  return (value) =>
     typeof value === 'object' &&
     value !== null &&
-    Object.entries(checks).every(([name, check]) => check((value as Record<string, unknown>)[name]));
+    fields.every(({ name, check }) => check((value as Record<string, unknown>)[name]));
+}

@@ -152,7 +152,11 @@ export class QuorumHandshake {
     input.push(chunk);
     const r = new JuteReader(input.buf, input.pos, input.end, MAX_TOKEN);
     try {
-      while (!this.#take(readAuthPacket(r))) input.pos = r.pos;
+      while (!this.#take(readAuthPacket(r))) {
+        input.pos = r.pos;
+        // Most chunks end with a packet, and an underflow would cost a stack trace.
+        if (r.remaining === 0) return input.keep();
+      }
     } catch (error) {
       if (error instanceof JuteUnderflow) return input.keep();
       this.#failure = (error as Error).message;

@@ -100,7 +100,9 @@ export function parseExtension(text: string): Extension | undefined {
   } catch {
     return undefined;
   }
-  const known = Object.entries(FIELDS).filter(([name]) => name in given);
-  if (!known.every(([name, isValid]) => isValid(given[name]))) return undefined;
-  return Object.fromEntries(known.map(([name]) => [name, given[name]]));
+  for (const name of Object.keys(given)) {
+    if (!Object.hasOwn(FIELDS, name)) delete given[name];
+    else if (!FIELDS[name as keyof Extension](given[name])) return undefined;
+  }
+  return given;
 }

@@ -1,6 +1,8 @@
 import type { EnsembleNode } from '../../api/node.ts';
 import { asError } from '../../base/util/assert.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { memoizeLast } from '../../base/util/memoize-last.ts';
+import { isSameData } from '../../base/util/same-data.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -8,9 +10,17 @@ import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { Verdict } from '../../server/node/guidance.ts';
 import { byAutopilot } from '../../server/node/reconfiguration.ts';
 import { diagnose } from './diagnosis.ts';
-import { Domains } from './domains.ts';
+import { type Concentration, Domains } from './domains.ts';
 import { HealthHistory } from './health.ts';
-import { type Change, type FleetView, failuresTolerated, MIN_VOTERS, nextChange, voterIds } from './policy.ts';
+import {
+  type Change,
+  coarsened,
+  type FleetView,
+  failuresTolerated,
+  MIN_VOTERS,
+  nextChange,
+  voterIds,
+} from './policy.ts';
 import { Releases } from './releases.ts';
 import { addressOf } from './status.ts';
 import type { Surveyed } from './survey.ts';
@@ -33,6 +43,19 @@ export interface AutopilotHost {
   readonly logger: Logger;
 }
 
+/** What the policy makes of a view. */
+interface Assessment {
+  readonly needsChange: boolean;
+  readonly failuresTolerated: number;
+  readonly concentration: Concentration | undefined;
+}
+
+const assess = (view: FleetView): Assessment => ({
+  needsChange: nextChange(view) !== null,
+  failuresTolerated: failuresTolerated(view),
+  concentration: new Domains(view.instances).concentration(voterIds(view.members)),
+});
+
 /** Observes the learners during one term of a leader, and carries out the changes of the policy, one at a time. */
 export class Autopilot {
   readonly #host: AutopilotHost;
@@ -41,12 +64,13 @@ export class Autopilot {
   readonly #throttle = new LogThrottle();
   readonly #history = new HealthHistory();
   readonly #releases = new Releases();
+  readonly #assess = memoizeLast(assess);
   /** When the next change can start; Infinity while one is in flight. */
   #changeAt = 0;
   /** The voters of the change in flight; empty if it does not alter them. */
   #nextVoters: readonly number[] = [];
   /** The verdict, the shutdowns and the connections that were last pinged with it. */
-  #announced = '';
+  #announced: unknown;
   #isOversized = false;
   #riskySince: number | undefined;
   #completedChanges = 0;
@@ -69,22 +93,25 @@ export class Autopilot {
       const { guidance } = replica;
       const members = node.members.servers;
       const instances = this.#history.update(survey, members, guidance);
-      const view: FleetView = { ...guidance.autopilot, leaderId: node.id, members, instances };
+      const { voters, replaceAfter, stableAfter } = guidance.autopilot;
+      const view: FleetView = { voters, replaceAfter, stableAfter, leaderId: node.id, members, instances };
       this.#checkSize(survey.progress.length);
-      const change = clock.now() < this.#changeAt ? null : nextChange(view);
+      const assessment = this.#assess(coarsened(view));
+      // The exact durations rank the spares, and appear in the reason.
+      const change = assessment.needsChange && clock.now() >= this.#changeAt ? nextChange(view) : null;
       if (change !== null) void this.#apply(change);
       const released = this.#releases.update(view, survey, guidance, this.#nextVoters);
       const verdict = {
-        failuresTolerated: failuresTolerated(view),
+        failuresTolerated: assessment.failuresTolerated,
         released,
-        ...this.#concentration(view, survey.now),
+        ...this.#concentration(assessment.concentration, view, survey.now),
       };
       replica.publish(verdict);
       replica.reports.publish(() => diagnose(view, survey, guidance));
       const before = this.#announced;
       const links = survey.progress.map(({ id, connection }) => [id, connection < 0]);
-      this.#announced = JSON.stringify([verdict, this.#releases.leaving, links]);
-      if (this.#announced !== before) replica.ping();
+      this.#announced = [verdict, this.#releases.leaving, links];
+      if (!isSameData(this.#announced, before)) replica.ping();
     }
   }
 
@@ -99,10 +126,12 @@ export class Autopilot {
   }
 
   /** A fleet that is all in one place is meant to be, so it gets no warning. */
-  #concentration({ instances, members }: FleetView, now: number): Pick<Verdict, 'isConcentrated' | 'warning'> {
-    const voters = voterIds(members);
-    const found = new Domains(instances).concentration(voters);
-    const isRisky = found?.hasOutsiders === true && voters.length >= MIN_VOTERS;
+  #concentration(
+    found: Concentration | undefined,
+    { members }: FleetView,
+    now: number,
+  ): Pick<Verdict, 'isConcentrated' | 'warning'> {
+    const isRisky = found?.hasOutsiders === true && voterIds(members).length >= MIN_VOTERS;
     this.#riskySince = isRisky ? (this.#riskySince ?? now) : undefined;
     if (!isRisky || now - this.#riskySince! < SPREAD_TIME) return { isConcentrated: found !== undefined };
     const advice = `Run healthy instances in at least three ${found.kind}s, enough in each for its share of the votes`;

@@ -1,5 +1,6 @@
 import type Long from 'long';
 import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
+import { isSameData } from '../../base/util/same-data.ts';
 import {
   fleetMetrics,
   type Guidance,
@@ -251,7 +252,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
   }
 
   #setVerdict(verdict: Verdict | null): void {
-    if (verdict === this.verdict || JSON.stringify(verdict) === JSON.stringify(this.verdict)) return;
+    if (isSameData(verdict, this.verdict)) return;
     this.verdict = verdict;
     this.verdictChanged();
   }

@@ -2,10 +2,12 @@ import type { ServerSpec } from '../../api/members.ts';
 import { DataError } from '../../base/model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
+import { memoizeLast } from '../../base/util/memoize-last.ts';
+import { isSameData } from '../../base/util/same-data.ts';
 import { silent } from '../../client/session/listeners.ts';
 import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
 import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
-import { NO_VERDICT, type Place } from '../../server/node/guidance.ts';
+import { type Guidance, NO_VERDICT, type Place } from '../../server/node/guidance.ts';
 import type { ResolvedFleet } from '../../server/options/fleet.ts';
 import { configText, serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import type { BackupRota } from './backup-rota.ts';
@@ -45,7 +47,10 @@ export class Membership {
   #wasLeader = false;
   #isStopped = false;
   #failuresTolerated = 0;
-  #guidance = '';
+  #guidance: Guidance | undefined;
+  readonly #newestConfig = memoizeLast((texts: string[]) =>
+    [...new Set(texts)].reduce((a, b) => (isNewer(b, a) ? b : a)),
+  );
   #departure: Departure | undefined;
   #warning: string | undefined;
   #isHeldBack = false;
@@ -161,7 +166,7 @@ export class Membership {
     const reported = peers.all.flatMap(({ status: { ensemble } }) =>
       ensemble?.id === this.ensembleId ? ensemble.config : [],
     );
-    return [...new Set(reported)].reduce((a, b) => (isNewer(b, a) ? b : a), ensemble.config);
+    return this.#newestConfig([ensemble.config, ...reported]);
   }
 
   stop(): void {
@@ -188,14 +193,24 @@ export class Membership {
       })),
     ];
     const { name, secrets, voters, replaceAfter, stableAfter } = fleet;
-    const own = { isNew: this.#isNew, plaintext: this.#host.plaintext(), failuresTolerated: this.#failuresTolerated };
-    const backedUpAt = this.#host.backupRota?.backedUpAt;
-    const conflicts = { foreignRefusals: this.#foreignRefusals, split: this.#split };
-    const guidance = { ...own, ...conflicts, backedUpAt, isHeldBack: this.#isHeldBack, addresses, config, instances };
-    const before = this.#guidance;
-    this.#guidance = JSON.stringify(guidance);
-    if (this.#guidance !== before)
-      replica.guide({ ...guidance, name, secrets, autopilot: { voters, replaceAfter, stableAfter } });
+    const guidance: Guidance = {
+      name,
+      secrets,
+      autopilot: { voters, replaceAfter, stableAfter },
+      isNew: this.#isNew,
+      isHeldBack: this.#isHeldBack,
+      plaintext: this.#host.plaintext(),
+      failuresTolerated: this.#failuresTolerated,
+      foreignRefusals: this.#foreignRefusals,
+      split: this.#split,
+      backedUpAt: this.#host.backupRota?.backedUpAt,
+      addresses,
+      config,
+      instances,
+    };
+    if (isSameData(guidance, this.#guidance)) return;
+    this.#guidance = guidance;
+    replica.guide(guidance);
   }
 
   /** Two ensembles do not list each other as members, so only their discovery ports meet. */

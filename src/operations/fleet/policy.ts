@@ -67,6 +67,21 @@ export interface Change {
   readonly reason: string;
 }
 
+/**
+ * Rounds the durations of a view down to the thresholds that this file compares them with. While the result stays the
+ * same, the passing of time makes no change due.
+ */
+export function coarsened(view: FleetView): FleetView {
+  const thresholds = [view.stableAfter, view.replaceAfter, CONTACT_TIME];
+  const rounded = (ms: number): number => thresholds.reduce((most, one) => (one <= ms && one > most ? one : most), 0);
+  const instances = view.instances.map((instance) => ({
+    ...instance,
+    duration: rounded(instance.duration),
+    estrangedFor: rounded(instance.estrangedFor),
+  }));
+  return { ...view, instances };
+}
+
 /** How many more voters can fail before the quorum is lost. Only sound voters that all reach each other count. */
 export function failuresTolerated(view: FleetView): number {
   const instances: InstanceHealth[] = [];

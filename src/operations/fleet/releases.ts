@@ -19,6 +19,7 @@ export class Releases {
     const unlinked = instances.filter(({ id }) => !view.instances.some((instance) => instance.id === id));
     const leaving = [...view.instances, ...unlinked].filter(({ isLeaving }) => isLeaving).map(({ id }) => id);
     for (const id of this.#since.keys()) if (!leaving.includes(id)) this.#forget(id);
+    if (leaving.length === 0) return [];
     for (const id of leaving) if (!this.#since.has(id)) this.#since.set(id, survey.now);
     const voters = voterIds(view.members);
     const released = leaving.filter((id) => !nextVoters.includes(id) && !voters.includes(id));

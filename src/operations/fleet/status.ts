@@ -1,5 +1,6 @@
 import type { ServerSpec } from '../../api/members.ts';
 import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
+import { memoizeLast } from '../../base/util/memoize-last.ts';
 import { type Check, integer, listOf, optional, shape } from '../../base/util/shape.ts';
 import { MAX_SERVER_ID } from '../../client/session/session-id.ts';
 import { MAX_SECRETS } from '../../io/auth/secrets.ts';
@@ -111,8 +112,8 @@ export const addressOf = ({ host, quorumPort }: ServerSpec): Address => ({ host,
 /**
  * An instance stores the configuration that it finds, so one that no node can start with would fail every later start.
  */
-function isConfig(text: unknown): boolean {
-  if (typeof text !== 'string' || text.length > MAX_CONFIG_LENGTH || versionOf(text) === undefined) return false;
+function isUsableConfig(text: string): boolean {
+  if (versionOf(text) === undefined) return false;
   if (text.split('\n', MAX_CONFIG_LINES + 1).length > MAX_CONFIG_LINES) return false;
   try {
     return resolveServers(serversIn(text) ?? []).length <= MAX_INSTANCES;
@@ -120,6 +121,11 @@ function isConfig(text: unknown): boolean {
     return false;
   }
 }
+
+/** Every status repeats the configuration, which rarely changes. */
+const isUsableConfigCached = memoizeLast(isUsableConfig);
+const isConfig: Check = (text) =>
+  typeof text === 'string' && text.length <= MAX_CONFIG_LENGTH && isUsableConfigCached(text);
 
 const isFlag: Check = (value) => typeof value === 'boolean';
 const isWord: Check = (value) => typeof value === 'string' && value.length <= MAX_WORD_LENGTH;

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { Txn } from '../../base/model/records.ts';
-import type { Probe } from './probe.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { NoopProbe, type Probe } from './probe.ts';
 
 /** A probe that sees what a node exposes to its application, rather than the state of its replica. */
 export interface ApplicationProbe extends Probe {
@@ -9,6 +10,9 @@ export interface ApplicationProbe extends Probe {
 }
 
 const isOfApplication = (probe: Partial<Probe>): probe is ApplicationProbe => 'reached' in probe;
+
+const tell = <K extends keyof Probe>(probe: Partial<Probe>, call: K, args: Parameters<Probe[K]>): void =>
+  (probe[call] as ((...args: Parameters<Probe[K]>) => void) | undefined)?.(...args);
 
 /**
  * Forwards every call to several probes, in order.
@@ -19,6 +23,8 @@ const isOfApplication = (probe: Partial<Probe>): probe is ApplicationProbe => 'r
  */
 export class ProbeFanOut implements Probe {
   readonly #members: Partial<Probe>[];
+  /** For each call, the members that do not ignore it. */
+  readonly #listeners = new Map<keyof Probe, Partial<Probe>[]>();
 
   constructor(members: readonly Partial<Probe>[]) {
     this.#members = [...members];
@@ -26,6 +32,7 @@ export class ProbeFanOut implements Probe {
 
   add(probe: Partial<Probe>): void {
     this.#members.push(probe);
+    for (const listeners of this.#listeners.values()) listeners.push(probe);
   }
 
   /** The two sides of a node whose replica has its own thread. Each notifies its own probes. */
@@ -58,12 +65,18 @@ export class ProbeFanOut implements Probe {
   }
 
   #notifySide<K extends keyof Probe>(ofApplication: boolean, call: K, ...args: Parameters<Probe[K]>): void {
-    new ProbeFanOut(this.#members.filter((member) => isOfApplication(member) === ofApplication)).#notify(call, ...args);
+    for (const member of this.#listenersOf(call))
+      if (isOfApplication(member) === ofApplication) tell(member, call, args);
   }
 
   #notify<K extends keyof Probe>(call: K, ...args: Parameters<Probe[K]>): void {
-    for (const member of this.#members)
-      (member[call] as ((...args: Parameters<Probe[K]>) => void) | undefined)?.(...args);
+    for (const member of this.#listenersOf(call)) tell(member, call, args);
+  }
+
+  #listenersOf(call: keyof Probe): Partial<Probe>[] {
+    return getOrAdd(this.#listeners, call, () =>
+      this.#members.filter((member) => member[call] !== NoopProbe.prototype[call]),
+    );
   }
 
   readonly booted: Probe['booted'] = (...args) => this.#notify('booted', ...args);

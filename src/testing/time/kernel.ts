@@ -212,10 +212,12 @@ export class Kernel {
   }
 
   #step(): void {
-    const event = this.#heap.pop();
+    let event = this.#heap.pop();
+    // Many timers are cancelled, and they need no turn of the event loop.
+    while (event?.run === null) event = this.#heap.pop();
     if (event === undefined) return this.fail(new Error('deadlock: a caller is waiting, but no event is scheduled'));
     const { owner, run } = event;
-    if (run === null || (owner !== null && owner.life !== event.life)) return;
+    if (owner !== null && owner.life !== event.life) return;
     if (owner !== null && owner.pausedUntil > event.at) {
       this.#heap.push({ ...event, at: owner.pausedUntil, seq: this.#seq++, run: () => event.run?.() });
       return;

@@ -54,3 +54,7 @@ test.each(['', 'null', '{', '{"epoch":-1}', '{"empty":"x"}', '{"diverged":"a\\nb
     expect(parseExtension(text)).toBeUndefined();
   },
 );
+
+test('a field that is named like a member of Object is unknown', () => {
+  expect(Object.entries(parseExtension('{"constructor":1,"__proto__":{},"epoch":2}')!)).toEqual([['epoch', 2]]);
+});

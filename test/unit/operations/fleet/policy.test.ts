@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Domains } from '../../../../src/operations/fleet/domains.ts';
 import {
+  coarsened,
   type FleetView,
   failuresTolerated,
   type InstanceHealth,
@@ -240,4 +241,27 @@ test('instances share a machine if they share a kernel or an address', () => {
   expect(domains.concentration([1, 4, 5])).toBeUndefined();
   // Addresses still count within a machine.
   expect(domains.crowding([1, 2, 4])).toBeLessThan(domains.crowding([2, 3, 4]));
+});
+
+test('a coarsened view needs a change exactly if the exact one does', () => {
+  const chance = new Chance(1, 'coarsened');
+  const anyTime = (): number => 250 * chance.below(40);
+  let changes = 0;
+  for (let i = 0; i < 4000; i++) {
+    const rows = [voter, voter, voter, chance.pick([observer, outsider])].map((row, k): Row => {
+      const faults = [down(row), { ...down(row), hasDeparted: true }, cutOff(row, 1, anyTime())];
+      const state = k > 0 && chance.chance(0.3) ? chance.pick(faults) : row;
+      return { ...placed(state, chance.pick(['a', 'b', 'c'])), duration: anyTime() };
+    });
+    const view = { ...viewOf(rows), stableAfter: anyTime(), replaceAfter: anyTime() };
+    const needsChange = nextChange(view) !== null;
+    expect(nextChange(coarsened(view)) !== null).toBe(needsChange);
+    if (needsChange) changes++;
+  }
+  expect(changes).toBeGreaterThan(1000);
+});
+
+test('the coarsened view of a healthy fleet stays the same as time passes', () => {
+  const after = (duration: number): FleetView => coarsened(viewOf(Array(3).fill({ ...voter, duration })));
+  expect(after(6000)).toEqual(after(86_400_000));
 });
