@@ -20,6 +20,7 @@ const LANES = 100;
 
 export const big: Row = {
   name: 'big',
+  warmth: 'Cold: starts and synchronisations happen in new processes.',
   how:
     'One replica creates znodes of 100 bytes with paths of 15 characters, 100 at a time, restarts from its log, writes a snapshot, restarts from that, and sends all to an observer with an empty directory. ' +
     'Apache ZooKeeper starts on the same files, in turns. Times are from the fork of a process until it serves; CPU: the CPU time of all its threads till then. The longest turn is that of the ' +

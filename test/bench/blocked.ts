@@ -1,6 +1,7 @@
 import { Cluster } from './cluster.ts';
 import { hundredths, type Result, type Row, tenths, whole } from './report.ts';
 import { Histogram, spread } from './stats.ts';
+import { WARM, warmUp } from './warm-up.ts';
 
 /** The application of the leader stands still for so long in every so many, ms. */
 const BLOCK = { block: 100, every: 200 };
@@ -10,6 +11,7 @@ const PERCENTILES = [99, 99.9];
 
 export const blocked: Row = {
   name: 'blocked',
+  warmth: WARM,
   how:
     'Two ensembles of three processes as above, one with `thread: true`. Clients at the followers keep 10 writes in flight, while the application of the leader is ' +
     'idle, and while it blocks its event loop for 100 ms in every 200 (it sleeps, so that it takes no processor from the others). All in turns. ' +
@@ -47,7 +49,8 @@ async function side(folder: string, thread: boolean): Promise<Side> {
       all.merge(new Histogram(counts));
     return all;
   };
-  await latencies(2);
+  // Both sides warm up at the same time, and share the processors.
+  await warmUp(() => latencies(2), 2);
   const idle: Histogram[] = [];
   const blocking: Histogram[] = [];
   const alone: number[] = [];

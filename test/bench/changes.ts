@@ -4,11 +4,13 @@ import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import { Load, prepareZnodes } from './load.ts';
 import { type Result, type Row, tenths, whole } from './report.ts';
 import { spread } from './stats.ts';
+import { WARM, warmUp } from './warm-up.ts';
 
 const TRANSACTIONS = 300_000;
 
 export const changes: Row = {
   name: 'changes',
+  warmth: WARM,
   how: `A change stream replays at least ${whole(TRANSACTIONS)} writes of 100 bytes from the log files of a single server, in this process.`,
   run: async ({ folder, quick }) => [
     ...(await measure(folder, quick ? 3 : 7, false)),
@@ -26,6 +28,7 @@ async function measure(folder: string, runs: number, thread: boolean): Promise<R
     await load.open();
     while (node.tree.lastZxid.sub(since).lt(TRANSACTIONS))
       await load.run({ size: 100, outstanding: 1000, leadIn: 0, seconds: 0.5 });
+    await warmUp(() => replay(node, since));
     const replays = [];
     for (let i = 0; i < runs; i++) replays.push(await replay(node, since));
     const suffix = thread ? ', with a thread' : '';

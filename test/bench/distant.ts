@@ -5,8 +5,9 @@ import type { DelayHandlers } from './delay-process.ts';
 import type { FloorHandlers } from './floor.ts';
 import { hundredths, type Result, type Row } from './report.ts';
 import { Rival } from './rival.ts';
-import { Side, writes } from './sides.ts';
+import { Side, warmUpSides, writes } from './sides.ts';
 import { spread } from './stats.ts';
+import { WARM } from './warm-up.ts';
 
 /** One way between two servers, ms. */
 const DELAY = 1;
@@ -14,6 +15,7 @@ const CONFIG = writes(1);
 
 export const distant: Row = {
   name: 'distant',
+  warmth: WARM,
   how:
     `As the row "single" with the client at a follower, but a process between the servers delays their bytes by ${DELAY} ms each way, as between the zones of a region. ` +
     'The floor is one round trip through that process and one sync.',
@@ -51,7 +53,8 @@ export const distant: Row = {
       }
       rival = isAlone ? null : await Rival.start(folder, route);
       if (rival !== null) addClient('  Apache ZooKeeper', rival.ports, await rival.leaderPort());
-      await Promise.all(clients.map(({ side, port }) => side.open([port], quick ? 3 : 10, 1)));
+      await Promise.all(clients.map(({ side, port }) => side.open([port], 1)));
+      await warmUpSides(clients.map(({ side }) => side));
       await probe.call('open', { port: await route(await echo.call('listen', undefined)), folder, size: CONFIG.size });
       const floors: number[] = [];
       while (floors.length < (quick ? 5 : 30)) {

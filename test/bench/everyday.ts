@@ -9,6 +9,7 @@ import { processorTime } from './processor-time.ts';
 import { RedisServers, redisVersion } from './redis.ts';
 import { hundredths, type Result, type Row, whole } from './report.ts';
 import { spread } from './stats.ts';
+import { WARM, warmUp } from './warm-up.ts';
 
 type Application = RpcChild<EverydayHandlers>;
 
@@ -47,16 +48,17 @@ const KINDS: readonly Kind[] = [
   { name: 'lock, 32', operation: 'lock', inFlight: 32, target: 0.5 },
 ];
 
-/** Each side's time for each kind of work, in s. */
-const FULL = { warmUp: 2, turn: 1, turns: 5 };
-const QUICK = { warmUp: 1, turn: 0.5, turns: 2 };
+/** Each side's time for each kind of work, in s. The lead-in is not measured. */
+const FULL = { leadIn: 2, turn: 1, turns: 5 };
+const QUICK = { leadIn: 2, turn: 0.5, turns: 2 };
 
 export const everyday: Row = {
   name: 'everyday',
+  warmth: WARM,
   how:
     'All three instances of a fleet with its defaults and a secret use maps, locks and a queue, with and without `thread`. ' +
     'Three clients do the same with ioredis and BullMQ, on a Redis primary and two replicas with `appendfsync always` and ' +
-    'without TLS. The number is that of the calls in flight in each process. The sides take turns after a warm-up, and a ' +
+    'without TLS. The number is that of the calls in flight in each process. The sides take turns, and a ' +
     'ratio compares turns of the same round. CPU time is per operation, summed over the processes of a side.',
   run: async ({ folder, quick, isAlone }) => {
     const time = quick ? QUICK : FULL;
@@ -68,10 +70,11 @@ export const everyday: Row = {
       if (!isAlone) await startFleet(sides, 'with thread', root, true);
       if (version !== undefined) await startRedis(sides, `Redis ${version}`, root);
       else if (!isAlone) console.log('  no comparison: redis-server is not installed');
+      for (const side of sides) await warmUpSide(side);
       const results: Result[] = [];
       for (const kind of KINDS) {
         const samples = new Map<Side, Sample[]>(sides.map((side) => [side, []]));
-        for (const side of sides) await measure(side, { ...kind, seconds: time.warmUp });
+        for (const side of sides) await measure(side, { ...kind, seconds: time.leadIn });
         for (let round = 0; round < time.turns; round++)
           for (const side of round % 2 === 0 ? sides : sides.toReversed())
             samples.get(side)!.push(await measure(side, { ...kind, seconds: time.turn }));
@@ -90,8 +93,9 @@ export const everyday: Row = {
     const sides: Side[] = [];
     try {
       await startFleet(sides, 'fleet', root, false);
+      await warmUpSide(sides[0]);
       for (const kind of KINDS) {
-        await measure(sides[0], { ...kind, seconds: time.warmUp });
+        await measure(sides[0], { ...kind, seconds: time.leadIn });
         for (let turn = 0; turn < time.turns; turn++)
           yield* resultsOf(kind, new Map([[sides[0], [await measure(sides[0], { ...kind, seconds: time.turn })]]]));
       }
@@ -101,6 +105,11 @@ export const everyday: Row = {
     }
   },
 };
+
+const warmUpSide = (side: Side): Promise<void> =>
+  warmUp(async () => {
+    for (const kind of KINDS) if (kind.inFlight > 1) await measure(side, { ...kind, seconds: 1 });
+  });
 
 const threeApplications = (name: string): Application[] =>
   [1, 2, 3].map((i) => new RpcChild(`${name} ${i}`, new URL('./everyday-process.ts', import.meta.url)));

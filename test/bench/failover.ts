@@ -6,6 +6,7 @@ import { spread } from './stats.ts';
 
 export const failover: Row = {
   name: 'failover',
+  warmth: 'Cold: the code of an election runs too rarely to be optimised.',
   how:
     'Three processes as above. A client on a surviving follower keeps 10 writes in flight; the leader is killed with SIGKILL; the gap is the longest wait between ' +
     'two acknowledgements. Then the killed replica is started again for the next run.',

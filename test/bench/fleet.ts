@@ -9,6 +9,7 @@ import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import type { InstanceHandlers } from './fleet-instance.ts';
 import { type Result, type Row, TURN, tenths, whole } from './report.ts';
 import { Histogram, spread } from './stats.ts';
+import { WARM, warmUp } from './warm-up.ts';
 
 const SIZES = [3, 10, 30];
 const LOADS = [
@@ -25,6 +26,7 @@ type Figure = readonly [what: string, unit: string, value: number];
 
 export const fleet: Row = {
   name: 'fleet',
+  warmth: `${WARM} The start is cold.`,
   how:
     'Identical instances with three voters and empty directories call createEnsembleNode at the same time. A follower ' +
     "then writes 100 bytes at a time, and the leader's CPU time is divided by the number of writes. The control is the " +
@@ -55,6 +57,7 @@ const SECRET_LOADS = [
 
 export const secret: Row = {
   name: 'secret',
+  warmth: WARM,
   how:
     'A follower of three identical instances with a secret writes in a closed loop. With --against and release 0.3.0, ' +
     'which does not encrypt, it shows the cost of the encryption.',
@@ -68,8 +71,9 @@ export const secret: Row = {
 
 async function* writesOfFleet(folder: string, turns: number): AsyncGenerator<Result, void> {
   await using fleet = await startFleet(folder, 3);
-  // Warms up the compiler.
-  for (const load of [...SECRET_LOADS, ...SECRET_LOADS]) await fleet.follower.call('write', load);
+  await warmUp(async () => {
+    for (const load of SECRET_LOADS) await fleet.follower.call('write', load);
+  });
   for (let turn = 0; turn < turns; turn++) {
     for (const load of SECRET_LOADS) {
       const perSecond = (1000 * load.count) / (await fleet.follower.call('write', load));
@@ -91,8 +95,9 @@ async function measure(folder: string, size: number): Promise<Figure[]> {
     const costs = (await cpu()).map((time, i) => (time - before[i]) / load.count);
     return ['leader', 'control'].map((who, i) => [`${who} CPU per write, ${load.inFlight} in flight`, 'µs', costs[i]]);
   };
-  // Warms up the compiler.
-  for (const load of LOADS) await run(load);
+  await warmUp(async () => {
+    for (const load of LOADS) await run(load);
+  });
   const figures: Figure[] = [['until all serve', 'ms', fleet.formedIn]];
   for (const load of LOADS) figures.push(...(await run(load)));
   if (observers.length > 0) figures.push(...(await lag(fleet)), await lockHandOver(fleet));

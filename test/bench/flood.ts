@@ -3,6 +3,7 @@ import { Cluster } from './cluster.ts';
 import type { LoadOptions } from './load.ts';
 import { type Result, type Row, tenths, whole } from './report.ts';
 import { Histogram, spread } from './stats.ts';
+import { WARM, warmUp } from './warm-up.ts';
 
 type Flood = Pick<LoadOptions, 'outstanding' | 'size'>;
 
@@ -22,6 +23,8 @@ async function withEnsemble(folder: string, run: (cluster: Cluster) => Promise<R
     // The metrics of a replica's thread are up to half a second old, and the first election counts too.
     await eventually('current metrics', async () => (await elections(cluster)) >= cluster.ids.length, { interval: 5 });
     const before = await elections(cluster);
+    const load = { outstanding: 100, size: 100, leadIn: 0, seconds: 1 };
+    await warmUp(() => Promise.all(cluster.ids.map((id) => cluster.get(id).call('load', load))));
     const results = await run(cluster);
     const value = spread([(await elections(cluster)) - before]);
     return [...results, { what: 'times that a server lost its leader', unit: '', value, show: whole, limit: 0 }];
@@ -37,6 +40,7 @@ async function elections(cluster: Cluster): Promise<number> {
 
 export const flood: Row = {
   name: 'flood',
+  warmth: WARM,
   how: 'Three processes with `thread: true`. A quiet client at one follower makes one write at a time, while one session at the other follower keeps a flood in flight.',
   run: ({ folder, quick }) =>
     withEnsemble(folder, async (cluster) => {
@@ -69,6 +73,7 @@ export const flood: Row = {
 
 export const endurance: Row = {
   name: 'endurance',
+  warmth: WARM,
   how: 'The same ensemble under full load for five minutes (`--quick`: 20 s). Clients in each process keep 2,000 writes in flight, of 100 B, 1 KB and 10 KB. No election may happen.',
   run: ({ folder, quick }) =>
     withEnsemble(folder, async (cluster) => {

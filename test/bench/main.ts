@@ -52,7 +52,7 @@ const ROWS: readonly Row[] = [
 
 const USAGE = `npm run bench -- [--quick] [--only NAME] [--znodes NUMBER] [--dir DIR] [--against DIR] [--rounds NUMBER]
 
-  --quick          one short run of each
+  --quick          one short run of each, after the same warm-up
   --only NAME      one row: ${ROWS.map((row) => row.name).join(', ')}; may be given more than once
   --znodes NUMBER  tree size of the row "big" (default: 1000000)
   --dir DIR        where the replicas keep their data (default: the temporary directory)
@@ -104,7 +104,7 @@ async function main(): Promise<void> {
   };
   console.log(`${await describe(values.dir)}\n`);
   for (const row of ROWS.filter(({ name }) => values.only?.includes(name) ?? true)) {
-    console.log(`${bold(row.name)}  ${dim(row.how)}`);
+    console.log(`${bold(row.name)}  ${dim(row.how)}\n  ${dim(row.warmth)}`);
     if (values.against !== undefined) {
       await compare(row, settings, values.against, rounds);
       console.log();

@@ -3,6 +3,7 @@ import { json, keepSession, SharedMap } from 'zab-ensemble/recipes';
 import { freePorts } from '../../examples/support/ports.ts';
 import { liveBytes } from './live-memory.ts';
 import { spread } from './stats.ts';
+import { warmUp } from './warm-up.ts';
 
 /* One run of the row "map". Arguments: the data directory, the number of keys, and "node" or "session". */
 
@@ -89,7 +90,7 @@ async function microsPerSet(): Promise<number> {
   return (user + system) / SETS;
 }
 await shared.sync();
-await microsPerSet();
+await warmUp(microsPerSet);
 
 const figures: MapFigures = {
   getNs: spread(turns.map(([get]) => get)).median,

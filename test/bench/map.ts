@@ -6,6 +6,7 @@ import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import type { MapFigures } from './map-process.ts';
 import { hundredths, type Result, type Row, whole } from './report.ts';
 import { spread } from './stats.ts';
+import { WARM } from './warm-up.ts';
 
 /** Runs in a fresh process, so that one size does not affect the heap or the optimised code of the next. */
 async function measure(program: string, folder: string, keys: number, source: string): Promise<MapFigures> {
@@ -37,6 +38,7 @@ function resultsOf(keys: number, source: string, runs: readonly MapFigures[]): R
 
 export const map: Row = {
   name: 'map',
+  warmth: `${WARM} That applies to set. The reads have three turns to warm up, and open is cold.`,
   how:
     'A SharedMap of small JSON objects in the process of a single server, on its node or on a session over loopback. get and Map.get take turns with the same keys. ' +
     'Memory is what open adds. The time of a set includes the server, with 32 calls in flight.',

@@ -4,6 +4,7 @@ import { Cluster } from './cluster.ts';
 import { type Row, whole } from './report.ts';
 import type { SoloHandlers } from './solo.ts';
 import { spread } from './stats.ts';
+import { WARM, warmUp } from './warm-up.ts';
 
 const solo = async (servers: number): Promise<RpcChild<SoloHandlers>> => {
   const child = new RpcChild<SoloHandlers>('in-memory ensemble', new URL('solo.ts', import.meta.url));
@@ -14,13 +15,14 @@ const solo = async (servers: number): Promise<RpcChild<SoloHandlers>> => {
 
 export const commits: Row = {
   name: 'commits',
-  how: 'Three replicas in one process on the in-memory network and storage: setData of 100 bytes, 1000 outstanding over 30 sessions, after a warm-up.',
+  warmth: WARM,
+  how: 'Three replicas in one process on the in-memory network and storage: setData of 100 bytes, 1000 outstanding over 30 sessions.',
   run: async ({ quick }) => {
     const child = await solo(3);
     try {
       await child.call('prepareLoad', undefined);
       const options = { outstanding: 1000, size: 100, leadIn: 0.3, seconds: quick ? 1 : 3 };
-      await child.call('load', { ...options, seconds: quick ? 2 : 5 });
+      await warmUp(() => child.call('load', options));
       const rates: number[] = [];
       for (let run = 0; run < (quick ? 1 : 3); run++) {
         const results = await child.call('load', options);
@@ -39,7 +41,8 @@ const READ_ZNODES = 100_000;
 
 export const reads: Row = {
   name: 'reads',
-  how: `tree.getData on random paths of ${whole(READ_ZNODES)} znodes with 100 bytes each, in the replica's own process, after a warm-up.`,
+  warmth: 'Warm: each kind of read runs for 1 s before it is measured, which suffices for one small loop.',
+  how: `tree.getData on random paths of ${whole(READ_ZNODES)} znodes with 100 bytes each, in the replica's own process.`,
   run: async ({ quick }) => {
     const child = await solo(1);
     try {
@@ -50,7 +53,7 @@ export const reads: Row = {
         { touch: 'data', what: 'local getData, copying out its data' },
       ] as const;
       const rates = kinds.map((): number[] => []);
-      for (const { touch } of kinds) await child.call('reads', { seconds: 0.5, touch });
+      for (const { touch } of kinds) await child.call('reads', { seconds: 1, touch });
       for (let run = 0; run < (quick ? 1 : 5); run++) {
         for (const [i, { touch }] of kinds.entries())
           rates[i].push(await child.call('reads', { seconds: quick ? 0.5 : 1, touch }));
@@ -73,6 +76,7 @@ const HEAP_ZNODES = 200_000;
 
 export const heap: Row = {
   name: 'heap',
+  warmth: 'No warm-up: the row measures memory.',
   how:
     `Live bytes (heapUsed + external, buffers included, after a full collection) of a replica with ${whole(HEAP_ZNODES)} znodes of 100 bytes, paths of 16 characters, less those ` +
     'of one without, divided by the number: in the process that created them, and in fresh processes that recovered them from disk.',

@@ -95,6 +95,7 @@ async function measure(folder: string, { thread, run }: Case): Promise<number[]>
 
 export const pauses: Row = {
   name: 'pauses',
+  warmth: 'Cold: a server that joins or returns is a new process.',
   how:
     'The longest turn of the event loop, in CPU time, where much is to be done at once. Two replicas of three serve, and the third starts in a new process. ' +
     'Under load: the tree has 500,000 znodes, and a client at the leader keeps 30 writes in flight.',

@@ -2,7 +2,8 @@ import { freePorts } from '../../examples/support/ports.ts';
 import { Cluster } from './cluster.ts';
 import { type Result, type Row, TURN, whole } from './report.ts';
 import { Rival } from './rival.ts';
-import { type Config, note, type Run, rate, reads, Side, writes } from './sides.ts';
+import { type Config, note, type Run, rate, reads, Side, warmUpSides, writes } from './sides.ts';
+import { WARM } from './warm-up.ts';
 
 const CONFIGS: readonly Config[] = [
   ...[1, 30, 300, 1000, 3000].map((outstanding) => writes(outstanding)),
@@ -13,9 +14,10 @@ const CONFIGS: readonly Config[] = [
 ];
 export const port: Row = {
   name: 'port',
+  warmth: WARM,
   how:
     'Three processes with client ports on loopback, file storage with fsync; 30 sessions of a lean load generator spread over the three, 1000 znodes, in a closed loop. Where Debian’s ' +
-    'packages are there the same load goes to three servers of Apache ZooKeeper (1 GiB of heap each, default collector), in turns with ours, both warmed up; the ratio is that of the medians.',
+    'packages are there the same load goes to three servers of Apache ZooKeeper (1 GiB of heap each, default collector), in turns with ours; the ratio is that of the medians.',
   run: async ({ folder, quick }) => {
     const ports = await freePorts(3);
     const cluster = await clusterAt(folder, ports);
@@ -23,8 +25,9 @@ export const port: Row = {
     const sides = [new Side('our', CONFIGS), ...(rival === null ? [] : [new Side('Apache’s', CONFIGS)])];
     try {
       await cluster.start(...cluster.ids);
-      await sides[0].open(ports, quick ? 2 : 5);
-      await sides[1]?.open(rival!.ports, quick ? 5 : 12);
+      await sides[0].open(ports);
+      await sides[1]?.open(rival!.ports);
+      await warmUpSides(sides);
       for (let round = 0; round < (quick ? 1 : 3); round++) {
         for (const at of CONFIGS.keys()) for (const side of sides) await side.measure(at, quick ? 1.5 : 4);
       }
@@ -40,15 +43,14 @@ export const port: Row = {
       await cluster.close();
     }
   },
-  async *turns({ folder, quick }) {
+  async *turns({ folder }) {
     const ports = await freePorts(3);
     const cluster = await clusterAt(folder, ports);
     const side = new Side('our', CONFIGS);
     try {
       await cluster.start(...cluster.ids);
-      await side.open(ports, quick ? 2 : 5);
-      // Code that runs once per batch is compiled only under a load with many small batches.
-      await side.warmUp([writes(1), writes(30)], 4);
+      await side.open(ports);
+      await warmUpSides([side]);
       for (let turn = 0; turn < TURN.count; turn++) {
         for (const [at, config] of CONFIGS.entries()) {
           await side.measure(at, TURN.seconds, TURN.leadIn);

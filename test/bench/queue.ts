@@ -5,6 +5,7 @@ import { freePorts } from '../../examples/support/ports.ts';
 import { removeDirectory, temporaryDirectory } from '../support/directories.ts';
 import { hundredths, type Result, type Row, whole } from './report.ts';
 import { spread } from './stats.ts';
+import { WARM, warmUp } from './warm-up.ts';
 
 const BATCH = 1000;
 
@@ -13,6 +14,7 @@ type Costs = Map<string, number[]>;
 
 export const queue: Row = {
   name: 'queue',
+  warmth: WARM,
   how:
     'CPU time per operation of a Queue, by the number of its elements. One server with file storage and a client over loopback run in this process, and both count. ' +
     'The first take of a session lists the queue, and is shown apart.',
@@ -24,8 +26,8 @@ export const queue: Row = {
     try {
       await node.start();
       await using session = await connect(`127.0.0.1:${clientPort}`, { timeout: 40_000 });
-      // The first round does not count: the compiler has to get warm.
-      await measure(session, '/warm', 1000, true);
+      let round = 0;
+      await warmUp(() => measure(session, `/warm-${round++}`, 1000, true));
       const all: (readonly [size: number, costs: Costs])[] = [];
       for (const size of quick ? [1000, 10_000] : [1000, 10_000, 100_000])
         all.push([size, await measure(session, `/${size}`, size, quick)]);

@@ -30,6 +30,8 @@ export interface Row {
   readonly name: string;
   /** What is done, in a sentence or two. */
   readonly how: string;
+  /** Says how the processes are warmed up, or why they are not. */
+  readonly warmth: string;
   run(settings: Settings): Promise<Result[]>;
   /**
    * Yields its results again and again, each after a fraction of a second, so that two builds can take turns faster

@@ -92,6 +92,7 @@ async function measure(scenario: Scenario, instances: number, parent: string, qu
 
 export const scale: Row = {
   name: 'scale',
+  warmth: 'Cold: an application does each of these things once.',
   how:
     'One instance, and then three, each with a replica and the same recipes: a worker on each of many queues that have one job for tomorrow, ' +
     'a worker on one queue with many such jobs, and a map with many keys that expire tomorrow. Then all clocks step past that time. Turns are in CPU time.',

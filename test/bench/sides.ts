@@ -1,6 +1,7 @@
 import { RpcChild } from '../support/children.ts';
 import type { GeneratorHandlers, GeneratorLoad } from './generator.ts';
 import { Histogram, type Spread, spread } from './stats.ts';
+import { warmUp } from './warm-up.ts';
 
 /* The load generator at several ensembles, in turns. */
 
@@ -38,14 +39,15 @@ export class Side {
     this.#generator = new RpcChild(`${name} load`, new URL('generator.ts', import.meta.url));
   }
 
-  async open(ports: readonly number[], warmUp: number, sessions = SESSIONS): Promise<void> {
+  async open(ports: readonly number[], sessions = SESSIONS): Promise<void> {
     await this.#generator.call('open', { ports, sessions });
     await this.#generator.call('prepare', undefined);
-    await this.warmUp([writes(1000), reads(1000)], warmUp);
   }
 
-  async warmUp(configs: readonly Config[], seconds: number): Promise<void> {
-    for (const config of configs) await this.#generator.call('load', { ...config, leadIn: 0, seconds });
+  /** One round of a warm-up. Code that runs once per batch is compiled only under a load with many small batches. */
+  async exercise(): Promise<void> {
+    for (const config of [writes(30), ...this.#configs])
+      await this.#generator.call('load', { ...config, leadIn: 0, seconds: 0.5 });
   }
 
   async measure(at: number, seconds: number, leadIn = 0.5): Promise<void> {
@@ -63,6 +65,12 @@ export class Side {
     await this.#generator.kill();
   }
 }
+
+/** Warms up the ensembles of `sides` in short turns, because the sessions of a side that waits for long would expire. */
+export const warmUpSides = (sides: readonly Side[]): Promise<void> =>
+  warmUp(async () => {
+    for (const side of sides) await side.exercise();
+  }, sides.length);
 
 export const rate = (runs: readonly Run[]): Spread => spread(runs.map((run) => run.perSecond));
 

@@ -11,6 +11,7 @@ const ETCD_RETRY = 20;
 
 export const silent: Row = {
   name: 'silent',
+  warmth: 'Cold: timeouts decide the result.',
   how:
     'Three processes with `thread: true` and default timing. The leader is frozen with SIGSTOP, so its sockets stay open; the gap is the ' +
     'longest wait of a writer at a follower. The same with three members of etcd, if it is installed.',

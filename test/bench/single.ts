@@ -5,8 +5,9 @@ import type { Floor, FloorHandlers } from './floor.ts';
 import { Relay } from './relay.ts';
 import { hundredths, type Result, type Row } from './report.ts';
 import { Rival } from './rival.ts';
-import { type Run, Side, writes } from './sides.ts';
+import { type Run, Side, warmUpSides, writes } from './sides.ts';
 import { spread } from './stats.ts';
+import { WARM } from './warm-up.ts';
 
 /** A place for the client, and how many round trips a write takes from there until it is answered. */
 const PLACES = [
@@ -17,6 +18,7 @@ const CONFIG = writes(1);
 
 export const single: Row = {
   name: 'single',
+  warmth: WARM,
   how:
     'Three processes with client ports on loopback, file storage with fsync, and one session that has one write in flight. The same at three servers of Apache ZooKeeper, if Debian’s packages ' +
     'are there, in many short turns. In each turn the floor is measured too: a round trip of as many bytes between two processes of Node, and one write with O_DSYNC to the same file system. ' +
@@ -39,8 +41,7 @@ export const single: Row = {
       const targets = [all.find((port) => port !== leader) as number, leader];
       const own = targets.map((_, at) => new Side(`${name} ${PLACES[at].name}`, [CONFIG]));
       sides.push(own);
-      // All at the same time, because a session that waits for the others expires.
-      await Promise.all(own.map((side, at) => side.open([targets[at]], quick ? 3 : 10, 1)));
+      await Promise.all(own.map((side, at) => side.open([targets[at]], 1)));
     };
     try {
       await cluster.start(...cluster.ids);
@@ -49,6 +50,7 @@ export const single: Row = {
         open('our', ports, leader),
         rival === null ? null : open('Apache’s', rival.ports, await rival.leaderPort()),
       ]);
+      await warmUpSides(sides.flat());
       await probe.call('open', { port: await echo.call('listen', undefined), folder, size: CONFIG.size });
       await relay.start(folder);
       for (let round = 0; round < (quick ? 5 : 30); round++) {

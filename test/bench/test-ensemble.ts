@@ -23,6 +23,7 @@ const STEPS = ['importing the package', 'the first start', 'the second start', '
 
 export const testEnsemble: Row = {
   name: 'testing',
+  warmth: 'Cold: a test runs in a new process.',
   how: 'A new process imports zab-ensemble/testing, and starts and closes three test ensembles of three nodes in turn.',
   run: async ({ quick }) => {
     const cwd = new URL('../..', import.meta.url);

@@ -10,6 +10,7 @@ import { hundredths, type Result, type Row, tenths, whole } from './report.ts';
 import { spread } from './stats.ts';
 import type { VersusHandlers } from './versus-process.ts';
 import type { Work } from './versus-work.ts';
+import { WARM, warmUp } from './warm-up.ts';
 
 type Application = RpcChild<VersusHandlers>;
 
@@ -39,15 +40,16 @@ const KINDS: readonly (Omit<Work, 'seconds'> & { readonly name: string; readonly
 ];
 
 /** Each side's time for each kind of work, in s. */
-const FULL = { warmUp: 6, turn: 1, turns: 12 };
-const QUICK = { warmUp: 2, turn: 0.5, turns: 4 };
+const FULL = { turn: 1, turns: 12 };
+const QUICK = { turn: 0.5, turns: 4 };
 
 export const versus: Row = {
   name: 'versus',
+  warmth: WARM,
   how:
     'A fleet of three with its defaults and a secret, with and without `thread`, and three members of etcd without TLS, ' +
     'through the client etcd3 and through a lean one. The application is at a follower: writes of 100 bytes, one or 100 in ' +
-    'flight, linearizable reads, and a free lock that it acquires and releases. The sides take turns after a warm-up, and ' +
+    'flight, linearizable reads, and a free lock that it acquires and releases. The sides take turns, and ' +
     'a ratio compares turns of the same round. CPU time is per operation, summed over the processes of a side.',
   run: async ({ folder, quick, isAlone }) => {
     const time = quick ? QUICK : FULL;
@@ -55,7 +57,9 @@ export const versus: Row = {
     await using stage = new Stage(temporaryDirectory('versus', { parent: folder }));
     const sides = [await stage.fleet('fleet', false), await stage.fleet('with thread', true)];
     if (version !== undefined) sides.push(...(await stage.etcd(version)));
-    for (const kind of KINDS) for (const side of sides) await measure(side, { ...kind, seconds: time.warmUp });
+    await warmUp(async () => {
+      for (const kind of KINDS) for (const side of sides) await measure(side, { ...kind, seconds: 1 });
+    }, sides.length);
     const results: Result[] = [];
     for (const kind of KINDS) {
       const samples = new Map<Side, Sample[]>(sides.map((side) => [side, []]));

@@ -2,6 +2,7 @@ import { Cluster } from './cluster.ts';
 import type { LoadResult } from './load.ts';
 import { type Result, type Row, TURN, whole } from './report.ts';
 import { Histogram, spread } from './stats.ts';
+import { WARM, warmUp } from './warm-up.ts';
 
 interface Config {
   readonly outstanding: number;
@@ -21,13 +22,14 @@ const CONFIGS: readonly Config[] = [1, 100, 1000].flatMap((outstanding) =>
 
 export const writes: Row = {
   name: 'writes',
+  warmth: WARM,
   how:
     'Three processes over TCP on loopback, file storage with fsync; clients in all three processes, 10 sessions each (1 outstanding: one session ' +
-    'on a follower), setData on 1000 znodes in a closed loop. Warmed up first; the runs of the configurations are interleaved.',
+    'on a follower), setData on 1000 znodes in a closed loop. The runs of the configurations are interleaved.',
   run: async ({ folder, quick }) => {
     const cluster = await Cluster.create(folder, 3);
     try {
-      const leader = await warmUp(cluster, quick);
+      const leader = await start(cluster);
       const runs = CONFIGS.map((): Run[] => []);
       for (let round = 0; round < (quick ? 1 : 3); round++) {
         for (const [i, config] of CONFIGS.entries())
@@ -38,10 +40,10 @@ export const writes: Row = {
       await cluster.close();
     }
   },
-  async *turns({ folder, quick }) {
+  async *turns({ folder }) {
     const cluster = await Cluster.create(folder, 3);
     try {
-      const leader = await warmUp(cluster, quick);
+      const leader = await start(cluster);
       for (let turn = 0; turn < TURN.count; turn++) {
         for (const config of CONFIGS)
           yield result(config, [await measure(cluster, leader, config, TURN.leadIn, TURN.seconds)]);
@@ -52,13 +54,15 @@ export const writes: Row = {
   },
 };
 
-/** Starts servers and clients, and resolves with the leader. */
-async function warmUp(cluster: Cluster, quick: boolean): Promise<number> {
+/** Starts servers and clients, warms them up, and resolves with the leader. */
+async function start(cluster: Cluster): Promise<number> {
   await cluster.start(...cluster.ids);
   await cluster.get(1).call('prepare', undefined);
   await Promise.all(cluster.ids.map((id) => cluster.get(id).call('openClients', undefined)));
   const leader = await cluster.leader();
-  await measure(cluster, leader, { outstanding: 1000, size: 100 }, 0, quick ? 3 : 10);
+  await warmUp(async () => {
+    for (const config of CONFIGS) await measure(cluster, leader, config, 0, 0.5);
+  });
   return leader;
 }
 
