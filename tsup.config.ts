@@ -224,15 +224,16 @@ const BUILDS: Options[] = [
   { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true, noExternal: ['p-queue', 'p-timeout'] },
 ];
 
-export default defineConfig(async ({ dts, silent }) => {
+export default defineConfig(({ dts, silent }) => {
   // The builds write there concurrently, so none of them may clean it.
   rmSync('dist', { recursive: true, force: true });
   cpSync('src/nodejs/package-files.cjs', 'dist/package-files.cjs');
-  await Promise.all([
+  // The declarations take longest, in a thread of their own, so the library is built meanwhile.
+  const others = Promise.all([
     buildPage().then(buildWorkerScript),
     dts !== false && buildDeclarations(silent),
     // For an install from git, npm runs `npm install` in a clone, and packs the result without running `prepack`.
     process.env.npm_command === 'install' && buildApiReference(),
   ]);
-  return BUILDS;
+  return BUILDS.map((options) => ({ ...options, onSuccess: async () => void (await others) }));
 });
