@@ -50,7 +50,9 @@ async function start(): Promise<Instance> {
     createInterface({ input }).on('line', (line) => {
       log.push(`${port}: ${line}`);
       if (line.startsWith('report ')) reports.push(line.split(': ')[0]);
-      if (line.includes('autopilot: ')) say(`  ${line.slice(line.indexOf('autopilot: ')).replace(/ server=\d+$/, '')}`);
+      // At the end all instances stop at once, so the leader has nobody to pass their votes to.
+      if (line.includes('autopilot: ') && !child.killed)
+        say(`  ${line.slice(line.indexOf('autopilot: ')).replace(/ server=\d+$/, '')}`);
     });
   }
   const instance = { child, url: `http://127.0.0.1:${port}`, metricsUrl: `http://127.0.0.1:${metricsPort}`, dataDir };
