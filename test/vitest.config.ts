@@ -1,16 +1,22 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { configDefaults, defineConfig } from 'vitest/config';
+import { defineConfig } from 'vitest/config';
 import { boundImports } from './support/bound-imports.ts';
-import { COMPOSE, LONG, PACKAGE } from './support/projects.ts';
+import { BriefReporter } from './support/brief-reporter.ts';
+import { resolveThreadScript } from './support/bundle.ts';
+import { CHEAP_COMPILER } from './support/node-options.ts';
+import { filesOf } from './support/projects.ts';
 import { SkipReporter } from './support/skip-reporter.ts';
 import { SlowFirst } from './support/slow-first.ts';
 
 const fromRoot = (path: string) => fileURLToPath(new URL(`../${path}`, import.meta.url));
 
+/** Most files share workers, because loading and compiling the library again would take as long as their tests. */
+const SHARED = { isolate: false, setupFiles: ['test/support/shared-worker.ts'] };
+
 export default defineConfig({
   root: fromRoot('.'),
-  plugins: [boundImports(fromRoot('src/'))],
+  plugins: [boundImports(fromRoot('src/')), { name: 'thread script', enforce: 'pre', resolveId: resolveThreadScript }],
   resolve: {
     alias: [
       { find: /^zab-ensemble$/, replacement: fromRoot('src/index.ts') },
@@ -19,31 +25,26 @@ export default defineConfig({
     ],
   },
   test: {
-    // By default a machine with two cores gets one worker.
-    maxWorkers: Math.max(2, availableParallelism() - 1),
+    // By default a machine with two cores gets one worker. Many tests wait in real time, so it takes three.
+    maxWorkers: Math.max(3, availableParallelism() - 1),
     // Generous, for busy machines. Most waits have a shorter timeout with a description (test/support/waiting.ts).
     testTimeout: 150_000,
     hookTimeout: 150_000,
     // Only the tests of the examples use `expect.poll`, because they ship without test/support.
     expect: { poll: { timeout: 60_000 } },
+    execArgv: [CHEAP_COMPILER],
+    globalSetup: 'test/support/global-setup.ts',
     setupFiles: ['test/support/setup.ts'],
-    reporters: ['default', new SkipReporter()],
+    silent: 'passed-only',
+    reporters: [new BriefReporter(), new SkipReporter()],
     sequence: { sequencer: SlowFirst },
     projects: [
-      {
-        extends: true,
-        test: {
-          name: 'quick',
-          include: ['{test,examples}/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, 'test/compatibility/interop/**', ...LONG, ...PACKAGE, ...COMPOSE],
-          // Loading the library again for each file would take as long as the tests. It has no module-level state.
-          isolate: false,
-        },
-      },
-      { extends: true, test: { name: 'long', include: LONG } },
-      { extends: true, test: { name: 'package', include: PACKAGE } },
+      { extends: true, test: { name: 'quick', include: filesOf('quick'), ...SHARED } },
+      { extends: true, test: { name: 'long', include: filesOf('long'), ...SHARED } },
+      { extends: true, test: { name: 'isolated', include: filesOf('isolated') } },
+      { extends: true, test: { name: 'package', include: filesOf('package') } },
       // The first build pulls an image.
-      { extends: true, test: { name: 'compose', include: COMPOSE, testTimeout: 600_000 } },
+      { extends: true, test: { name: 'compose', include: filesOf('compose'), testTimeout: 600_000 } },
     ],
   },
 });

@@ -3,6 +3,7 @@ import { dirname, join, normalize } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { createSimulation } from 'zab-ensemble/testing';
+import { compilerHosts } from '../support/compiler-host.ts';
 import { anchorOf } from '../system/manual/anchors.ts';
 import { listFiles, readText as read, root } from './files.ts';
 
@@ -25,15 +26,14 @@ function complete(block: string): string {
 
 const codeBlocks = (text: string): string[] => [...text.matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => match[1]);
 
+const hostFor = compilerHosts();
+
 /** The compiler's errors for in-memory modules. */
 function compile(blocks: readonly string[]): string[] {
   const { config } = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile);
   const { options } = ts.parseJsonConfigFileContent(config, ts.sys, root);
   const files = new Map(blocks.map((block, i) => [join(root, `block-${i}.ts`), complete(block)]));
-  const host = ts.createCompilerHost(options);
-  const { readFile, fileExists } = host;
-  host.readFile = (name) => files.get(name) ?? readFile(name);
-  host.fileExists = (name) => files.has(name) || fileExists(name);
+  const host = hostFor(options, files);
   const program = ts.createProgram(
     [...files.keys()],
     { ...options, noUnusedLocals: false, exactOptionalPropertyTypes: true },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { STABLE_INTEROP } from '../support/projects.ts';
+import { filesOf, QUICK_SAMPLES, RUNTIME, STABLE_INTEROP } from '../support/projects.ts';
 import { SLOW } from '../support/slow-first.ts';
 import { listFiles, readText } from './files.ts';
 
@@ -10,7 +10,15 @@ const gate = readText('.ci/run')
   .filter((line) => !/^\s*#/.test(line));
 
 test('the test files that are listed exist, so that no rename drops one from the gate', () => {
-  expect(listFiles()).toEqual(expect.arrayContaining([...STABLE_INTEROP, ...SLOW]));
+  expect(listFiles()).toEqual(expect.arrayContaining([...STABLE_INTEROP, ...SLOW, ...QUICK_SAMPLES]));
+  const files = [...filesOf('quick'), ...filesOf('long'), ...filesOf('isolated')];
+  expect(RUNTIME.filter((start) => !files.some((path) => path.startsWith(start)))).toEqual([]);
+});
+
+test('the unit tests of every layer include quick ones', () => {
+  const foldersOf = (paths: string[]) =>
+    new Set(paths.flatMap((path) => /^test\/unit\/(?:testing|.*)\/(?=.*\.test\.ts$)/.exec(path) ?? []));
+  expect(foldersOf(filesOf('quick'))).toEqual(foldersOf(listFiles()));
 });
 
 test('neither the commit, the time nor chance selects what the gate runs', () => {
@@ -25,6 +33,5 @@ test('the gate names the first seed of its simulations, which would otherwise fo
 
 test('only --full calls the functions that these checks omit', () => {
   const calls = gate.filter((line) => /fresh_seeds|beyond_the_gate/.test(line));
-  expect(calls).toHaveLength(2);
-  for (const call of calls) expect(call).toMatch(/if \[ "\$full" = yes \]; then (?:fresh_seeds|beyond_the_gate);/);
+  expect(calls).toEqual(['if [ "$full" = yes ]; then beyond_the_gate; fi']);
 });

@@ -1,6 +1,6 @@
 import { builtinModules } from 'node:module';
 import ts from 'typescript';
-import { LONG_DIRECTORIES } from '../support/projects.ts';
+import { projectOf } from '../support/projects.ts';
 import {
   type Files,
   findInTree,
@@ -252,13 +252,11 @@ export const noDecisionsByMessage: Rule = (files) =>
     /\.(?:test|exec)\([\w.]*\bmessage\)/,
   ]);
 
-/** The quick project runs its files in shared workers, where a mocked module or timer would leak into other files. */
+/** Other files run in shared workers, where a mocked module or timer would leak, and a heap query is slow. */
 export const mocksAreIsolated: Rule = (files) =>
-  findLines(
-    files,
-    (path) => /(?<!\.long)\.test\.ts$/.test(path) && !LONG_DIRECTORIES.some((name) => path.startsWith(`test/${name}/`)),
-    [/\bvi\.(?:moc[k]|doMock|resetModules|useFakeTimers)\(/],
-  );
+  findLines(files, (path) => path.endsWith('.test.ts') && projectOf(path) !== 'isolated', [
+    /\bvi\.(?:moc[k]|doMock|resetModules|useFakeTimers)\(/,
+  ]);
 
 /** The programs of a release stay as they were recorded, and run in a project that has only the package. */
 const FROZEN_PROGRAM = /^test\/compatibility\/releases\/[^/]+\//;
@@ -273,7 +271,7 @@ const testsExcept =
 export const oneDirectoryFixture: Rule = (files) => findLines(files, testsExcept('directories.ts'), [/\bmkdtem[p]/]);
 
 /** This test checks that the simulator names the line that calls Node.js, so the call must be in the test's file. */
-const CALLS_NODE_ITSELF = 'test/unit/testing/real-waits.long.test.ts';
+const CALLS_NODE_ITSELF = 'test/unit/testing/real-waits.isolated.test.ts';
 
 /** Tests start processes through children.ts, so that none outlives its test or file. */
 export const oneProcessFixture: Rule = (files) =>

@@ -193,11 +193,11 @@ const cases: Record<string, Case> = {
     bad: { 'src/zab/m.ts': `export const x = 1 as ${'an'}y;` },
     says: /m\.ts:1/,
   },
-  'only long tests mock modules': {
+  'only isolated tests mock modules': {
     rule: rules.mocksAreIsolated,
     bad: {
       'test/unit/zab/m.test.ts': `vi.${'mock'}('./a.ts');`,
-      'test/unit/zab/m.long.test.ts': `vi.${'mock'}('./a.ts');`,
+      'test/unit/zab/m.isolated.test.ts': `vi.${'mock'}('./a.ts');`,
     },
     says: /test\/unit\/zab\/m\.test\.ts:1/,
   },

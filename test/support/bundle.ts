@@ -8,6 +8,18 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** Inside the repository, so that the bundles can import its packages. */
 const BUNDLES = join(ROOT, 'tmp/bundles');
 
+/** Resolves the import by which the library gets the script of a replica thread, and no other. */
+export const resolveThreadScript = (specifier: string, importer = ''): string | undefined =>
+  specifier === '../package-files.ts' && importer.endsWith('replica-thread.ts')
+    ? join(ROOT, 'test/support/thread-script.ts')
+    : undefined;
+
+const threadScript: Plugin = {
+  name: 'thread script',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /package-files/ }, ({ path, importer }) => ({ path: resolveThreadScript(path, importer) })),
+};
+
 /** Keeps `import.meta.url` and the CommonJS files where they are in the source tree. */
 const sourceLocations: Plugin = {
   name: 'source locations',
@@ -34,7 +46,7 @@ export async function bundle(program: URL): Promise<URL> {
   const { outputFiles } = await build({
     entryPoints: [entry],
     tsconfig: process.env.TSX_TSCONFIG_PATH ?? join(ROOT, 'tsconfig.json'),
-    plugins: [sourceLocations],
+    plugins: [threadScript, sourceLocations],
     bundle: true,
     packages: 'external',
     platform: 'node',

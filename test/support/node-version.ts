@@ -4,11 +4,13 @@ import { fileURLToPath } from 'node:url';
 import { provideRuntime } from '../system/platforms/smoke/runtimes.ts';
 import { runChildSync } from './children.ts';
 import { temporaryDirectory } from './directories.ts';
+import { RUNTIME } from './projects.ts';
 
 /*
  * `npm run test:node -- 24 [arguments]`: `npm test` on another version of Node.js, which micromamba installs. Processes
- * that the tests start run on it too. `--long` runs the long tests instead. With `--package`, the tests of the built
- * package run their programs on that version, which can be older than vitest supports.
+ * that the tests start run on it too. `--long` runs the long tests instead, and `--runtime` those that depend most
+ * on Node.js. With `--package`, the tests of the built package run their programs on that version, which can be older
+ * than vitest supports.
  */
 
 const [version, ...args] = process.argv.slice(2);
@@ -21,7 +23,8 @@ const { name, command } = await provideRuntime(`node@${version}`, folder);
 console.log(name);
 const [node] = command;
 const env = script === 'pack:check' ? { TESTED_NODE: node } : { PATH: dirname(node) + delimiter + process.env.PATH };
-const rest = args.filter((arg) => arg !== '--package' && arg !== '--long');
+const rest = args.filter((arg) => !['--package', '--long', '--runtime'].includes(arg));
+if (args.includes('--runtime')) rest.push('--project=long', '--project=isolated', ...RUNTIME);
 const cwd = fileURLToPath(new URL('../..', import.meta.url));
 process.exitCode =
   runChildSync('npm', ['run', script, '--', ...rest], {

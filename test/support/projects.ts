@@ -1,20 +1,64 @@
-/** Directories below `test` that belong entirely to the long project. */
-export const LONG_DIRECTORIES = [
-  'system/corruption',
-  'system/ensemble',
-  'system/manual',
-  'unit/cli',
-  'unit/server/thread',
+import { readdirSync } from 'node:fs';
+
+/* Which test file belongs to which run (docs/internals/contributing.md#writing-tests). Paths start at the root. */
+
+/** These cheap files of long directories are quick, so that `npm test` covers every layer and starts a real fleet. */
+export const QUICK_SAMPLES = [
+  'test/system/ensemble/ways-to-start.test.ts',
+  'test/unit/cli/moments.test.ts',
+  'test/unit/server/thread/seam.test.ts',
 ];
 
-/** `npm run test:long`: long simulations, and tests that start processes, threads or a browser, or mock modules. */
-export const LONG = ['{test,examples}/**/*.long.test.ts', `test/{${LONG_DIRECTORIES}}/*.test.ts`];
+/** A file belongs to the first project that matches. */
+const PROJECTS = {
+  interop: /^test\/compatibility\/interop\//,
+  package: /^test\/compatibility\/(?:package\/|releases\/programs\.)/,
+  // It needs a Docker engine, and is therefore outside the gate.
+  compose: /^test\/system\/containers\/compose\./,
+  isolated: /\.isolated\.test\.ts$/,
+  long: /\.long\.test\.ts$|^test\/(?:repo|system\/(?:corruption|ensemble|manual)|unit\/(?:cli|server\/thread))\//,
+  quick: /./,
+};
 
-/** `npm run pack:check`: tests of the built package. */
-export const PACKAGE = ['test/compatibility/package/*.test.ts', 'test/compatibility/releases/programs.test.ts'];
+type Project = keyof typeof PROJECTS;
 
-/** `npm run test:compose`: needs a Docker engine, and is therefore outside the gate. */
-export const COMPOSE = ['test/system/containers/compose.test.ts'];
+export const projectOf = (path: string): Project =>
+  QUICK_SAMPLES.includes(path)
+    ? 'quick'
+    : (Object.keys(PROJECTS) as Project[]).find((name) => PROJECTS[name].test(path))!;
+
+const pathsIn = (folder: string): string[] =>
+  readdirSync(new URL(`../../${folder}`, import.meta.url), { recursive: true, encoding: 'utf8' }).map(
+    (name) => `${folder}/${name.replaceAll('\\', '/')}`,
+  );
+
+export const filesOf = (project: Project): string[] =>
+  ['test', 'examples'].flatMap(pathsIn).filter((path) => path.endsWith('.test.ts') && projectOf(path) === project);
+
+/**
+ * The files that start with one of these paths depend most on the version of Node.js: they use its sockets, TLS, files,
+ * threads, timers or async contexts.
+ */
+export const RUNTIME = [
+  'test/system/ensemble/ways-to-start',
+  'test/unit/base/',
+  'test/unit/client/remote/sessions',
+  'test/unit/client/remote/tls',
+  'test/unit/io/storage/file-',
+  'test/unit/io/storage/node-file-system',
+  'test/unit/io/tls/',
+  'test/unit/io/transport/node-sockets',
+  'test/unit/io/transport/quorum-tls',
+  'test/unit/io/transport/trust',
+  'test/unit/nodejs/',
+  'test/unit/operations/admin/admin',
+  'test/unit/operations/admin/https',
+  'test/unit/operations/zoo-cfg/',
+  'test/unit/recipes/jobs',
+  'test/unit/testing/determinism',
+  'test/unit/testing/explore',
+  'test/unit/testing/test-ensemble',
+];
 
 /**
  * The interoperability tests that `.ci/run` runs: all that involve earlier releases, and a short test of each boundary

@@ -32,6 +32,9 @@ function rankOf(file: string): number {
 /** Starts the slow files first. In a clean clone Vitest orders by size, so one of them could end the run alone. */
 export class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    return (await super.sort(files)).sort((a, b) => rankOf(a.moduleId) - rankOf(b.moduleId));
+    // A shared worker ends when the next file belongs to another project.
+    return (await super.sort(files)).sort(
+      (a, b) => a.project.name.localeCompare(b.project.name) || rankOf(a.moduleId) - rankOf(b.moduleId),
+    );
   }
 }

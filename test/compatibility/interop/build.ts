@@ -2,14 +2,13 @@ import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
-import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
 import { apacheServer, CLASS_ARCHIVE, modeOf, QUICK_START } from './apache.ts';
 
 /*
  * Our servers and clients run on the built package here. They are started hundreds of times, and a start from the
- * sources costs a second more.
+ * sources costs a second more. `npm run test:interop` builds it first.
  */
 
 const ROOT = new URL('../../../', import.meta.url);
@@ -22,7 +21,6 @@ export const COMMAND: string = fileURLToPath(new URL('dist/cli.js', ROOT));
  * tsconfig.json.
  */
 export async function setup(): Promise<void> {
-  runChildSync('npx', ['tsup', '--silent', '--no-dts'], { cwd: ROOT, stdio: 'inherit' });
   process.env.TSX_TSCONFIG_PATH = fileURLToPath(new URL('test/bench/tsconfig.json', ROOT));
   await archiveClasses();
 }

@@ -2,11 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { some } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { campaign } from './campaign.ts';
 import { MixedEnsemble } from './mixed.ts';
 import { BETWEEN, QUORUM_SASL, quorumSections } from './quorum-sasl.ts';
-import { some } from './some.ts';
 
 const folder = temporaryDirectory('sasl');
 const jaasFile = join(folder, 'jaas.conf');

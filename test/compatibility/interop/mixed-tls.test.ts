@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'vitest';
+import { some } from '../../support/thorough.ts';
 import { campaign } from './campaign.ts';
 import { QUORUM_STORES } from './quorum-tls.ts';
-import { some } from './some.ts';
 
 const pem = (name: string): string => readFileSync(new URL(`../vectors/stores/${name}`, import.meta.url), 'utf8');
 const [own, authority] = [pem('server.pem'), pem('ca.pem')];

@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { connect } from '../../../src/index.ts';
+import { some } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { requirePackages } from './apache.ts';
 import { Ledger } from './ledger.ts';
@@ -8,7 +9,6 @@ import type { ServerKind } from './move/seat.ts';
 import { BETWEEN, quorumSections } from './quorum-sasl.ts';
 import { QUORUM_STORES } from './quorum-tls.ts';
 import { Seats, SUPER } from './seats.ts';
-import { some } from './some.ts';
 import { equalTrees } from './trees.ts';
 
 const KINDS: readonly ServerKind[] = ['ours', 'apache', 'ours'];

@@ -6,6 +6,7 @@ import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../../src/index.ts';
 import { IDENTITY_FILE } from '../../../src/io/storage/layout.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { some } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { RollingFleet } from '../../unit/operations/fleet/rolling-fleet.ts';
 import { treeOf } from '../releases/release.ts';
@@ -77,20 +78,26 @@ class Writers {
 // A member that returns is beyond the leader's log, and gets a snapshot.
 const SHORT_LOG = { snapCount: 20, commitLogCount: 1 };
 
-test.for([
-  { release: '0.1.0', order: 'last', settings: {} },
-  { release: '0.1.0', order: 'first', settings: SHORT_LOG },
-  { release: '0.2.0', order: 'last', settings: {} },
-  { release: '0.2.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-  { release: '0.3.0', order: 'last', settings: { leaderTimeout: 2000 } },
-  { release: '0.3.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-  { release: '0.4.0', order: 'last', settings: { leaderTimeout: 2000 } },
-  { release: '0.4.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-  { release: '0.5.0', order: 'last', settings: { leaderTimeout: 2000 } },
-  { release: '0.5.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-  { release: '0.6.0', order: 'last', settings: { leaderTimeout: 2000 } },
-  { release: '0.6.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-])('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
+test.for(
+  some(
+    [
+      { release: '0.1.0', order: 'last', settings: {} },
+      { release: '0.2.0', order: 'last', settings: {} },
+      { release: '0.3.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+      { release: '0.4.0', order: 'last', settings: { leaderTimeout: 2000 } },
+      { release: '0.5.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+      { release: '0.6.0', order: 'last', settings: { leaderTimeout: 2000 } },
+      { release: '0.6.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+    ],
+    [
+      { release: '0.1.0', order: 'first', settings: SHORT_LOG },
+      { release: '0.2.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+      { release: '0.3.0', order: 'last', settings: { leaderTimeout: 2000 } },
+      { release: '0.4.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+      { release: '0.5.0', order: 'last', settings: { leaderTimeout: 2000 } },
+    ],
+  ),
+)('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
   const { release, order, settings } = scenario;
   const released = releases.get(release)!;
   const [servers, ports] = [await loopbackServers(3), await freePorts(3)];
@@ -154,7 +161,7 @@ describe.concurrent('a fleet of processes under load', () => {
   const SEALED = 'plaintext is refused from now on';
   const [OLD, NEW] = ['a', 'b'].map((digit) => digit.repeat(64));
 
-  test.for(['kept', 'empty'] as const)('upgrades from 0.3.0 on %s disks, and rolls back', (disks) =>
+  test.for(some(['kept'], ['empty']))('upgrades from 0.3.0 on %s disks, and rolls back', (disks) =>
     RollingFleet.run(PLAINTEXT, { secret: OLD }, async (fleet) => {
       await fleet.roll(CURRENT, { secret: OLD }, disks);
       await fleet.logged(SEALED);
@@ -164,7 +171,7 @@ describe.concurrent('a fleet of processes under load', () => {
     }),
   );
 
-  test.for(['0.4.0', '0.5.0', '0.6.0'] as const)(
+  test.for(some(['0.6.0'], ['0.4.0', '0.5.0']))(
     'upgrades from %s on kept disks, and rolls back on empty ones',
     (release) =>
       RollingFleet.run(buildOf(release), { secret: OLD }, async (fleet) => {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { connect, type TlsClientOptions, ZabError } from '../../../src/index.ts';
+import { some } from '../../support/thorough.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
 import { apacheClassPath } from './apache.ts';
 import { ProcessDriver } from './matrix/driver.ts';
@@ -10,7 +11,6 @@ import { JAVA_FLAGS, javaDriver } from './matrix/tools.ts';
 import type { ServerKind } from './move/seat.ts';
 import { BETWEEN, QUORUM_SASL, quorumSections } from './quorum-sasl.ts';
 import { Seats } from './seats.ts';
-import { some } from './some.ts';
 
 /* The same files start either kind of server, and the same clients get in. */
 

@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { CHEAP_COMPILER } from '../../support/node-options.ts';
 import { STABLE_INTEROP } from '../../support/projects.ts';
 import { SlowFirst } from '../../support/slow-first.ts';
 
@@ -20,6 +21,8 @@ export default defineConfig(({ mode }) => ({
   },
   test: {
     include: mode === 'stable' ? STABLE_INTEROP : ['test/compatibility/interop/**/*.test.ts'],
+    exclude: mode === 'rest' ? STABLE_INTEROP : [],
+    execArgv: [CHEAP_COMPILER],
     globalSetup: 'test/compatibility/interop/build.ts',
     setupFiles: ['test/support/setup.ts'],
     testTimeout: 400_000,

@@ -4,6 +4,7 @@ import { transformSync } from 'esbuild';
 import { beforeAll, expect, test, vi } from 'vitest';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { seedCount } from '../../support/thorough.ts';
 import { install, NODE, root, run, runFirstExample } from './project.ts';
 
 /*
@@ -348,7 +349,7 @@ test('the tests in the guides run under Vitest as they are printed, as TypeScrip
     const asTypeScript = transformSync(block, { loader: 'ts' }).code;
     // A block without types must compile to the same program in both languages, so one run covers both.
     if (!/\btype |: Promise</.test(block)) expect(transformSync(block, { loader: 'js' }).code).toBe(asTypeScript);
-    writeFileSync(join(project, `manual-${i}.test.ts`), block);
+    writeFileSync(join(project, `manual-${i}.test.ts`), block.replace('seeds: 20', `seeds: ${seedCount(1, 20)}`));
   }
   const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs');
   // One process for all files loads and optimises the library once. The timeout allows for other tests running too.

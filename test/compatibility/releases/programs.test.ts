@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, test, vi } from 'vitest';
+import { compilerHosts } from '../../support/compiler-host.ts';
 import { comparable, readDeclarations } from './declarations.ts';
 import { programsOf, releases, root, runProgram } from './programs.ts';
 
@@ -21,6 +22,8 @@ const entriesOf = (declarations: ReadonlyMap<string, string>): string[] =>
 
 const today = readDeclarations(join(root, 'dist'));
 
+const hostFor = compilerHosts();
+
 /**
  * Compiles files, some of which exist in memory only. `types` is the folder in which the package's declarations are.
  */
@@ -28,12 +31,7 @@ function compile(names: readonly string[], types: string, memory: ReadonlyMap<st
   const { config } = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile);
   const { options } = ts.parseJsonConfigFileContent(config, ts.sys, root);
   const paths = { 'zab-ensemble': [join(types, 'index.d.ts')], 'zab-ensemble/*': [join(types, '*/index.d.ts')] };
-  const host = ts.createCompilerHost(options);
-  const { readFile, fileExists } = host;
-  host.readFile = (name) => memory.get(name) ?? readFile(name);
-  host.fileExists = (name) => memory.has(name) || fileExists(name);
-  // Folders that exist in memory only count too.
-  delete host.directoryExists;
+  const host = hostFor(options, memory);
   return ts.createProgram(names, { ...options, paths }, host);
 }
 

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { some } from '../../support/thorough.ts';
 import { buildWith, type Change } from './build.ts';
 import { hunt } from './hunt.ts';
 import { mutants } from './list.ts';
@@ -61,7 +62,8 @@ describe('a hunt', () => {
   });
 
   it('finds nothing in the unmutated code', { timeout: 3 * MINUTES }, async () => {
-    expect(await hunt(null, [1, 2])).toEqual({ seeds: 2, seed: 2, failure: null });
+    const seeds = some([1], [2]);
+    expect(await hunt(null, seeds)).toEqual({ seeds: seeds.length, seed: seeds.at(-1), failure: null });
   });
 
   it('is undecided if its time runs out', { timeout: 2 * MINUTES }, async () => {

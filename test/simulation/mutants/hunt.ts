@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import { RunningChild } from '../../support/children.ts';
-import { LARGE_NURSERY } from '../../support/node-options.ts';
+import { CHEAP_COMPILER, LARGE_NURSERY } from '../../support/node-options.ts';
 import { RUN_TIMEOUT } from '../sim/run-timeout.ts';
 import { buildWith, type Change } from './build.ts';
 import type { Mutant } from './mutant.ts';
@@ -58,9 +58,13 @@ async function* reports(
 ): AsyncGenerator<Report> {
   const entry = `test/simulation/mutants/${rule === undefined ? 'worker' : 'rule-worker'}.ts`;
   const { file, dispose } = await buildWith(entry, change === null ? [] : [change]);
-  const child = new RunningChild(process.execPath, [LARGE_NURSERY, file, rule ?? plan, ...seeds.map(String)], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
+  const child = new RunningChild(
+    process.execPath,
+    [CHEAP_COMPILER, LARGE_NURSERY, file, rule ?? plan, ...seeds.map(String)],
+    {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    },
+  );
   const timer = setTimeout(() => child.kill('SIGKILL'), RUN_TIMEOUT * 1000);
   let done = 0;
   try {

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../../src/testing/simulation.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
+import { some } from '../../support/thorough.ts';
 import { stage } from './kit.ts';
 
 /* Changes of the members to any others, while servers crash, connections are cut and every server writes. */
@@ -62,7 +63,7 @@ async function disturb(sim: Simulation, chance: Chance): Promise<void> {
   for (const id of sim.servers) if (chance.below(2) === 0) sim.restart(id);
 }
 
-test.each([1, 2, 3])('seed %i: nothing is lost, and all end with the same members', async (seed) => {
+test.each(some([1], [2, 3]))('seed %i: nothing is lost, and all end with the same members', async (seed) => {
   const { sim } = stage({ seed, servers: 5, ensemble: { tickTime: 200, reconfigEnabled: true, skipAcl: true } });
   const chance = new Chance(seed, 'members');
   const acknowledged: string[] = [];

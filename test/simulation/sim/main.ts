@@ -9,7 +9,7 @@ import { playerOf } from '../../../src/testing/player/record.ts';
 import { formatLine } from '../../../src/testing/time/trace.ts';
 import { bundle } from '../../support/bundle.ts';
 import { RunningChild } from '../../support/children.ts';
-import { LARGE_NURSERY } from '../../support/node-options.ts';
+import { CHEAP_COMPILER, LARGE_NURSERY } from '../../support/node-options.ts';
 import { HistoryViolation } from '../serial/excerpt.ts';
 import { PLANS, planNamed, planOf, runOf } from './plans.ts';
 import { RUN_TIMEOUT } from './run-timeout.ts';
@@ -153,7 +153,14 @@ async function many(): Promise<void> {
 
 function worker(program: URL, share: Share, totals: Totals): Promise<void> {
   return new Promise((resolve, reject) => {
-    const args = [LARGE_NURSERY, fileURLToPath(program), ...process.argv.slice(2), '--worker', JSON.stringify(share)];
+    const args = [
+      CHEAP_COMPILER,
+      LARGE_NURSERY,
+      fileURLToPath(program),
+      ...process.argv.slice(2),
+      '--worker',
+      JSON.stringify(share),
+    ];
     const child = new RunningChild(process.execPath, args, { stdio: ['inherit', 'inherit', 'inherit', 'ipc'] }).process;
     let finished = 0;
     const watchdog = setTimeout(() => {

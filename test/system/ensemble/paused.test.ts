@@ -1,10 +1,13 @@
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../../examples/support/ports.ts';
+import { bundle } from '../../support/bundle.ts';
 import { RpcChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import type { ReplicaHandlers } from './children/replica.ts';
+
+const REPLICA = await bundle(new URL('children/replica.ts', import.meta.url));
 
 /*
  * A process that stands still for longer than syncLimit, and then goes on as if nothing had happened: in the middle of
@@ -20,15 +23,7 @@ const SYNC_TIME = 5 * TICK;
 beforeEach(async () => {
   folder = temporaryDirectory('paused');
   const servers = await loopbackServers(3);
-  replicas = new Map(
-    servers.map(({ id }) => [
-      id,
-      new RpcChild<ReplicaHandlers>(`replica ${id}`, new URL('children/replica.ts', import.meta.url), [
-        '--import',
-        'tsx',
-      ]),
-    ]),
-  );
+  replicas = new Map(servers.map(({ id }) => [id, new RpcChild<ReplicaHandlers>(`replica ${id}`, REPLICA)]));
   const starts = [...replicas].map(([id, child]) =>
     child.call('start', { id, servers, dataDir: join(folder, String(id)), tickTime: TICK }),
   );

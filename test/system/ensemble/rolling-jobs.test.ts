@@ -10,7 +10,10 @@ import { Queue, text } from '../../../src/recipes/index.ts';
 import { bundle } from '../../support/bundle.ts';
 import { RunningChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { IS_THOROUGH } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
+
+const DEPLOYMENTS = IS_THOROUGH ? 5 : 1;
 
 /** Records the webhooks. It shuts down the `leaving` instance at its next one, and only then answers. */
 async function startReceiver() {
@@ -31,7 +34,7 @@ async function startReceiver() {
   return receiver;
 }
 
-test('jobs with a lock and one attempt are each sent once through five rolling restarts', async () => {
+test('jobs with a lock and one attempt are each sent once through rolling restarts', async () => {
   const root = temporaryDirectory('rolling-jobs');
   const program = fileURLToPath(await bundle(new URL('children/webhooks.ts', import.meta.url)));
   const ports = await freePortRanges(4, 3);
@@ -55,7 +58,7 @@ test('jobs with a lock and one attempt are each sent once through five rolling r
   })();
   producing.catch(() => {});
 
-  for (let restart = 0; restart < 5 * instances.length; restart++) {
+  for (let restart = 0; restart < DEPLOYMENTS * instances.length; restart++) {
     const i = restart % instances.length;
     await eventually('one failure is tolerated', () => node.metrics().failuresTolerated > 0);
     receiver.leaving = instances[i];

@@ -4,11 +4,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { runNginx } from '../../support/nginx.ts';
 import { findNginx } from '../../support/prerequisites.ts';
+import { IS_THOROUGH } from '../../support/thorough.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { HAS_TOOLS, Project, type Terminal } from './project.ts';
 import { Runner } from './runner.ts';
 
-const DEPLOYMENTS = 5;
+const DEPLOYMENTS = IS_THOROUGH ? 5 : 1;
 
 const runner = new Runner();
 beforeAll(() => runner.build());

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { seedCount } from '../../support/thorough.ts';
 import { blocksOf, HAS_TOOLS, Project } from './project.ts';
 import { Runner } from './runner.ts';
 
@@ -10,7 +11,7 @@ beforeAll(() => runner.build());
 describe.runIf(HAS_TOOLS)('the broker of the guide', { timeout: 900_000 }, () => {
   test('passes its test and its exploration', async () => {
     const project = await Project.of(runner.directory(), [PAGE]);
-    const seeds = Number(process.env.SEEDS ?? 3);
+    const seeds = seedCount(1, 3);
     project.edit('broker.explore.mjs', 'seeds: 20', `seeds: ${seeds}`);
     const { output } = await project.run(blocksOf(PAGE, 'sh').join(''));
     expect(Number(new RegExp(`${seeds} runs passed, with (\\d+) faults`).exec(output)![1])).toBeGreaterThan(10 * seeds);

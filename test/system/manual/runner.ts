@@ -86,7 +86,7 @@ export class Runner {
     const program = ts
       .transpile(code, { target: ts.ScriptTarget.ESNext, module: ts.ModuleKind.ESNext })
       .replace(/\b\d{4}\b/g, (digits) => String(ports[digits] ?? digits))
-      // The package's tests run all seeds.
+      // With THOROUGH=1, the package's tests run all seeds.
       .replace('seeds: 20', 'seeds: 3')
       .replace("from 'vitest'", "from '../vitest.js'");
     writeFileSync(join(cwd, 'example.js'), program);

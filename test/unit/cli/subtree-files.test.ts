@@ -1,7 +1,9 @@
-import { expect, it } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
 import { READ_ACL } from '../../../src/index.ts';
 import { run } from './in-process.ts';
-import { exportOf, fileWith, many, server } from './subtree-fixture.ts';
+import { closeAll, exportOf, fileWith, many, server } from './subtree-fixture.ts';
+
+afterAll(closeAll);
 
 /* A bad file changes nothing, even if the problem is beyond the first transaction. */
 

@@ -1,15 +1,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll } from 'vitest';
 import { connect, digestId, OPEN_ACL, Perms, type Session } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { type ServerOptions, startServer, stopServers } from '../operations/admin/http.ts';
 
 const sessions: Session[] = [];
-afterAll(async () => {
-  await Promise.all(sessions.map((session) => session.close().catch(() => {})));
+
+export async function closeAll(): Promise<void> {
+  await Promise.all(sessions.splice(0).map((session) => session.close().catch(() => {})));
   await stopServers();
-});
+}
 
 export const SUPER = ['--auth', 'digest:super:secret'];
 export const ANN = { scheme: 'digest', id: digestId('ann:pass'), perms: Perms.ALL };

@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { formatZxid, OPEN_ACL, openAt, READ_ACL } from '../../../src/index.ts';
 import { runChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
@@ -8,7 +8,9 @@ import { eventually, passes } from '../../support/waiting.ts';
 import { unpack, writeFiles } from '../io/storage/datadirs.ts';
 import { run } from './in-process.ts';
 import { COMMAND } from './server-process.ts';
-import { ANN, contents, createVariety, exportOf, fileWith, many, SUPER, server } from './subtree-fixture.ts';
+import { ANN, closeAll, contents, createVariety, exportOf, fileWith, many, SUPER, server } from './subtree-fixture.ts';
+
+afterAll(closeAll);
 
 const folder = temporaryDirectory('subtrees');
 const home = join(folder, 'home');

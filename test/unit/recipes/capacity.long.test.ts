@@ -16,6 +16,7 @@ import {
   text,
 } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
+import { some } from '../../support/thorough.ts';
 
 /* Three instances offer a recipe four times what it can do, with timeouts. Time is simulated, so only the design counts. */
 
@@ -129,7 +130,12 @@ async function measure({ callers, disk, scale, open }: Workload, rate?: number) 
   return counts;
 }
 
-it.each(Object.entries(WORKLOADS))('%s', async (_name, workload) => {
+/** These are costly. `put` and `update of one key` stand for the calls that share transactions. */
+const FURTHER = ['set of many keys', 'transaction', 'value', 'counter'];
+const ALWAYS = Object.keys(WORKLOADS).filter((name) => !FURTHER.includes(name));
+
+it.each(some(ALWAYS, FURTHER))('%s', async (name) => {
+  const workload = WORKLOADS[name];
   const capacity = (await measure(workload)).ok;
   const counts = await measure(workload, (4 * capacity) / WINDOW);
   expect(counts.ok / capacity).toBeGreaterThanOrEqual(0.8);

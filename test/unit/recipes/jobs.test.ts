@@ -5,7 +5,7 @@ import { sleep } from '../../../src/io/async/waits.ts';
 import { aborted } from './activities.ts';
 import { numbered, PATH, QueueBed } from './queue-bed.ts';
 
-/* The edges of what work-endings.test.ts tabulates. */
+/* The edges of what work-endings.long.test.ts tabulates. */
 
 const bed = new QueueBed(3);
 const { run } = bed;

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { seedCount, some } from '../../support/thorough.ts';
 import * as barriers from './rules/barriers.ts';
 import * as common from './rules/common.ts';
 import * as deployments from './rules/deployments.ts';
@@ -19,7 +20,9 @@ import * as values from './rules/values.ts';
  * `SEEDS=1000` runs more of them.
  */
 
-const seeds = Number(process.env.SEEDS ?? 4);
+const seeds = seedCount(1, 4);
+const fleetSeeds = Math.ceil(seeds / 4);
+const timeout = 120_000 * fleetSeeds;
 const rooms = {
   barriers,
   common,
@@ -38,12 +41,13 @@ const rooms = {
 };
 
 describe.each(Object.entries(rooms))('%s', (_room, rules) => {
-  it.each(Object.entries(rules))('%s', { timeout: 30_000 * seeds }, async (_name, rule) => {
+  it.each(Object.entries(rules))('%s', { timeout }, async (_name, rule) => {
     // A run in which no client made progress would prove nothing.
     expect(await rule({ seeds })).toBeGreaterThan(4 * seeds);
   });
 
-  it.each(Object.entries(rules))('%s, in a fleet', { timeout: 30_000 * seeds }, async (_name, rule) => {
-    expect(await rule({ seeds: Math.ceil(seeds / 4), fleet: true })).toBeGreaterThan(seeds);
+  const [first, ...others] = Object.entries(rules);
+  it.each(some([first], others))('%s, in a fleet', { timeout }, async (_name, rule) => {
+    expect(await rule({ seeds: fleetSeeds, fleet: true })).toBeGreaterThan(4 * fleetSeeds);
   });
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ExplorationFailed, explore } from 'zab-ensemble/testing';
+import { seedCount, some } from '../../support/thorough.ts';
 import { shopWith, transfersWith } from './planted-bugs.ts';
 
 /** The call of docs/guides/simulation.md. */
@@ -23,7 +24,7 @@ test.for([
 test('the corrected service passes', { timeout: 600_000 }, async () => {
   await explore({
     ...GUIDE,
-    seeds: Number(process.env.SEEDS ?? 5),
+    seeds: seedCount(1, 5),
     scenario: shopWith(),
     onRun: ({ counts }) => {
       for (const count of counts.values()) expect(count).toBeGreaterThan(10);
@@ -31,23 +32,24 @@ test('the corrected service passes', { timeout: 600_000 }, async () => {
   });
 });
 
-describe.each([
-  ['for the whole run', undefined],
-  ['until 30 are done', 30],
-])('transfers %s', { timeout: 600_000 }, (_, count) => {
-  test.for([
-    ['two writes', /has 1 entries/],
-    ['timeout taken for not done', /is not-done and has 2 entries/],
-    ['timeout taken for done', /is done and has 0 entries/],
-  ] as const)('fail with %s', async ([bug, message]) => {
-    await expect(explore({ ...GUIDE, ...QUIET, scenario: transfersWith(bug, count) })).rejects.toThrow(message);
-  });
+describe.each(some([['until 30 are done', 30]], [['for the whole run', undefined]]))(
+  'transfers %s',
+  { timeout: 600_000 },
+  (_, count) => {
+    test.for([
+      ['two writes', /has 1 entries/],
+      ['timeout taken for not done', /is not-done and has 2 entries/],
+      ['timeout taken for done', /is done and has 0 entries/],
+    ] as const)('fail with %s', async ([bug, message]) => {
+      await expect(explore({ ...GUIDE, ...QUIET, scenario: transfersWith(bug, count) })).rejects.toThrow(message);
+    });
 
-  test('pass without a bug', async () => {
-    const seeds = Number(process.env.SEEDS ?? 2);
-    expect((await explore({ ...GUIDE, seeds, scenario: transfersWith(undefined, count) })).runs).toBe(seeds);
-  });
-});
+    test('pass without a bug', async () => {
+      const seeds = seedCount(1, 2);
+      expect((await explore({ ...GUIDE, seeds, scenario: transfersWith(undefined, count) })).runs).toBe(seeds);
+    });
+  },
+);
 
 test('the default faults find a deduplication window that an outage outlasts', { timeout: 600_000 }, async () => {
   const pay = (tx, id, { time }) => {

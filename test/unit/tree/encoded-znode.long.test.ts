@@ -1,5 +1,5 @@
 import Long from 'long';
-import { expect, test, vi } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
 import { makeZxid } from '../../../src/base/model/zxid.ts';
 import { SnapshotFileReader, SnapshotFileWriter } from '../../../src/io/wire/snapshot.ts';
 import { compareTrees } from '../../../src/testing/checks/compare.ts';
@@ -70,8 +70,12 @@ function fileOf(tree: ZnodeTree, source = tree.openSnapshot(), pieceBytes = 50_0
   return file;
 }
 
+let file: Uint8Array[];
+beforeAll(() => {
+  file = fileOf(varied());
+});
+
 test('znodes loaded from bytes equal those loaded from records', () => {
-  const file = fileOf(varied());
   const slow = load(file, false);
   const fast = load(file, true);
   expect(fast.counts.encoded + fast.counts.records).toBe(slow.counts.records);
@@ -84,7 +88,6 @@ test('znodes loaded from bytes equal those loaded from records', () => {
 });
 
 test('a tree that is expected to be large is the same, also after changes of its first znodes', () => {
-  const file = fileOf(varied());
   const plain = load(file, true);
   const large = load(file, true, 1 << 20);
   expect(large.counts.encoded).toBeGreaterThan(plain.counts.encoded + 100_000);

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Session, ZabError } from '../../../../src/index.ts';
 import { createSimulation, type SimClient, type Simulation } from '../../../../src/testing/index.ts';
+import { some } from '../../../support/thorough.ts';
 
 const TICK = 500;
 const TIMEOUT = 6000;
@@ -138,7 +139,7 @@ function storm(seed: number): Promise<string> {
   });
 }
 
-test.each([1, 2, 3, 4])(
+test.each(some([1], [2, 3, 4]))(
   'seed %i: sessions survive crashes and partitions, and no acknowledged write or watch event is lost',
   async (seed) => {
     await storm(seed);

@@ -7,6 +7,7 @@ import type { Remains } from '../../../../src/testing/disk/disk.ts';
 import type { DiskFault } from '../../../../src/testing/disk/disk-faults.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
+import { some } from '../../../support/thorough.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 
 const z = makeZxid;
@@ -229,13 +230,17 @@ const SCRIPTS: Record<
   },
 };
 
-const REMAINS: [Remains, number][] = [
-  ['nothing', 1],
-  ['all', 1],
-  ['some', 1],
-  ['some', 77],
-  ['some', 4242],
-];
+const REMAINS = some<[Remains, number]>(
+  [
+    ['nothing', 1],
+    ['all', 1],
+    ['some', 1],
+  ],
+  [
+    ['some', 77],
+    ['some', 4242],
+  ],
+);
 
 /** Runs a script until it ends or the machine stops; returns the driver, and whether it came to the end. */
 async function play(
@@ -305,12 +310,20 @@ async function restartThenLosePower(disk: LabDisk, what: string): Promise<void> 
 }
 
 describe.each(Object.keys(SCRIPTS))('%s', (name) => {
-  it.each([
-    ['before', true],
-    ['torn', true],
-    ['after', true],
-    ['torn', false],
-  ] as const)('survives a crash at every step: %s it, durable writes %s', async (moment, durableWrites) => {
+  // Every script meets a crash and an error, and one script meets all their variants.
+  const variants = <T>(always: T[], also: T[]) =>
+    name.startsWith('the first start') ? [...always, ...also] : some(always, also);
+
+  it.each(
+    variants(
+      [['torn', true]],
+      [
+        ['before', true],
+        ['after', true],
+        ['torn', false],
+      ],
+    ),
+  )('survives a crash at every step: %s it, durable writes %s', async (moment, durableWrites) => {
     let reached = 0;
     for (let step = 1; ; step++) {
       const disk = new LabDisk(step);
@@ -328,7 +341,7 @@ describe.each(Object.keys(SCRIPTS))('%s', (name) => {
     expect(reached).toBeGreaterThan(5);
   });
 
-  it.each<DiskFault>(['EIO', 'ENOSPC'])(
+  it.each<DiskFault>(variants(['EIO'], ['ENOSPC']))(
     'survives an %s at every step, writes nothing after it, and continues after a restart',
     async (fault) => {
       for (let step = 1; ; step++) {

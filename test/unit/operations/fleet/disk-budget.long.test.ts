@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { FileSystem } from '../../../../src/seams/file-system.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { SimVolume } from '../../../simulation/sim/volume.ts';
+import { some } from '../../../support/thorough.ts';
 import { FleetRig, type RigOptions } from './fleet-rig.ts';
 
 const MIB = 2 ** 20;
@@ -125,31 +126,34 @@ test('a volume that was filled without a budget can be emptied with its last byt
   expect(only.disk.counts.ENOSPC).toBe(0);
 });
 
-test.each([1, 2, 3])('servers that skip their backlogs lose no write in power failures (seed %i)', async (seed) => {
-  using rig = new FleetRig({ seed, voters: 3, writes: true, memoryBudget: Number.POSITIVE_INFINITY });
-  let installs = 0;
-  for (let i = 0; i < 3; i++) {
-    const instance = rig.add();
-    const { disk } = instance;
-    (disk as FileSystem).space = (path, done) => disk.stat(path, () => done(null, { free: 250_000, total: MIB }));
-    disk.onStep((line) => void (instance.node?.serving && /^rename .*install\./.test(line) && installs++));
-    rig.boot(instance);
-  }
-  for (let round = 0; round < 6; round++) {
-    await rig.settle();
-    const [slow, writer] = [rig.instances[round % 3], rig.instances[(round + 1) % 3]];
-    const { latency } = slow.disk;
-    slow.disk.latency = { cached: [0.1, 1], durable: [15, 30] };
-    for (let i = 0; i < 40; i++) {
-      const { session } = writer.node!;
-      await rig.kernel.keepRunning(session.set('/value', 'x'.repeat(25_000)));
-      rig.acknowledged.push((await rig.kernel.keepRunning(session.create(`/${round}-${i}`))).path);
+test.each(some([1], [2, 3]))(
+  'servers that skip their backlogs lose no write in power failures (seed %i)',
+  async (seed) => {
+    using rig = new FleetRig({ seed, voters: 3, writes: true, memoryBudget: Number.POSITIVE_INFINITY });
+    let installs = 0;
+    for (let i = 0; i < 3; i++) {
+      const instance = rig.add();
+      const { disk } = instance;
+      (disk as FileSystem).space = (path, done) => disk.stat(path, () => done(null, { free: 250_000, total: MIB }));
+      disk.onStep((line) => void (instance.node?.serving && /^rename .*install\./.test(line) && installs++));
+      rig.boot(instance);
     }
-    await rig.kernel.sleep(250 * round);
-    slow.disk.latency = latency;
-    for (const instance of rig.instances) rig.crash(instance, 'power');
-    for (const instance of rig.instances) rig.boot(instance);
-  }
-  await rig.settle();
-  expect(installs).toBeGreaterThan(0);
-});
+    for (let round = 0; round < 6; round++) {
+      await rig.settle();
+      const [slow, writer] = [rig.instances[round % 3], rig.instances[(round + 1) % 3]];
+      const { latency } = slow.disk;
+      slow.disk.latency = { cached: [0.1, 1], durable: [15, 30] };
+      for (let i = 0; i < 40; i++) {
+        const { session } = writer.node!;
+        await rig.kernel.keepRunning(session.set('/value', 'x'.repeat(25_000)));
+        rig.acknowledged.push((await rig.kernel.keepRunning(session.create(`/${round}-${i}`))).path);
+      }
+      await rig.kernel.sleep(250 * round);
+      slow.disk.latency = latency;
+      for (const instance of rig.instances) rig.crash(instance, 'power');
+      for (const instance of rig.instances) rig.boot(instance);
+    }
+    await rig.settle();
+    expect(installs).toBeGreaterThan(0);
+  },
+);

@@ -6,6 +6,7 @@ import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { recordOf } from '../../../../src/testing/fleet/memberships.ts';
 import { DATA_DIR } from '../../../../src/testing/server.ts';
 import { configText, serversIn } from '../../../../src/zab/ensemble-config.ts';
+import { some } from '../../../support/thorough.ts';
 import { addBackup, MemoryStore, useBackups } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
 import { started, within } from './steps.ts';
@@ -35,7 +36,9 @@ async function withOneSurvivor(restore = true) {
   return Object.assign(rig, { store, survivor, empty });
 }
 
-const CASES = (['accepted', 'ensemble'] as const).flatMap((stage) => [1, 2, 3, 4].map((seed) => ({ stage, seed })));
+const CASES = (['accepted', 'ensemble'] as const).flatMap((stage) =>
+  some([1, 3], [2, 4]).map((seed) => ({ stage, seed })),
+);
 
 test.for(CASES)('a fleet restores again if its seed is lost at the stage $stage ($seed)', async ({ stage, seed }) => {
   using rig = new FleetRig({ seed, voters: 3, thread: seed > 2 });

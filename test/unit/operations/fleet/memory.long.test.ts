@@ -5,6 +5,7 @@ import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
+import { some } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { InstanceProcess } from './instance-process.ts';
 import type { ProducerCommands } from './producer-program.ts';
@@ -47,32 +48,34 @@ async function fleetOf(size: number, options: object = {}) {
 
 const statusOf = (instances: readonly Producer[]) => Promise.all(instances.map((one) => one.call('status')));
 
-test.each([
-  { thread: false, into: 'queue', value: 'text' },
-  { thread: true, into: 'queue', value: 'text' },
-  { thread: false, into: 'map', value: 'objects' },
-  { thread: true, into: 'map', value: 'objects' },
-] as const)(
-  'a producer without a consumer kills no instance: %j',
-  { timeout: 180_000 },
-  async ({ thread, into, value }) => {
-    const { start } = await fleetOf(3, { thread });
-    const instances = [0, 1, 2].map((i) => start(i, 64));
-    await statusOf(instances);
-    // The budget is an estimate, which can rise after a refusal.
-    for (const instance of [...instances, instances[0]])
-      expect(await instance.call('produce', into, value)).toContain(
-        into === 'map' ? 'are /map (' : 'are /jobs/entries (',
-      );
-    for (const instance of instances) await instance.logged('of the memory budget is used');
-    const [{ memoryBudgetUsed }] = await statusOf(instances);
-    expect(memoryBudgetUsed).toBeGreaterThan(into === 'map' ? 1e6 : 12e6);
-    await instances[0].kill();
-    instances[0] = start(0, 64);
-    await instances[0].call('recover');
-    await statusOf(instances);
-  },
-);
+test.each(
+  some(
+    [
+      { thread: false, into: 'queue', value: 'text' },
+      { thread: true, into: 'map', value: 'objects' },
+    ],
+    [
+      { thread: true, into: 'queue', value: 'text' },
+      { thread: false, into: 'map', value: 'objects' },
+    ],
+  ),
+)('a producer without a consumer kills no instance: %j', { timeout: 180_000 }, async ({ thread, into, value }) => {
+  const { start } = await fleetOf(3, { thread });
+  const instances = [0, 1, 2].map((i) => start(i, 64));
+  await statusOf(instances);
+  // The budget is an estimate, which can rise after a refusal.
+  for (const instance of [...instances, instances[0]])
+    expect(await instance.call('produce', into, value)).toContain(
+      into === 'map' ? 'are /map (' : 'are /jobs/entries (',
+    );
+  for (const instance of instances) await instance.logged('of the memory budget is used');
+  const [{ memoryBudgetUsed }] = await statusOf(instances);
+  expect(memoryBudgetUsed).toBeGreaterThan(into === 'map' ? 1e6 : 12e6);
+  await instances[0].kill();
+  instances[0] = start(0, 64);
+  await instances[0].call('recover');
+  await statusOf(instances);
+});
 
 test('the smallest voter sets the budget of the fleet', { timeout: 180_000 }, async () => {
   const { start } = await fleetOf(3);

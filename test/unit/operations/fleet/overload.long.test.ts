@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { some } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 
 /* An overloaded instance looks like a silent one. So silence must not multiply the work of a large fleet. */
@@ -41,17 +42,20 @@ test('silent instances are not retried all to all, and serve within 3 s of the o
   await healsInTime(rig);
 });
 
-test.each([1, 2, 3])('instances that have all moved during an outage serve within 3 s (seed %i)', async (seed) => {
-  using rig = await started(seed);
-  for (const instance of rig.instances) {
-    rig.crash(instance, 'power');
-    rig.fleet.move(instance);
-    rig.network.isolate(instance.id);
-    rig.boot(instance);
-  }
-  await rig.kernel.sleep(10_000 + 700 * seed);
-  await healsInTime(rig);
-});
+test.each(some([1], [2, 3]))(
+  'instances that have all moved during an outage serve within 3 s (seed %i)',
+  async (seed) => {
+    using rig = await started(seed);
+    for (const instance of rig.instances) {
+      rig.crash(instance, 'power');
+      rig.fleet.move(instance);
+      rig.network.isolate(instance.id);
+      rig.boot(instance);
+    }
+    await rig.kernel.sleep(10_000 + 700 * seed);
+    await healsInTime(rig);
+  },
+);
 
 test('observers probe voters without a leader at a reduced rate', async () => {
   using rig = await started();
@@ -73,7 +77,7 @@ test('a slow proposer does not turn another founder into a candidate', async () 
   expect((rig.network.traffic.connections - before) / 20 / SIZE).toBeLessThan(2);
 });
 
-test.each([1, 2, 3])('founders agree while all queries are slow and some time out (seed %i)', async (seed) => {
+test.each(some([1], [2, 3]))('founders agree while all queries are slow and some time out (seed %i)', async (seed) => {
   using rig = new FleetRig({ seed, voters: 3 });
   const { network, kernel } = rig;
   const { latency } = network;

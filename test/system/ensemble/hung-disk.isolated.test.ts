@@ -10,7 +10,7 @@ import { has } from '../../support/prerequisites.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { ServerProcess } from '../../unit/cli/server-process.ts';
 
-/* A write that really blocks a thread. The protocol's side is in test/simulation/scenarios/hung-disk.test.ts. */
+/* A write that really blocks a thread. The protocol's side is in test/simulation/scenarios/hung-disk.long.test.ts. */
 
 vi.setConfig({ testTimeout: 120_000 });
 

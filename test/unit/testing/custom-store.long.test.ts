@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { fileStorage, memoryStorage, type Storage } from 'zab-ensemble';
 import { createSimulation, type ExploreOptions, explore, type ProcessParts } from 'zab-ensemble/testing';
+import { seedCount } from '../../support/thorough.ts';
 
 type Factory = (kept: Storage, parts: ProcessParts) => Storage;
 
@@ -11,7 +12,7 @@ const over = (kept: Storage, own: Partial<Storage> = {}): Storage =>
 async function run(factory: Factory, more: Partial<ExploreOptions> = {}) {
   const [lines, kinds] = [[], new Set()];
   const { failures } = await explore({
-    seeds: Number(process.env.SEEDS ?? 3),
+    seeds: seedCount(1, 3),
     duration: 3000,
     faults: { kinds: ['crash', 'crashAll', 'powerLoss', 'restartNode', 'diskFull'], density: 30, longest: 500 },
     stopAtFirst: false,

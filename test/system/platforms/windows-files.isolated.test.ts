@@ -38,7 +38,7 @@ function failSlowly(name: Call | 'stat', code: string): unknown[] {
   return attempts;
 }
 
-/** Windows' file calls, without a lock socket: that is the subject of locks.long.test.ts. */
+/** Windows' file calls, without a lock socket: that is the subject of locks.isolated.test.ts. */
 function emulateWindows(): void {
   emulatePlatform('win32');
   intercept(Server.prototype, 'listen', () => () => {

@@ -13,7 +13,7 @@ import { createSimulation, explore, runSeed } from '../../../src/testing/index.t
 import { eventually } from '../../support/waiting.ts';
 
 const THIS_FILE = new URL(import.meta.url);
-const CALL_SITE = /^.*\n +at .*real-waits\.long\.test\.ts:\d+/;
+const CALL_SITE = /^.*\n +at .*real-waits\.isolated\.test\.ts:\d+/;
 
 let warnings = [];
 beforeEach(() => {

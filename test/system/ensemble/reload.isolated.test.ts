@@ -6,10 +6,11 @@ import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts, loopbackServers } from '../../../examples/support/ports.ts';
 import { createEnsembleNode } from '../../../src/index.ts';
+import { bundle } from '../../support/bundle.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
 
-const WORKER = fileURLToPath(new URL('children/reloaded.ts', import.meta.url));
+const WORKER = fileURLToPath(await bundle(new URL('children/reloaded.ts', import.meta.url)));
 
 test('a cluster worker takes over from its predecessor, which exits by itself, and no write is lost', async () => {
   const root = temporaryDirectory('reload');
@@ -18,7 +19,7 @@ test('a cluster worker takes over from its predecessor, which exits by itself, a
   const optionsOf = (id: number) => ({ id, servers, dataDir: join(root, String(id)) });
   cluster.setupPrimary({
     exec: WORKER,
-    execArgv: ['--import', 'tsx'],
+    execArgv: [],
     args: [],
     stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
   });

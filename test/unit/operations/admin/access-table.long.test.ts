@@ -190,7 +190,7 @@ const search = served(async (oracle) => {
     expect((await json(oracle, `/api/search?text=/${at}`)).found.sort()).toEqual([...oracle.listed].sort());
 });
 
-/** test/unit/operations/admin/recipes.test.ts has the ACLs of recipes. */
+/** test/unit/operations/admin/recipes.long.test.ts has the ACLs of recipes. */
 const recipes = served(async (oracle) => expect((await json(oracle, '/api/recipes')).maps.total).toBe(0));
 
 const recipe: Row = async (oracle, route) => {

@@ -14,7 +14,7 @@ import { temporaryDirectory } from '../../../support/directories.ts';
 
 const clock = systemClock();
 
-/** The file storage gets these faults on the simulated disk, in test/unit/testing/disk-storage.test.ts. */
+/** The file storage gets these faults on the simulated disk, in test/unit/testing/disk-storage.long.test.ts. */
 const SKIPS = ['crash', 'interceptWrites', 'damageEntry'].map((method) => `the harness has no ${method}()`);
 const MEMORY_SKIPS = [
   ...SKIPS,

@@ -119,9 +119,9 @@ test('a real process reports its budget, its heap and a blocked event loop', asy
 
 /** The signals that have a test of their own, by its file. */
 const OWN_TESTS = {
-  'test/system/signals/signals.long.test.ts': `FleetIsSplit foreignRefusals foreign_refusals_count memoryBudget
+  'test/system/signals/signals.isolated.test.ts': `FleetIsSplit foreignRefusals foreign_refusals_count memoryBudget
     memory_budget_bytes jvm_pause_time_ms`,
-  'test/unit/server/client-port/bounds.test.ts': 'clientBytesToSend',
+  'test/unit/server/client-port/bounds.long.test.ts': 'clientBytesToSend',
 };
 
 /** Events of sessions and watches, which the pages for operators mention but which only an application handles. */

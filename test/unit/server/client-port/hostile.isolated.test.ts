@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { OPEN_ACL } from '../../../../src/tree/acl.ts';
 import { type AnyRequest, bodyOf, frameOf, requestOf } from '../../../compatibility/interop/raw.ts';
+import { some } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { type Case, fatalCases, requestCases } from './hostile/cases.ts';
 import { handshakes, outcomeOf } from './hostile/handshakes.ts';
@@ -66,7 +67,8 @@ async function wrong(foe: Foe, cases: readonly Case[]): Promise<string[]> {
 
 const at = test.each<Role>(['leader', 'follower']);
 
-at(
+// A follower forwards its writes, so those reach the leader too.
+test.each(some<Role>(['follower'], ['leader']))(
   'a %s answers every operation that has an invalid field, is truncated or has trailing bytes, alone and in a multi',
   async (role) => {
     const cases = requestCases();
