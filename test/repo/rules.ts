@@ -256,6 +256,7 @@ export const noDecisionsByMessage: Rule = (files) =>
 export const mocksAreIsolated: Rule = (files) =>
   findLines(files, (path) => path.endsWith('.test.ts') && projectOf(path) !== 'isolated', [
     /\bvi\.(?:moc[k]|doMock|resetModules|useFakeTimers)\(/,
+    /\bqueryObject[s]\(/,
   ]);
 
 /** The programs of a release stay as they were recorded, and run in a project that has only the package. */
