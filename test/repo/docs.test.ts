@@ -89,9 +89,9 @@ describe.each(pages)('%s', (page) => {
 
 const code = files.filter((path) => /^(?:src|test|examples)\/.*\.ts$/.test(path));
 
-/** Pages that a comment cites and that do not exist, with the anchor. */
+/** Pages that a comment cites and that do not exist, with the anchor. `npm run pack:check` covers `docs/api`. */
 const deadCitations = (text: string): string[] =>
-  [...text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
+  [...text.matchAll(/\b(docs\/(?!api\/)[\w/-]+\.md)(?:#([\w-]+))?/g)]
     .filter(
       ([, page, anchor]) =>
         !existsSync(join(root, page)) || (anchor !== undefined && !anchorsIn(read(page)).includes(anchor)),
