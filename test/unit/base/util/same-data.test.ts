@@ -16,3 +16,8 @@ test('a memoized function runs only when its argument has changed', () => {
   expect([1, 1, 2, 2, 1].map((n) => ({ n })).map(memoizeLast(double))).toEqual([2, 2, 4, 4, 2]);
   expect(double).toHaveBeenCalledTimes(3);
 });
+
+test('values that are nested too deeply for the stack count as different', () => {
+  const nested = (depth: number) => JSON.parse(`${'{"a":['.repeat(depth)}${']}'.repeat(depth)}`);
+  expect([10, 20_000].map((depth) => isSameData(nested(depth), nested(depth)))).toEqual([true, false]);
+});
