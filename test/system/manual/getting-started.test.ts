@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { copyFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
@@ -144,6 +144,9 @@ describe.runIf(HAS_TOOLS)('the shop in production', () => {
     const [start] = commandsOf(PRODUCTION).split('\n\n');
     const [backup, restore] = blocksOf('docs/operations/backups.md', 'sh');
     project.edit('main.mjs', 'admin: {', 'admin: { restore: true,');
+    // The command restores the newest backup of its directory, and an automatic one could follow the sale.
+    mkdirSync(join(project.directory, 'automatic'));
+    project.edit('main.mjs', 'to: BACKUP_DIR', "to: 'automatic'");
     const sell = 'curl -X POST 127.0.0.1:8081/sell/tea # → 9';
     const terminal = await project.run(
       `${start}\ncurl -X POST 127.0.0.1:8081/restock/tea # → 10\n${backup}${sell}\n${restore}${sell}`,
