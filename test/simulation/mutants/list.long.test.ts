@@ -33,6 +33,12 @@ describe('the list', () => {
     expect(stale).toEqual([]);
   });
 
+  it('would notice such a name', () => {
+    const source = `import { a } from './a.ts';
+      class C { #known = a.b; m(p: Type) { { const inner = p; } return [this.#known, this.#gone, { short }, inner, Math]; } }`;
+    expect([...unknownNames(source)]).toEqual(['Type', '#gone', 'short', 'inner']);
+  });
+
   it('rejects a pattern that is missing or matches twice', () => {
     const change = { file: 'somewhere.ts', find: 'a', replace: 'b' };
     expect(mutated(change, 'xay')).toBe('xby');

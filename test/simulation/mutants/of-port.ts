@@ -77,7 +77,7 @@ const inPort: readonly Mutant[] = [
     why: 'such a leader cannot know; the sync after the revalidation shows whether it is deposed',
     file: sessions,
     find: "    const record = { op: Op.sync, path: '/' } as const;\n",
-    replace: '    return client.refuse();\n',
+    replace: "    return client.refuse();\n    const record = { op: Op.sync, path: '/' } as const;\n",
     seeds: 10,
     plan: 'moving-sessions',
   },
