@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 import { boundImports } from './support/bound-imports.ts';
 import { BriefReporter } from './support/brief-reporter.ts';
 import { resolveThreadScript } from './support/bundle.ts';
-import { CHEAP_COMPILER } from './support/node-options.ts';
+import { CHEAP_COMPILER, LARGE_NURSERY } from './support/node-options.ts';
 import { filesOf } from './support/projects.ts';
 import { SkipReporter } from './support/skip-reporter.ts';
 import { SlowFirst } from './support/slow-first.ts';
@@ -32,17 +32,16 @@ export default defineConfig({
     hookTimeout: 150_000,
     // Only the tests of the examples use `expect.poll`, because they ship without test/support.
     expect: { poll: { timeout: 60_000 } },
-    execArgv: [CHEAP_COMPILER],
     globalSetup: 'test/support/global-setup.ts',
     setupFiles: ['test/support/setup.ts'],
     silent: 'passed-only',
     reporters: [new BriefReporter(), new SkipReporter()],
     sequence: { sequencer: SlowFirst },
     projects: [
-      { extends: true, test: { name: 'quick', include: filesOf('quick'), ...SHARED } },
-      { extends: true, test: { name: 'long', include: filesOf('long'), ...SHARED } },
-      { extends: true, test: { name: 'isolated', include: filesOf('isolated') } },
-      { extends: true, test: { name: 'package', include: filesOf('package') } },
+      { extends: true, test: { name: 'quick', include: filesOf('quick'), ...SHARED, execArgv: [CHEAP_COMPILER] } },
+      { extends: true, test: { name: 'long', include: filesOf('long'), ...SHARED, execArgv: [LARGE_NURSERY] } },
+      { extends: true, test: { name: 'isolated', include: filesOf('isolated'), execArgv: [CHEAP_COMPILER] } },
+      { extends: true, test: { name: 'package', include: filesOf('package'), execArgv: [CHEAP_COMPILER] } },
       // The first build pulls an image.
       { extends: true, test: { name: 'compose', include: filesOf('compose'), testTimeout: 600_000 } },
     ],
