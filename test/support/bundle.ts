@@ -16,8 +16,11 @@ export const resolveThreadScript = (specifier: string, importer = ''): string | 
 
 const threadScript: Plugin = {
   name: 'thread script',
-  setup: ({ onResolve }) =>
-    onResolve({ filter: /package-files/ }, ({ path, importer }) => ({ path: resolveThreadScript(path, importer) })),
+  setup({ onResolve }) {
+    onResolve({ filter: /package-files/ }, ({ path, importer }) => ({ path: resolveThreadScript(path, importer) }));
+    // The package declares that it has no side effects, so esbuild would drop the import in thread-entry.ts.
+    onResolve({ filter: /\/src\/worker\.ts$/ }, () => ({ path: join(ROOT, 'src/worker.ts'), sideEffects: true }));
+  },
 };
 
 /** Keeps `import.meta.url` and the CommonJS files where they are in the source tree. */

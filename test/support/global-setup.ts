@@ -2,5 +2,5 @@ import { bundle } from './bundle.ts';
 
 /** Bundles the replica thread once for all tests and their processes (thread-script.ts). */
 export async function setup(): Promise<void> {
-  process.env.BUNDLED_THREAD ??= (await bundle(new URL('../../src/worker.ts', import.meta.url))).href;
+  process.env.BUNDLED_THREAD ??= (await bundle(new URL('thread-entry.ts', import.meta.url))).href;
 }

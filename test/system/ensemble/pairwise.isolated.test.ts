@@ -16,6 +16,7 @@ import {
   type ServerSpec,
   type Session,
 } from '../../../src/index.ts';
+import { bundle } from '../../support/bundle.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import { Authority } from '../../unit/io/tls/certificates.ts';
@@ -63,6 +64,7 @@ test('the rows have every combination of any two features', () => {
   expect(missing).toEqual([{ a: 'admin', hasA: false, b: 'restore', hasB: true }]);
 });
 
+const PARTS = await bundle(new URL('../../unit/server/thread/parts.ts', import.meta.url));
 const HOST = '127.0.0.1';
 const authority = new Authority('authority');
 const serverTls = { ...authority.sign(), ca: authority.cert };
@@ -155,14 +157,13 @@ class Pair {
 
   /** A module that exports the same. */
   async #module(id: number): Promise<string> {
-    const from = (path: string): string => JSON.stringify(new URL(path, import.meta.url).href);
     const storage = id === 1 ? 'memoryStorage()' : `fileStorage({ dataDir: ${JSON.stringify(join(folder, 'own'))} })`;
     const lines = [
-      `import { fileStorage, memoryStorage } from ${from('../../../src/index.ts')};`,
+      `import { fileStorage, memoryStorage } from ${JSON.stringify(process.env.BUNDLED_THREAD)};`,
       `const tls = ${JSON.stringify(serverTls)};`,
       this.has('clientTls') && 'export const clientTls = () => tls;',
       this.has('quorumTls') && 'export const quorumTls = () => tls;',
-      this.has('procedures') && `export { procedures } from ${from('../../unit/server/thread/parts.ts')};`,
+      this.has('procedures') && `export { procedures } from ${JSON.stringify(PARTS)};`,
       this.has('storage') && `export const storage = ${storage};`,
     ];
     const path = join(folder, `module-${id}.mjs`);

@@ -10,6 +10,7 @@ import {
   systemClock,
   type ZabError,
 } from '../../../../src/index.ts';
+import { bundle } from '../../../support/bundle.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { eventually, within } from '../../../support/waiting.ts';
 import { failureOf } from '../../../system/ensemble/client.ts';
@@ -17,7 +18,7 @@ import { authProviders, procedures } from './parts.ts';
 
 /* Replicas in threads of their own, as applications have them. */
 
-const PARTS = new URL('./parts.ts', import.meta.url);
+const PARTS = await bundle(new URL('./parts.ts', import.meta.url));
 
 let folder: string;
 const nodes: EnsembleNode[] = [];
