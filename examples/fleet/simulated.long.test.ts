@@ -8,7 +8,7 @@ type Send = (method: string, url: string, body?: string) => Promise<Reply>;
 
 const options: ExploreOptions = {
   fleet: true,
-  seeds: 3,
+  seeds: Number(process.env.SEEDS ?? 1),
   simulateGlobals: true,
   simulation: { ensemble: { maxSessionTimeout: 5000 } },
   scenario: async (sim, { duration, calm }) => {
@@ -59,5 +59,5 @@ test('the instances agree, lose no flag and run no job twice, and a run replays'
       digests.push(digest);
     },
   });
-  expect((await replay(3, options)).digest).toBe(digests[2]);
+  expect((await replay(digests.length, options)).digest).toBe(digests.at(-1));
 });

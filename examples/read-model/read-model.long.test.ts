@@ -46,7 +46,7 @@ async function scenario(sim: Simulation, control: RunControl): Promise<void> {
 
 test('the file of every server ends equal to the tree', async () => {
   await explore({
-    seeds: 10,
+    seeds: Number(process.env.SEEDS ?? 2),
     simulateGlobals: true,
     simulation: { ensemble: { tickTime: 200, snapCount: 20 } },
     faults: { kinds: ['crash', 'powerLoss', 'partition', 'isolate', 'pause'], density: 8, longest: 4000 },

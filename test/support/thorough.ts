@@ -9,3 +9,10 @@ export const some = <T>(always: readonly T[], also: readonly T[]): readonly T[] 
 /** How many seeds a test runs. `SEEDS` overrides both numbers. */
 export const seedCount = (always: number, thorough: number): number =>
   Number(process.env.SEEDS ?? (IS_THOROUGH ? thorough : always));
+
+/** Every `step`th case of a sweep, or all of them in a thorough run. */
+export const sample = <T>(cases: readonly T[], step: number): readonly T[] =>
+  cases.filter((_, i) => IS_THOROUGH || i % step === 0);
+
+/** Values of the option `thread`, for a scenario whose neighbours already run without it. */
+export const THREAD_FIRST: readonly boolean[] = some([true], [false]);

@@ -86,7 +86,6 @@ test.for(
       { release: '0.3.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
       { release: '0.4.0', order: 'last', settings: { leaderTimeout: 2000 } },
       { release: '0.5.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-      { release: '0.6.0', order: 'last', settings: { leaderTimeout: 2000 } },
       { release: '0.6.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
     ],
     [
@@ -95,6 +94,7 @@ test.for(
       { release: '0.3.0', order: 'last', settings: { leaderTimeout: 2000 } },
       { release: '0.4.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
       { release: '0.5.0', order: 'last', settings: { leaderTimeout: 2000 } },
+      { release: '0.6.0', order: 'last', settings: { leaderTimeout: 2000 } },
     ],
   ),
 )('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
@@ -181,12 +181,10 @@ describe.concurrent('a fleet of processes under load', () => {
       }),
   );
 
-  test('goes from no secret to one, and then to another', () =>
+  test('rotates its secret', () =>
     RollingFleet.run(CURRENT, {}, async (fleet) => {
-      for (const [old, next] of [
-        [RollingFleet.NAME, OLD],
-        [OLD, NEW],
-      ]) {
+      // The name is the secret of a fleet without one, so both rotations take the same steps.
+      for (const [old, next] of some([[RollingFleet.NAME, OLD]], [[OLD, NEW]])) {
         await fleet.roll(CURRENT, { secret: [old, next] });
         await fleet.logged('every instance accepts all secrets of this instance');
         await fleet.roll(CURRENT, { secret: [next, old] });

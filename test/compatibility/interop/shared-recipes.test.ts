@@ -5,14 +5,19 @@ import { freePortRanges } from '../../../examples/support/ports.ts';
 import { createEnsembleNode } from '../../../src/index.ts';
 import * as recipes from '../../../src/recipes/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { some } from '../../support/thorough.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { buildRelease } from './release-build.ts';
 
-test.for([
-  ['0.4.0', 'c07c989f'],
-  ['0.5.0', '37cbb266'],
-  ['0.6.0', '8f3415c9'],
-])(
+test.for(
+  some(
+    [
+      ['0.4.0', 'c07c989f'],
+      ['0.6.0', '8f3415c9'],
+    ],
+    [['0.5.0', '37cbb266']],
+  ),
+)(
   'instances of %s share maps and queues with the transactions of this version',
   async ([, commit], { onTestFinished }) => {
     const folder = temporaryDirectory('shared');

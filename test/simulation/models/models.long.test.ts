@@ -4,16 +4,17 @@ import { describe, expect, test } from 'vitest';
 import { runChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
+import { some } from '../../support/thorough.ts';
 
 /** The variants of each model, as preprocessor symbols. */
 const MODELS = {
   membership: {
-    correct: ['DEFAULT', 'ANY_VOTERS'],
-    broken: ['SKIP_PREDECESSOR', 'IGNORE_PENDING', 'COMMIT_WITH_OLD_QUORUM'],
+    correct: some(['DEFAULT'], ['ANY_VOTERS']),
+    broken: some(['COMMIT_WITH_OLD_QUORUM'], ['SKIP_PREDECESSOR', 'IGNORE_PENDING']),
   },
   founding: {
     correct: ['DEFAULT', 'DATA'],
-    broken: ['IGNORE_EARLIER_PLANS', 'SKIP_PROMISES', 'FORGET_BALLOTS', 'ACCEPT_EMPTY_PLAN'],
+    broken: some(['SKIP_PROMISES'], ['IGNORE_EARLIER_PLANS', 'FORGET_BALLOTS', 'ACCEPT_EMPTY_PLAN']),
   },
 };
 

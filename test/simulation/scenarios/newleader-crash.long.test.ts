@@ -5,6 +5,7 @@ import type { Remains as DiskRemains } from '../../../src/testing/disk/disk.ts';
 import type { CrashMoment } from '../../../src/testing/disk/disk-faults.ts';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../../src/testing/simulation.ts';
+import { some } from '../../support/thorough.ts';
 import { bring, create, fileText, level, names, namesOnDisk, onDisk, stage } from './kit.ts';
 
 /*
@@ -22,12 +23,16 @@ interface Remains {
 
 type Plan = 'DIFF' | 'SNAP';
 
-const CASES: readonly (readonly [plan: Plan, moment: CrashMoment, kept: DiskRemains])[] = [
-  ['DIFF', 'after', 'nothing'],
-  ['DIFF', 'torn', 'all'],
-  ['SNAP', 'after', 'nothing'],
-  ['SNAP', 'torn', 'all'],
-];
+const CASES: readonly (readonly [plan: Plan, moment: CrashMoment, kept: DiskRemains])[] = some(
+  [
+    ['DIFF', 'after', 'nothing'],
+    ['SNAP', 'torn', 'all'],
+  ],
+  [
+    ['DIFF', 'torn', 'all'],
+    ['SNAP', 'after', 'nothing'],
+  ],
+);
 
 /**
  * Runs a script repeatedly, each time with the crash one disk step of server 1 later, from its DIFF or SNAP on, until

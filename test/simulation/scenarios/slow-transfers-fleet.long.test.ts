@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../../src/testing/explore/finale.ts';
 import { createSimulation } from '../../../src/testing/simulation.ts';
+import { some } from '../../support/thorough.ts';
 import { begin, create, isPacket } from './kit.ts';
 
 /* With a fleet's defaults, a snapshot of a minute outlasts initLimit and replaceAfter. */
@@ -54,7 +55,7 @@ test.each([
   await finale(sim);
 });
 
-test.each([3, 5])('a bare quorum of %i voters waits for a slow snapshot', async (voters) => {
+test.each(some([3], [5]))('a bare quorum of %i voters waits for a slow snapshot', async (voters) => {
   const { sim, former } = await fleetOf(voters, voters);
   for (const id of sim.servers.filter((other) => other !== former).slice(voters >> 1)) sim.crash(id);
   await expectOneSnapshot(sim, former);

@@ -1,7 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { IS_THOROUGH } from '../../support/thorough.ts';
 import { Rig } from './rig.ts';
 
-const KILLS = 20;
+const KILLS = IS_THOROUGH ? 20 : 8;
 const TICK = 100;
 /** Ticks; far longer than an election on a busy machine. */
 const INIT_LIMIT = 50;

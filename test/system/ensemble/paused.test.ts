@@ -4,6 +4,7 @@ import { loopbackServers } from '../../../examples/support/ports.ts';
 import { bundle } from '../../support/bundle.ts';
 import { RpcChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { some } from '../../support/thorough.ts';
 import { eventually, within } from '../../support/waiting.ts';
 import type { ReplicaHandlers } from './children/replica.ts';
 
@@ -43,7 +44,7 @@ async function progress(of: readonly number[], count: number): Promise<void> {
   await eventually(`${count} more writes`, async () => (await written(of)) >= wanted);
 }
 
-test.each(['follower', 'leader'] as const)(
+test.each(some(['leader'], ['follower']))(
   'a %s that is paused past syncLimit rejoins without data loss',
   { timeout: 150_000 },
   async (role) => {

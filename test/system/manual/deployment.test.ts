@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { runNginx } from '../../support/nginx.ts';
 import { findNginx } from '../../support/prerequisites.ts';
-import { IS_THOROUGH } from '../../support/thorough.ts';
+import { IS_THOROUGH, some } from '../../support/thorough.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { HAS_TOOLS, Project, type Terminal } from './project.ts';
 import { Runner } from './runner.ts';
@@ -14,7 +14,7 @@ const DEPLOYMENTS = IS_THOROUGH ? 5 : 1;
 const runner = new Runner();
 beforeAll(() => runner.build());
 
-test.runIf(HAS_TOOLS && findNginx()).for([false, true])(
+test.runIf(HAS_TOOLS && findNginx()).for(some([false], [true]))(
   'rolling deployments of the shop behind nginx fail no request and lose no job (thread: %s)',
   { timeout: 400_000 },
   async (thread) => {

@@ -6,6 +6,7 @@ import ts from 'typescript';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { RunningChild } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
+import { IS_THOROUGH } from '../../support/thorough.ts';
 
 /** A `ts` block of the manual. */
 export interface Example {
@@ -87,7 +88,7 @@ export class Runner {
       .transpile(code, { target: ts.ScriptTarget.ESNext, module: ts.ModuleKind.ESNext })
       .replace(/\b\d{4}\b/g, (digits) => String(ports[digits] ?? digits))
       // With THOROUGH=1, the package's tests run all seeds.
-      .replace('seeds: 20', 'seeds: 3')
+      .replace(/seeds: \d+/, `seeds: ${IS_THOROUGH ? 3 : 1}`)
       .replace("from 'vitest'", "from '../vitest.js'");
     writeFileSync(join(cwd, 'example.js'), program);
 

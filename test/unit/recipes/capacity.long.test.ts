@@ -16,7 +16,7 @@ import {
   text,
 } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
-import { some } from '../../support/thorough.ts';
+import { IS_THOROUGH, some } from '../../support/thorough.ts';
 
 /* Three instances offer a recipe four times what it can do, with timeouts. Time is simulated, so only the design counts. */
 
@@ -101,7 +101,7 @@ const WORKLOADS: Record<string, Workload> = {
 };
 
 /** In units of `scale`. */
-const [TIMEOUT, WARM_UP, WINDOW] = [50, 150, 150];
+const [TIMEOUT, WARM_UP, WINDOW] = [50, 150, IS_THOROUGH ? 150 : 50];
 
 /** Counts the results in the window after the warm-up. Without a `rate` per unit, each caller waits for its last call. */
 async function measure({ callers, disk, scale, open }: Workload, rate?: number) {
@@ -130,9 +130,17 @@ async function measure({ callers, disk, scale, open }: Workload, rate?: number) 
   return counts;
 }
 
-/** These are costly. `put` and `update of one key` stand for the calls that share transactions. */
-const FURTHER = ['set of many keys', 'transaction', 'value', 'counter'];
-const ALWAYS = Object.keys(WORKLOADS).filter((name) => !FURTHER.includes(name));
+/** `lock` stands for the other locks, and `put with an id` and `update of one key` for all calls that share transactions. */
+const ALWAYS = [
+  'lock',
+  'latch',
+  'ids',
+  'put into a full queue',
+  'take from an empty queue',
+  'put with an id',
+  'update of one key',
+];
+const FURTHER = Object.keys(WORKLOADS).filter((name) => !ALWAYS.includes(name));
 
 it.each(some(ALWAYS, FURTHER))('%s', async (name) => {
   const workload = WORKLOADS[name];

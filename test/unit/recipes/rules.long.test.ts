@@ -45,9 +45,14 @@ describe.each(Object.entries(rooms))('%s', (_room, rules) => {
     // A run in which no client made progress would prove nothing.
     expect(await rule({ seeds })).toBeGreaterThan(4 * seeds);
   });
+});
 
-  const [first, ...others] = Object.entries(rules);
-  it.each(some([first], others))('%s, in a fleet', { timeout }, async (_name, rule) => {
-    expect(await rule({ seeds: fleetSeeds, fleet: true })).toBeGreaterThan(4 * fleetSeeds);
-  });
+const firstRules = (...rooms: object[]) => rooms.map((rules) => Object.entries(rules)[0]);
+const always = firstRules(deployments, locks, map, queues, shares);
+const others = Object.values(rooms)
+  .flatMap((rules) => Object.entries(rules))
+  .filter(([, rule]) => !always.some(([, one]) => one === rule));
+
+it.each(some(always, others))('%s, in a fleet', { timeout }, async (_name, rule) => {
+  expect(await rule({ seeds: fleetSeeds, fleet: true })).toBeGreaterThan(4 * fleetSeeds);
 });

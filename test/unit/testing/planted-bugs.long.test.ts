@@ -7,12 +7,19 @@ import { shopWith, transfersWith } from './planted-bugs.ts';
 const GUIDE = { fleet: true, seeds: 20, simulateGlobals: true };
 const QUIET = { shrinkRuns: 0, player: false, print: () => {} } as const;
 
-test.for([
-  ['lost update', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s],
-  ['missing fence', /(server \d+) {2}acquires \/locks\/account.*which \1 has not released.*FAILED: .*balance/s],
-  ['repeated job', /starts job "(order-\d+)" of \/orders\n.*starts job "\1" of \/orders again.*\1 was charged twice/s],
-  ['stale read', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s],
-] as const)('the default faults find a %s, and the report explains it', { timeout: 300_000 }, async ([bug, story]) => {
+test.for(
+  some<[string, RegExp]>(
+    [
+      ['lost update', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s],
+      ['missing fence', /(server \d+) {2}acquires \/locks\/account.*which \1 has not released.*FAILED: .*balance/s],
+      [
+        'repeated job',
+        /starts job "(order-\d+)" of \/orders\n.*starts job "\1" of \/orders again.*\1 was charged twice/s,
+      ],
+    ],
+    [['stale read', /sets key "tea" of \/sales to \d+.*FAILED: tea was sold/s]],
+  ),
+)('the default faults find a %s, and the report explains it', { timeout: 300_000 }, async ([bug, story]) => {
   const lines: string[] = [];
   const output = { shrinkRuns: 0, player: false, print: (line: string) => lines.push(line) } as const;
   await expect(explore({ ...GUIDE, ...output, scenario: shopWith(bug) })).rejects.toThrow(ExplorationFailed);
@@ -36,11 +43,15 @@ describe.each(some([['until 30 are done', 30]], [['for the whole run', undefined
   'transfers %s',
   { timeout: 600_000 },
   (_, count) => {
-    test.for([
-      ['two writes', /has 1 entries/],
-      ['timeout taken for not done', /is not-done and has 2 entries/],
-      ['timeout taken for done', /is done and has 0 entries/],
-    ] as const)('fail with %s', async ([bug, message]) => {
+    test.for(
+      some(
+        [
+          ['two writes', /has 1 entries/],
+          ['timeout taken for not done', /is not-done and has 2 entries/],
+        ],
+        [['timeout taken for done', /is done and has 0 entries/]],
+      ),
+    )('fail with %s', async ([bug, message]) => {
       await expect(explore({ ...GUIDE, ...QUIET, scenario: transfersWith(bug, count) })).rejects.toThrow(message);
     });
 

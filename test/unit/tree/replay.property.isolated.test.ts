@@ -5,6 +5,7 @@ import { THRESHOLDS } from '../../../src/base/util/thresholds.ts';
 import { OPEN_ACL } from '../../../src/tree/acl.ts';
 import { ZnodeTree } from '../../../src/tree/tree.ts';
 import { TreeLoader } from '../../../src/tree/tree-loader.ts';
+import { seedCount } from '../../support/thorough.ts';
 import { Monkey, mulberry } from './monkey.ts';
 import { create, del, dump, Rig, set, setAcl } from './support.ts';
 
@@ -152,11 +153,11 @@ function play(seed: number, steps: number, rig = new Rig(), handsOver = false): 
 
 describe('any history', () => {
   it('gives one tree, by the log alone and over fuzzy snapshots (ZOOKEEPER-2355, ZOOKEEPER-3127, ZOOKEEPER-3144, ZOOKEEPER-3145, ZOOKEEPER-3249)', () => {
-    for (let seed = 1; seed <= 80; seed++) play(seed, 400);
+    for (let seed = 1; seed <= seedCount(20, 80); seed++) play(seed, 400);
   });
 
   it.each([null, 0, 1])('gives one tree if a closeSession lists %s of its ephemerals', (listed) => {
-    for (let seed = 1; seed <= 60; seed++) play(seed, 400, rigListing(listed), seed % 6 > 0);
+    for (let seed = 1; seed <= seedCount(12, 60); seed++) play(seed, 400, rigListing(listed), seed % 6 > 0);
   });
 
   // An ephemeral that neither the snapshot nor the log mentions leaves no trace of its parent.
@@ -170,7 +171,7 @@ describe('any history', () => {
             { octets, ...stat, pzxid: listed === Infinity ? stat.pzxid : null },
           ]),
         );
-      for (let seed = 1; seed <= 300; seed++) {
+      for (let seed = 1; seed <= seedCount(100, 300); seed++) {
         const random = mulberry(seed);
         const rig = rigListing(listed);
         const sessions: Long[] = [];

@@ -139,16 +139,12 @@ function storm(seed: number): Promise<string> {
   });
 }
 
-test.each(some([1], [2, 3, 4]))(
-  'seed %i: sessions survive crashes and partitions, and no acknowledged write or watch event is lost',
+test.each(some([5], [1, 2, 3, 4]))(
+  'seed %i: sessions survive crashes and partitions, no acknowledged write or watch event is lost, and the run repeats',
   async (seed) => {
-    await storm(seed);
+    expect(await storm(seed)).toBe(await storm(seed));
   },
 );
-
-test('the same seed gives the same run', async () => {
-  expect(await storm(5)).toBe(await storm(5));
-});
 
 test('a client that is partitioned from all servers learns that its session has expired, no later than the servers', async () => {
   await withClient(7, async (simulation, client, session) => {

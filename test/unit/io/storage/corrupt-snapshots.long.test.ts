@@ -3,6 +3,7 @@ import { TreeRecovery } from '../../../../src/server/replica/tree-recovery.ts';
 import { ZnodeTree } from '../../../../src/tree/tree.ts';
 import { TreeLoader } from '../../../../src/tree/tree-loader.ts';
 import { Past, type PastFile } from '../../../simulation/scenarios/past.ts';
+import { sample } from '../../../support/thorough.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 
 /**
@@ -70,7 +71,7 @@ it.each([
   const whole = await treeOf([newest, ...others, log]);
   expect(whole.znodes).toHaveLength(17);
   const [name, bytes] = newest;
-  for (let at = 0; at < bytes.length; at++) {
+  for (const at of sample([...bytes.keys()], 5)) {
     const damaged = Uint8Array.from(bytes);
     damaged[at] ^= 0x81;
     expect(await treeOf([[name, damaged], ...others, log]), `byte ${at}`).toEqual(whole);

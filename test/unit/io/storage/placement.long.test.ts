@@ -9,6 +9,7 @@ import { SampleSource, sampleEntries, showEntry } from '../../../../src/testing/
 import type { DiskFault } from '../../../../src/testing/disk/disk-faults.ts';
 import type { LogEntry } from '../../../../src/zab/entry.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
+import { some } from '../../../support/thorough.ts';
 import { LabDisk } from '../../testing/lab-disk.ts';
 
 /*
@@ -104,7 +105,7 @@ describe.each(CHANGES)('%s', (_how, before, after) => {
     expectWhole(disk, after, await visit(disk, after), all);
   });
 
-  it.each(['before', 'torn', 'after'] as const)(
+  it.each(some(['torn'], ['before', 'after']))(
     'a crash %s any step loses nothing, whichever options come next',
     async (moment) => {
       for (let step = 1; ; step++) {
@@ -136,7 +137,7 @@ describe.each(CHANGES)('%s', (_how, before, after) => {
     },
   );
 
-  it.each<DiskFault>(['EIO', 'ENOSPC'])(
+  it.each<DiskFault>(some(['EIO'], ['ENOSPC']))(
     'an %s at any step is reported, and the next start finds everything',
     async (fault) => {
       for (let step = 1; ; step++) {

@@ -4,6 +4,7 @@ import { createEnsembleNode } from '../../../../src/index.ts';
 import { json, Lock, Queue, Schedule, SharedMap } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { THREAD_FIRST } from '../../../support/thorough.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 import { scratch } from '../archive/server.ts';
 
@@ -45,7 +46,7 @@ async function startApplication(thread: boolean) {
   return { node: nodes[0], mails };
 }
 
-describe.each([false, true])('thread: %s', (thread) => {
+describe.each(THREAD_FIRST)('thread: %s', (thread) => {
   test.runIf(has('chromium'))('the page shows locks, jobs and maps as text, and retries a dead letter', async () => {
     const { node, mails } = await startApplication(thread);
     await using browser = await openBrowser();

@@ -7,6 +7,7 @@ import { Lock, Queue, text } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
+import { some, THREAD_FIRST } from '../../../support/thorough.ts';
 import { eventually, passes } from '../../../support/waiting.ts';
 import { ask, askJson } from './http.ts';
 
@@ -51,7 +52,7 @@ test('the overview has the zxids of the other members unless it is brief', async
   expect(await known('/api/overview?brief')).toHaveLength(1);
 });
 
-test.runIf(has('chromium')).each([false, true])(
+test.runIf(has('chromium')).each(THREAD_FIRST)(
   'both sides of a split say so without a logger (thread: %s)',
   async (thread) => {
     const warnings: string[] = [];
@@ -79,7 +80,7 @@ test.runIf(has('chromium')).each([false, true])(
   },
 );
 
-describe.each([false, true])('thread: %s', (thread) => {
+describe.each(some([false], [true]))('thread: %s', (thread) => {
   test('an instance without a quorum has no metrics of queues', async () => {
     const [own, ...others] = await startFleet(3, { thread });
     await new Queue(own.session, '/mails', { codec: text }).put('a');

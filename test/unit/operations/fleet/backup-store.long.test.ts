@@ -6,6 +6,7 @@ import { StateSink } from '../../../../src/operations/archive/state-sink.ts';
 import { backupName } from '../../../../src/operations/archive/store/backup-names.ts';
 import { download } from '../../../../src/operations/archive/store/download.ts';
 import { writeHeartbeat } from '../../../../src/operations/archive/store/heartbeat.ts';
+import { some } from '../../../support/thorough.ts';
 import { ages, linesWith, prepare, stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups } from './data.ts';
 import { FleetRig } from './fleet-rig.ts';
@@ -194,7 +195,7 @@ function liveElsewhere({ store, kernel }): () => void {
   return () => (isAlive = false);
 }
 
-test.each([true, false])(
+test.each(some([true], [false]))(
   'nothing is founded while another ensemble writes heartbeats (restore: %s)',
   async (restore) => {
     using rig = prepare(3, restore);

@@ -3,13 +3,14 @@ import { expect, test } from 'vitest';
 import { epochOf } from '../../../../src/base/model/zxid.ts';
 import { newestIn } from '../../../../src/operations/archive/store/newest-in.ts';
 import { clockEpoch } from '../../../../src/server/replica/restored-state.ts';
+import { THREAD_FIRST } from '../../../support/thorough.ts';
 import { ages, linesWith, prepare, stored } from './backup-rig.ts';
 import { addBackup, MemoryStore, useBackups, withSingleServer } from './data.ts';
 import { within } from './steps.ts';
 
 /* A simulated fleet that takes backups, and one that is founded from data. */
 
-test.each([false, true])('one instance takes each backup, and the newest are kept (thread: %s)', async (thread) => {
+test.each(THREAD_FIRST)('one instance takes each backup, and the newest are kept (thread: %s)', async (thread) => {
   using rig = prepare(3, true, thread);
   rig.bootAll();
   await rig.settle();

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { FileSystem } from '../../../../src/seams/file-system.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { SimVolume } from '../../../simulation/sim/volume.ts';
-import { some } from '../../../support/thorough.ts';
+import { IS_THOROUGH, some, THREAD_FIRST } from '../../../support/thorough.ts';
 import { FleetRig, type RigOptions } from './fleet-rig.ts';
 
 const MIB = 2 ** 20;
@@ -32,7 +32,7 @@ async function fleet(options: Partial<RigOptions> = {}) {
 
 const everywhere = (mib: number) => Array(3).fill(expect.closeTo(mib, 1));
 
-test.each([false, true])('the smallest volume sets the budget, and is named (thread: %s)', async (thread) => {
+test.each(THREAD_FIRST)('the smallest volume sets the budget, and is named (thread: %s)', async (thread) => {
   const { rig, small, volume, set, write, budgets } = await fleet({ thread });
   expect(budgets()).toEqual(everywhere(32 / 5 - 1));
   await write(56);
@@ -72,7 +72,7 @@ test('overwrites at the budget neither move it nor fill the volume', async () =>
   const before = budgets();
   expect(before).toEqual(everywhere(32 / 5 - 1));
   await write(56);
-  for (let round = 0; round < 12; round++) {
+  for (let round = 0; round < (IS_THOROUGH ? 12 : 6); round++) {
     await write(30);
     await rig.kernel.sleep(2500);
     expect(budgets()).toEqual(before);

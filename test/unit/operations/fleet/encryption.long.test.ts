@@ -3,6 +3,7 @@ import { readiness } from '../../../../src/operations/admin/readiness.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import type { Deployment } from '../../../simulation/sim/fleet/environment.ts';
 import { rotation } from '../../../simulation/sim/fleet/rollout.ts';
+import { THREAD_FIRST } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 
 /* The upgrade to encryption and the rotation of secrets, in simulated time. */
@@ -75,7 +76,7 @@ test('a new fleet never uses plaintext, and refuses an old instance', async () =
   expect(count(rig, /does not encrypt: .*release 0\.3\.0/)).toBeGreaterThan(0);
 });
 
-test.each([false, true])(
+test.each(THREAD_FIRST)(
   'an upgrade ends plaintext with its last instance, permanently (thread: %s)',
   async (thread) => {
     using rig = await started(OLD, 4, thread);

@@ -3,6 +3,7 @@ import { voterIds } from '../../../../src/operations/fleet/policy.ts';
 import { Lock } from '../../../../src/recipes/index.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { Ailments } from '../../../simulation/sim/fleet/ailments.ts';
+import { THREAD_FIRST } from '../../../support/thorough.ts';
 import type { FleetRig } from './fleet-rig.ts';
 import { restart, restartFarBehind, started, within, withRole } from './steps.ts';
 
@@ -145,7 +146,7 @@ test('two followers that are cut off from each other tolerate no failure, until 
   await writesAgain(rig);
 });
 
-test.each([false, true])('voters that are killed 1.5 s apart are replaced in time (thread: %s)', async (thread) => {
+test.each(THREAD_FIRST)('voters that are killed 1.5 s apart are replaced in time (thread: %s)', async (thread) => {
   using rig = await started(6, { thread });
   for (const voter of rig.instances.filter((instance) => hasVote(rig, instance))) {
     rig.destroy(voter);

@@ -37,7 +37,7 @@ async function withOneSurvivor(restore = true) {
 }
 
 const CASES = (['accepted', 'ensemble'] as const).flatMap((stage) =>
-  some([1, 3], [2, 4]).map((seed) => ({ stage, seed })),
+  (stage === 'accepted' ? some([1], [2, 3, 4]) : some([3], [1, 2, 4])).map((seed) => ({ stage, seed })),
 );
 
 test.for(CASES)('a fleet restores again if its seed is lost at the stage $stage ($seed)', async ({ stage, seed }) => {
@@ -80,7 +80,7 @@ test('they return to their ensemble when an instance with its data does', async 
   expect(ensemblesOf(rig)).toEqual(new Set([rig.fleet.ensembleId]));
 });
 
-test.for(['currentEpoch', 'log.1', 'snapshot.100000001'])('an instance that has got %s stays', async (name) => {
+test.for(some(['currentEpoch'], ['log.1', 'snapshot.100000001']))('an instance that has got %s stays', async (name) => {
   using rig = await withOneSurvivor();
   rig.empty[0].disk.put(`${DATA_DIR}/version-2/${name}`, new Uint8Array(1));
   replace(rig, rig.survivor);

@@ -50,13 +50,11 @@ const statusOf = (instances: readonly Producer[]) => Promise.all(instances.map((
 
 test.each(
   some(
+    [{ thread: true, into: 'queue', value: 'text' }],
     [
+      { thread: false, into: 'map', value: 'objects' },
       { thread: false, into: 'queue', value: 'text' },
       { thread: true, into: 'map', value: 'objects' },
-    ],
-    [
-      { thread: true, into: 'queue', value: 'text' },
-      { thread: false, into: 'map', value: 'objects' },
     ],
   ),
 )('a producer without a consumer kills no instance: %j', { timeout: 180_000 }, async ({ thread, into, value }) => {
@@ -108,7 +106,7 @@ test.each(['stop', 'kill'] as const)(
   },
 );
 
-test.each(['node', 'session'] as const)(
+test.each(some(['session'], ['node']))(
   'a map that does not fit is refused at open: %s',
   { timeout: 180_000 },
   async (through) => {
@@ -125,7 +123,7 @@ test('a backlog of tiny jobs leaves the heap that its consumer will need', { tim
   expect(await (await fleetOf(1)).start(0, 128).call('takeFromTinyJobs')).toBeGreaterThan(100_000);
 });
 
-test.each([true, false])(
+test.each(some([true], [false]))(
   'results that are costly to decode kill no instance (tx.done: %s)',
   { timeout: 180_000 },
   async (isAtomic) => {

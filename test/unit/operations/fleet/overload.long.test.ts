@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { some } from '../../../support/thorough.ts';
+import { IS_THOROUGH, some } from '../../../support/thorough.ts';
 import { FleetRig } from './fleet-rig.ts';
 
 /* An overloaded instance looks like a silent one. So silence must not multiply the work of a large fleet. */
@@ -7,10 +7,10 @@ import { FleetRig } from './fleet-rig.ts';
 const SIZE = 30;
 const SECONDS = 10;
 
-async function started(seed = 1) {
+async function started(seed = 1, size = SIZE) {
   const rig = new FleetRig({ seed, voters: 3 });
   rig.network.backoff = true;
-  for (let i = 0; i < SIZE; i++) rig.boot(rig.add());
+  for (let i = 0; i < size; i++) rig.boot(rig.add());
   await rig.settle();
   return rig;
 }
@@ -45,7 +45,7 @@ test('silent instances are not retried all to all, and serve within 3 s of the o
 test.each(some([1], [2, 3]))(
   'instances that have all moved during an outage serve within 3 s (seed %i)',
   async (seed) => {
-    using rig = await started(seed);
+    using rig = await started(seed, IS_THOROUGH ? SIZE : 12);
     for (const instance of rig.instances) {
       rig.crash(instance, 'power');
       rig.fleet.move(instance);

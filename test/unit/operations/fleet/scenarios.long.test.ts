@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { voterIds } from '../../../../src/operations/fleet/policy.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
+import { THREAD_FIRST } from '../../../support/thorough.ts';
 import { FleetRig, type RigOptions } from './fleet-rig.ts';
 
 /* Identical instances in simulated time. Every test also has the invariants of the simulator, such as OneEnsemble. */
@@ -123,7 +124,7 @@ test('a founding voter that has never served completes the quorum', async () => 
   await rig.settle();
 });
 
-test.each([false, true])(
+test.each(THREAD_FIRST)(
   'each instance in turn is lost as soon as its predecessor is replaced (thread: %s)',
   async (thread) => {
     using rig = await started(3, { thread });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { OPEN_ACL } from '../../../../src/tree/acl.ts';
 import { type AnyRequest, bodyOf, frameOf, requestOf } from '../../../compatibility/interop/raw.ts';
-import { some } from '../../../support/thorough.ts';
+import { sample, some } from '../../../support/thorough.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { type Case, fatalCases, requestCases } from './hostile/cases.ts';
 import { handshakes, outcomeOf } from './hostile/handshakes.ts';
@@ -73,7 +73,7 @@ test.each(some<Role>(['follower'], ['leader']))(
   async (role) => {
     const cases = requestCases();
     expect(cases.length).toBeGreaterThan(3000);
-    expect(await wrong(foeAt(serverOf(role)), cases)).toEqual([]);
+    expect(await wrong(foeAt(serverOf(role)), sample(cases, 3))).toEqual([]);
   },
   300_000,
 );
