@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { FileSystem } from '../../../../src/seams/file-system.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
 import { SimVolume } from '../../../simulation/sim/volume.ts';
-import { IS_THOROUGH, some, THREAD_FIRST } from '../../../support/thorough.ts';
+import { some, THREAD_FIRST } from '../../../support/thorough.ts';
 import { FleetRig, type RigOptions } from './fleet-rig.ts';
 
 const MIB = 2 ** 20;
@@ -72,7 +72,7 @@ test('overwrites at the budget neither move it nor fill the volume', async () =>
   const before = budgets();
   expect(before).toEqual(everywhere(32 / 5 - 1));
   await write(56);
-  for (let round = 0; round < (IS_THOROUGH ? 12 : 6); round++) {
+  for (let round = 0; round < 12; round++) {
     await write(30);
     await rig.kernel.sleep(2500);
     expect(budgets()).toEqual(before);

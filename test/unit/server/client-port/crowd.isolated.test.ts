@@ -4,13 +4,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { octetsFromText } from '../../../../src/base/util/bytes.ts';
 import { bodyOf, frameOf, requestOf } from '../../../compatibility/interop/raw.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
-import { IS_THOROUGH } from '../../../support/thorough.ts';
 import { eventually, within } from '../../../support/waiting.ts';
 import { Crowd } from './crowd.ts';
 import { ok, PortRig } from './rig.ts';
 
 const OPEN = [{ perms: 31, scheme: 'world', id: 'anyone' }];
-const SESSIONS = IS_THOROUGH ? 5000 : 1500;
+const SESSIONS = 5000;
 
 let rig: PortRig | undefined;
 let folder: string;
@@ -24,7 +23,7 @@ afterAll(async () => {
 });
 
 describe('many clients', () => {
-  it(`serves ${SESSIONS} sessions with a watch each, and misbehaving clients do not affect the others`, async () => {
+  it('serves 5,000 sessions with a watch each, and misbehaving clients do not affect the others', async () => {
     rig = await PortRig.start(
       { voters: 3, tickTime: 1000, minSessionTimeout: 60_000, maxSessionTimeout: 120_000 },
       folder,
@@ -59,7 +58,7 @@ describe('many clients', () => {
     };
     const sizes = [await round(), await round(), await round()];
     console.log(`memory after each round, MB: ${sizes.map((size) => (size / 1e6).toFixed(1)).join(', ')}`);
-    // The sessions leave nothing behind. Each takes about 4 kB while it lasts.
+    // What 5,000 sessions leave behind: nothing. They take 20 MB or so.
     expect(Math.min(sizes[1], sizes[2]) - sizes[0]).toBeLessThan(3e6);
     expect(metric('clientBytesToSend')).toBe(0);
   }, 240_000);
