@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { sample } from '../../support/thorough.ts';
 import { casesOf, describeCase, type Outcome, runCase } from './sweep.ts';
 
 it.each([
@@ -10,7 +9,7 @@ it.each([
   const all = await casesOf(ending, selfRepair, 2);
   const cases = all.filter(({ kind }, i) => (ending === 'power-at-once' ? kind === 'flip' : i % 3 === 0));
   const seen = new Set<Outcome>();
-  for (const one of sample(cases, 2)) {
+  for (const one of cases) {
     const { outcome, why } = await runCase(one);
     // A wrong myid may be an operator's mistake, so it is never repaired.
     expect(['harmless', one.path.endsWith('/myid') ? 'refused' : expected], `${describeCase(one)}: ${why}`).toContain(
