@@ -35,6 +35,7 @@ describe('the list', () => {
 
   it('would notice such a name', () => {
     const source = `import { a } from './a.ts';
+      class Other { #gone; }
       class C { #known = a.b; m(p: Type) { { const inner = p; } return [this.#known, this.#gone, { short }, inner, Math]; } }`;
     expect([...unknownNames(source)]).toEqual(['Type', '#gone', 'short', 'inner']);
   });

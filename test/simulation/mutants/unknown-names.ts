@@ -12,20 +12,26 @@ function isLabel(node: ts.Identifier): boolean {
   return [name, propertyName, label].includes(node);
 }
 
+const isMember = (node: ts.PrivateIdentifier): boolean =>
+  ts.findAncestor(
+    node,
+    (outer) => ts.isClassLike(outer) && outer.members.some(({ name }) => name?.getText() === node.text),
+  ) !== undefined;
+
 /**
  * The variables, types and private members that a source file uses without declaring or importing them. Globals do not
- * count. It only resolves names, because checking the types of every mutant would take ten times as long.
+ * count. It only resolves names, because checking the types of every mutant is much slower.
  */
 export function unknownNames(source: string): Set<string> {
   const file = ts.createSourceFile('mutant.ts', source, ts.ScriptTarget.Latest, true);
   const checker = ts.createProgram([file.fileName], OPTIONS, { ...HOST, getSourceFile: () => file }).getTypeChecker();
   const names = new Set<string>();
-  const members = new Set<string>();
   const visit = (node: ts.Node): void => {
-    if (ts.isPrivateIdentifier(node)) (ts.isClassElement(node.parent) ? members : names).add(node.text);
-    else if (!ts.isIdentifier(node)) ts.forEachChild(node, visit);
-    else if (!isLabel(node) && !checker.resolveName(node.text, node, ts.SymbolFlags.All, false)) names.add(node.text);
+    if (ts.isPrivateIdentifier(node) && !isMember(node)) names.add(node.text);
+    if (ts.isIdentifier(node) && !isLabel(node) && !checker.resolveName(node.text, node, ts.SymbolFlags.All, false))
+      names.add(node.text);
+    ts.forEachChild(node, visit);
   };
   visit(file);
-  return new Set([...names].filter((name) => !members.has(name) && !(name in globalThis)));
+  return new Set([...names].filter((name) => !(name in globalThis)));
 }
