@@ -1,9 +1,7 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../base/model/errors.ts';
-import { retried } from '../runtime/retry.ts';
+import { isGoneAnyway, retried } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
-import { isOver } from '../runtime/waits.ts';
 import { announceDeletion, watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import { remove } from '../runtime/znodes/own-znode.ts';
 import { isEntry } from './entries.ts';
@@ -29,7 +27,7 @@ export async function handOver(session: Session, ticket: string): Promise<void> 
   try {
     await retried(session, undefined, () => session.multi(handingOver(ticket)));
   } catch (error) {
-    if (error instanceof ZabError && (error.code === 'NO_NODE' || isOver(session))) return;
+    if (await isGoneAnyway(session, error)) return;
     // A quota might forbid the additional znode.
     await remove(session, ticket);
   }

@@ -7,7 +7,7 @@ import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { confirming, mayHold } from '../runtime/lease.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
-import { hasCode, isEnding, retried, sentOnce, synced } from '../runtime/retry.ts';
+import { isEnding, isGoneAnyway, retried, sentOnce, synced } from '../runtime/retry.ts';
 import { clockOf, type Usage, WRITE_OPTIONS, withWaitOptions } from '../runtime/waits.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
@@ -77,6 +77,6 @@ async function removeUnlessReplaced(session: Session, { path, czxid }: OwnZnode)
       if (stat?.czxid.equals(czxid)) await sentOnce(session, undefined, () => session.delete(path));
     });
   } catch (error) {
-    if (!hasCode(error, 'NO_NODE') && !isEnding(session, error)) throw error;
+    if (!(await isGoneAnyway(session, error)) && !isEnding(session, error)) throw error;
   }
 }

@@ -2,12 +2,10 @@ import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { MultiError } from '../../client/session/results.ts';
-import { retried, sentOnce } from '../runtime/retry.ts';
+import { isGoneAnyway, retried, sentOnce } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
-import { isOver } from '../runtime/waits.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import type { QueueContext } from './context.ts';
-import { isMissing } from './layout.ts';
 
 /** A session's deletions of claims that are in progress, with the parent of each. */
 class Releases {
@@ -44,7 +42,7 @@ export async function deleteClaim(
   try {
     await deletion;
   } catch (error) {
-    if (!isMissing(error) && !isOver(session)) throw error;
+    if (!(await isGoneAnyway(session, error))) throw error;
   } finally {
     pending.delete(deletion);
   }

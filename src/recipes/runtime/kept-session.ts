@@ -18,7 +18,7 @@ import { awaitCleanup } from './cleanup.ts';
 import { refusal } from './errors.ts';
 import { checkedOptions } from './options.ts';
 import { SessionClock } from './session-clock.ts';
-import { checkedWait, isUnusable, onAbort, onEnd, PLAIN_WAIT, withWaitOptions } from './waits.ts';
+import { checkedWait, isUnusable, onAbort, PLAIN_WAIT, whenOver, withWaitOptions } from './waits.ts';
 import { listenerErrorsOf } from './warnings.ts';
 
 /** An attempt that fails after this many ms has waited itself. A longer pause after it would only prolong an outage. */
@@ -167,7 +167,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
         if (!signal.aborted) this.emit('session', session);
         pause = this.#min;
         const unfollow = this.#drain.follow(internalsOf(session).drain);
-        await ended(session, signal);
+        await whenOver(session, signal).catch(() => {});
         unfollow();
         // A node that shuts down opens no further session.
         if (this.#drain.signal.aborted) this.#closing.abort(this.#drain.signal.reason);
@@ -212,9 +212,4 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
       );
     return session;
   }
-}
-
-/** Resolves when the session has ended, or when `signal` aborts. */
-function ended(session: Session, signal: AbortSignal): Promise<void> {
-  return abortable<void>(signal, (resolve) => onEnd(session, () => resolve())).catch(() => {});
 }

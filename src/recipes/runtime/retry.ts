@@ -1,7 +1,18 @@
 import type { Session } from '../../api/session.ts';
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { clockOf, connected, isClosing, isUnusable, onAbort, onState, pause, randomOf } from './waits.ts';
+import {
+  clockOf,
+  connected,
+  isClosing,
+  isOver,
+  isUnusable,
+  onAbort,
+  onState,
+  pause,
+  randomOf,
+  whenOver,
+} from './waits.ts';
 
 /* The one rule for the requests of all recipes: a transient error never ends a call, a watch or a cleanup. */
 
@@ -26,6 +37,15 @@ export const isRefusal = (error: unknown): error is ZabError & { readonly outcom
 export const isEnding = (session: Session, error: unknown): boolean =>
   error instanceof ZabError &&
   (isUnusable(session) || hasCode(error, 'SESSION_EXPIRED', 'SESSION_MOVED', 'NODE_STOPPED'));
+
+/**
+ * Whether a failed deletion of one of the session's ephemeral znodes has nothing left to do. A session that is being
+ * closed takes the znode with it, so this waits for that.
+ */
+export async function isGoneAnyway(session: Session, error: unknown): Promise<boolean> {
+  if (isUnusable(session)) await whenOver(session);
+  return hasCode(error, 'NO_NODE', 'SESSION_EXPIRED') || isOver(session);
+}
 
 /** Repeats a read or an idempotent write until it gets a reply. */
 export const retried = <T>(session: Session, signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> =>

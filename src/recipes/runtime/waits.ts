@@ -181,6 +181,10 @@ export function onEnd(session: Session, listener: () => void): () => void {
   return stop;
 }
 
+/** Resolves when the session has ended. */
+export const whenOver = (session: Session, signal?: AbortSignal): Promise<void> =>
+  abortable<void>(signal, (resolve) => onEnd(session, () => resolve()));
+
 /** Waits for `ms`, or until the session has ended. */
 export function pause(session: Session, clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
   return abortable<void>(signal, (resolve) => {

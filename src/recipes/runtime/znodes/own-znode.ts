@@ -1,13 +1,11 @@
 import type Long from 'long';
 import type { CreateMode, CreateOptions, DataInput, MultiOperation } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
-import { ZabError } from '../../../base/model/errors.ts';
 import { acrossCopies } from '../../../base/util/across-copies.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import { until } from '../../../io/async/waits.ts';
 import { cleanUpInBackground } from '../cleanup.ts';
-import { hasCode, isTransient, isUnknown, readNow, retried, synced } from '../retry.ts';
-import { isOver } from '../waits.ts';
+import { hasCode, isGoneAnyway, isTransient, isUnknown, readNow, retried, synced } from '../retry.ts';
 import { atMostOnce } from '../writer/at-most-once.ts';
 import { statAt } from './reads.ts';
 import { syncedChildren } from './synced-children.ts';
@@ -129,7 +127,7 @@ export async function remove(session: Session, path: string, send?: typeof atMos
     if (send === undefined) await retried(session, undefined, () => session.delete(path));
     else await send(session, [{ type: 'delete', path }], {});
   } catch (error) {
-    if (error instanceof ZabError && (error.code === 'NO_NODE' || isOver(session))) return;
+    if (await isGoneAnyway(session, error)) return;
     if (!isTransient(error)) throw error;
     await remove(session, path);
   }
