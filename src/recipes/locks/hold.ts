@@ -7,7 +7,7 @@ import { LightSignal } from '../../io/async/abort.ts';
 import { observerOf } from '../runtime/activity.ts';
 import { awaitCleanup } from '../runtime/cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
-import { registerFence } from '../runtime/fence.ts';
+import { registerFence, type UnseenWrites } from '../runtime/fence.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { clockOf, onAbort, onEnd, sessionEndedError } from '../runtime/waits.ts';
@@ -50,13 +50,18 @@ export const goneError = (path: string, how: 'deleted' | 'released'): ZabError =
 /** The holds of which that of a `MultiLock` consists. */
 export const HOLD_PARTS = new WeakMap<Held, readonly ZnodeHold[]>();
 
+/** Deletes the znode of a hold. `isSettled` says that the session sees all fenced writes. */
+type Leave = (isSettled: boolean) => Promise<void>;
+
 export class ZnodeHold implements Hold {
   readonly token: Long;
   readonly #doubt = new LightSignal();
   readonly #loss = new LightSignal();
   readonly #session: Session;
   readonly #path: string;
-  readonly #leave: () => Promise<void>;
+  readonly #leave: Leave;
+  /** The writes that the hold fences, and those of the fence to which it is tied. */
+  readonly #unseen: UnseenWrites[];
   readonly #znode: HeldZnodes;
   readonly #stops: (() => void)[] = [];
   #hasSharedSignal = false;
@@ -64,16 +69,18 @@ export class ZnodeHold implements Hold {
   #hasEndedCleanly = false;
 
   /**
-   * The session must just have been `confirmed`. `leave` deletes the znode. `isReusable` says that a later holder might
-   * create the same path. `own.forget` is called if another client deletes the znode.
+   * The session must just have been `confirmed`. `isReusable` says that a later holder might create the same path.
+   * `own.forget` is called if another client deletes the znode.
    */
   constructor(
     session: Session,
     own: OwnZnode & { forget?(): void },
-    leave: () => Promise<void> = () => remove(session, own.path),
+    leave: Leave = () => remove(session, own.path),
     isReusable = false,
   ) {
     const { path, czxid } = own;
+    const writes = { session, count: 0 };
+    this.#unseen = [writes];
     this.token = fencingToken(czxid);
     registerFence(this.token, {
       paths: [path],
@@ -84,6 +91,7 @@ export class ZnodeHold implements Hold {
       ended: this.#loss.signal,
       drain: internalsOf(session).drain,
       session: isReusable ? session : undefined,
+      unseen: [writes],
     });
     this.#session = session;
     this.#path = path;
@@ -116,7 +124,7 @@ export class ZnodeHold implements Hold {
     this.#hasEndedCleanly ||= !this.#doubt.aborted;
     this.#end(() => goneError(this.#path, 'released'));
     try {
-      await awaitCleanup(this.#session, this.#leave());
+      await awaitCleanup(this.#session, this.#leave(this.#unseen.every(({ count }) => count === 0)));
     } finally {
       finished();
     }
@@ -140,6 +148,7 @@ export class ZnodeHold implements Hold {
   /** Must be called once for each new hold. One from the application's own `Acquirable` can only be released. */
   static tie(hold: Held, tie: Tie): void {
     if (#doubt in hold) {
+      hold.#unseen.push(...tie.unseen);
       const stops = tie.watchHold(hold.#session, hold.#doubt, () => hold.release());
       if (hold.#loss.aborted) for (const stop of stops) stop();
       else hold.#stops.push(...stops);

@@ -36,7 +36,7 @@ export class QueuedLock extends Acquirable {
     report?: Report,
   ): Promise<Hold | undefined> {
     const ticket = await this.#queue.take(session, signal, isBlocking, report);
-    return ticket && new ZnodeHold(session, ticket, () => ticket.release());
+    return ticket && new ZnodeHold(session, ticket, (isSettled) => ticket.release(isSettled));
   }
 
   protected list(session: Session, signal: AbortSignal): Promise<Contender[]> {

@@ -66,7 +66,10 @@ export class MultiLock extends Acquirable<MultiHold> {
         while (!tickets.every(({ presence }) => presence.isCertain));
         return new AllHolds(
           new Map(
-            tickets.map((ticket, i) => [this.#queues[i].path, new ZnodeHold(session, ticket, () => ticket.release())]),
+            tickets.map((ticket, i) => [
+              this.#queues[i].path,
+              new ZnodeHold(session, ticket, (isSettled) => ticket.release(isSettled)),
+            ]),
           ),
         );
       }
@@ -93,14 +96,15 @@ class AllHolds implements MultiHold {
   constructor(holds: ReadonlyMap<string, ZnodeHold>) {
     const all = [...holds.values()];
     this.tokens = new Map([...holds].map(([path, { token }]) => [path, token]));
-    const paths = [...holds.values()].flatMap((hold) => fenceOf(hold)?.paths ?? []);
+    const fences = all.flatMap((hold) => fenceOf(hold) ?? []);
     this.signal = anySignal(all.map(({ signal }) => signal)).signal;
     this.lost = anySignal(all.map(({ lost }) => lost)).signal;
     registerFence(this.tokens, {
-      paths,
+      paths: fences.flatMap(({ paths }) => paths),
       isOver: () => this.lost.aborted,
       ended: this.lost,
-      drain: fenceOf(all[0])?.drain,
+      drain: fences[0].drain,
+      unseen: fences.flatMap(({ unseen = [] }) => unseen),
     });
     HOLD_PARTS.set(this, all);
     this.release = async () => {

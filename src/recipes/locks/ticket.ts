@@ -274,10 +274,13 @@ export class Ticket implements OwnZnode {
     return this.#mustSignal ? handOver(this.#session, this.path) : this.leave();
   }
 
-  /** Like {@link pass}, after a hold: a next waiter in the same session gets its turn immediately. */
-  release(): Promise<void> {
+  /**
+   * Like {@link pass}, after a hold. If the hold's writes are settled, a next waiter in the same session gets its turn
+   * immediately. Otherwise it waits for the deletion, because every write that the hold has fenced precedes that.
+   */
+  release(isSettled: boolean): Promise<void> {
     this.forget();
-    wakeLocalWaiters(this.#session, this.path, this.#isExclusive);
+    if (isSettled) wakeLocalWaiters(this.#session, this.path, this.#isExclusive);
     return this.pass();
   }
 

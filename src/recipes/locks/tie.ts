@@ -5,7 +5,7 @@ import type { LightSignal } from '../../io/async/abort.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import { cleanUpInBackground } from '../runtime/cleanup.ts';
 import { messageOf } from '../runtime/exceptions.ts';
-import { fenceIn, type WriteOptions } from '../runtime/fence.ts';
+import { fenceIn, type UnseenWrites, type WriteOptions } from '../runtime/fence.ts';
 import { currentJob, type Owner, onShutdown } from '../runtime/job.ts';
 import { clockOf, onAbort } from '../runtime/waits.ts';
 import { warn } from '../runtime/warnings.ts';
@@ -17,6 +17,8 @@ const PATIENCE = 1000;
 export class Tie {
   /** Aborted when the fence has ended. */
   readonly ended: AbortSignal | undefined;
+  /** The writes of the fence. */
+  readonly unseen: readonly UnseenWrites[];
   /** The signal of the fence. */
   readonly #signal: AbortSignal | undefined;
   readonly #owner: Owner | undefined;
@@ -29,6 +31,7 @@ export class Tie {
     this.#source = source;
     this.#path = path;
     this.ended = fence?.ended;
+    this.unseen = fence?.unseen ?? [];
     // This access also tells a job that its work can give up, so that a return after an abort completes nothing.
     this.#signal = fence && ((options!.fence as Partial<Owner>).signal ?? fence.ended);
     this.#owner = this.#signal === undefined ? currentJob() : { drain: fence?.drain, signal: this.#signal };

@@ -101,6 +101,7 @@ export class ElementDelivery<T> implements Delivery<T> {
       paths: [takenPath],
       payer: takenPath,
       session: context.session,
+      unseen: [{ session: context.session, count: 0 }],
       isOver: () => this.#isOver || claim.isLost,
       ended: this.#ended.signal,
       drain: internalsOf(context.session).drain,

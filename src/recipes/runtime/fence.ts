@@ -10,6 +10,7 @@ import { badArgument } from '../../client/session/arguments.ts';
 import type { Drain } from '../../client/session/drain.ts';
 import { isSameSession } from '../../client/session/internals.ts';
 import { MultiError } from '../../client/session/results.ts';
+import { isUnknown } from './retry.ts';
 import { argumentLogOf } from './warnings.ts';
 
 /** Options of a recipe's write, and of a call that acquires a hold. */
@@ -37,6 +38,26 @@ export interface Fence {
   readonly session?: Session;
   /** The path of a delivery's claim. */
   readonly payer?: string;
+  /** Each hold of which the fence consists has one. A fence from a release before 0.7.0 has none. */
+  readonly unseen?: readonly UnseenWrites[];
+}
+
+/**
+ * Counts the fenced writes that a read in the holder's session might miss: those in flight, those with an unknown
+ * outcome, and those of other sessions.
+ */
+export interface UnseenWrites {
+  readonly session: Session;
+  count: number;
+}
+
+/** Counts a write that `session` is about to send. Call the result once, with the write's error if it has one. */
+export function countWrite({ unseen = [] }: Fence, session: Session): (error?: unknown) => void {
+  for (const writes of unseen) writes.count++;
+  return (error) => {
+    if (isUnknown(error)) return;
+    for (const writes of unseen) if (isSameSession(writes.session, session)) writes.count--;
+  };
 }
 
 /** By token, so that a copy of a hold works too. */
@@ -102,9 +123,14 @@ export async function fencedMulti(
 ): Promise<void> {
   if (fence !== undefined) checkFence(fence, session);
   const guards = guardsOf(fence === undefined ? [] : [fence]);
-  await session.multi([...guards, ...operations], { signal }).catch((error: unknown) => {
+  const settled = fence && countWrite(fence, session);
+  try {
+    await session.multi([...guards, ...operations], { signal });
+    settled?.();
+  } catch (error) {
+    settled?.(error);
     throw error instanceof MultiError ? (guardError(error.results.slice(0, guards.length)) ?? error) : error;
-  });
+  }
 }
 
 /** The error for the results of {@link guardsOf}, if one of them has failed. */

@@ -1,8 +1,9 @@
+import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { currentPayer } from '../../../client/session/announcements.ts';
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
-import { type Fence, fencedError, fenceIn, type WriteOptions } from '../fence.ts';
+import { countWrite, type Fence, fencedError, fenceIn, type WriteOptions } from '../fence.ts';
 import { checkedWait, explainAbort, onAbort, Wait, type WaitSubject } from '../waits.ts';
 import type { Key } from './lane.ts';
 
@@ -55,6 +56,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   #resolve!: (value: unknown) => void;
   #reject!: (error: unknown) => void;
   #ended: ((wasCancelled: boolean) => void) | undefined;
+  #tellFence: ((error?: unknown) => void) | undefined;
 
   /** Throws BAD_ARGUMENTS. */
   constructor(
@@ -97,6 +99,12 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     else listenToAbort(this.#signal, this);
   }
 
+  /** Makes the call part of a transaction in `session`. */
+  join(transaction: NonNullable<WriteCall['transaction']>, session: Session): void {
+    this.transaction = transaction;
+    if (this.fence !== undefined) this.#tellFence ??= countWrite(this.fence, session);
+  }
+
   aborted(): void {
     this.cancel(this.#signal?.reason);
   }
@@ -128,6 +136,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     this.isOver = true;
     unlistenToAbort(this.#signal, this);
     this.wait?.end();
+    this.#tellFence?.('error' in answer ? answer.error : undefined);
     this.#ended?.(wasCancelled);
     if ('error' in answer) this.#reject(answer.error);
     else this.#resolve(answer.value);
