@@ -106,7 +106,9 @@ class Producer implements Planner<Put, Capacity> {
       (await Promise.all(indexes.map((path) => statOf(context, path, signal)))).some(Boolean)
     )
       return { calls, operations: [] };
-    const planned = await planPuts(context, batches, capacity, signal);
+    // A retry stores none of the calls that have arrived since. With ever new ids in it, a batch could lose for ever.
+    const storable = calls.findLastIndex(({ losses }) => losses >= calls[0].losses) + 1;
+    const planned = await planPuts(context, batches, capacity, signal, storable);
     if (planned === CONFLICT) return CONFLICT;
     const puts = planned.puts
       .map(({ result, operations }, i) => ({ result, operations, call: calls[i] }))
@@ -122,15 +124,21 @@ class Producer implements Planner<Put, Capacity> {
     }
     const isFinal = {
       stored: true,
-      ignored: beforeSync !== undefined,
+      ignored: beforeSync !== undefined && stored.length === 0,
       repeated: puts.length === calls.length,
       full: isFull && !this.#waits,
+      deferred: false,
     };
     for (const { call, result } of puts) call.answer = { value: result };
     return {
       calls: puts.filter(({ result }) => isFinal[result]).map(({ call }) => call),
+      // In a batch that loses, the ignored puts would be looked up again, and by then their ids can be free.
+      answered: stored.length === 0 ? [] : puts.filter(({ result }) => result === 'ignored').map(({ call }) => call),
       operations: stored.length === 0 ? [] : [...planned.guard, ...operationsOf(stored)],
-      refused: (error, failed) => repairQueue(context, error, failed, signal),
+      refused: (error, failed) => {
+        for (const { call } of stored) call.losses++;
+        return repairQueue(context, error, failed, signal);
+      },
     };
   }
 

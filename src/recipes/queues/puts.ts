@@ -46,8 +46,11 @@ export interface Batch {
   readonly confirm?: (isFree: boolean) => boolean;
 }
 
-/** `ignored`: the id is in use. `repeated`: an earlier put of the same plan has it. `full`: the elements do not fit. */
-export type PutResult = 'stored' | 'ignored' | 'repeated' | 'full';
+/**
+ * `ignored`: the id is in use. `repeated`: an earlier put of the same plan has it. `full`: the elements do not fit.
+ * `deferred`: they are left to a later plan.
+ */
+export type PutResult = 'stored' | 'ignored' | 'repeated' | 'full' | 'deferred';
 
 export interface PlannedPut {
   readonly batch: Batch;
@@ -94,12 +97,13 @@ export async function capacityOf(context: QueueContext, limit: number, signal: A
   }
 }
 
-/** Decides what becomes of each batch, in order. */
+/** Decides what becomes of each batch, in order. Only the first `storable` batches can be stored. */
 export async function planPuts(
   context: QueueContext,
   batches: readonly Batch[],
   capacity: Capacity,
   signal: AbortSignal,
+  storable = batches.length,
 ): Promise<PlannedPuts | typeof CONFLICT> {
   const hasIds = batches.some(({ id }) => id !== undefined);
   if (hasIds) await sweepIdsIfDue(context, signal);
@@ -112,14 +116,20 @@ export async function planPuts(
       )
     : [];
   const storedIds = new Set<string>();
+  const deferredIds = new Set<string>();
   let count = 0;
   let usesCapacity = false;
   const puts = batches.map((batch, i): PlannedPut => {
     const { id, elements, completed = [] } = batch;
     const { isFree = true, operations = [] } = states[i] ?? {};
     if (id !== undefined && storedIds.has(id.id)) return { batch, result: 'repeated', operations: [] };
+    if (id !== undefined && deferredIds.has(id.id)) return { batch, result: 'deferred', operations: [] };
     if (!isFree) return { batch, result: 'ignored', operations };
     if (elements.length === 0) return { batch, result: 'stored', operations: freeChecks(context, batch, operations) };
+    if (i >= storable) {
+      if (id !== undefined) deferredIds.add(id.id);
+      return { batch, result: 'deferred', operations: [] };
+    }
     count += elements.length;
     if (count > capacity.free + completed.length) return { batch, result: 'full', operations: [] };
     usesCapacity ||= count > completed.length;

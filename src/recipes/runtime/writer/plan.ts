@@ -11,6 +11,8 @@ import type { WriteCall } from './write-call.ts';
 export interface Plan<Call extends WriteCall> extends Pick<Conditions, 'fences' | 'verify'> {
   readonly calls: readonly Call[];
   readonly operations: readonly MultiOperation[];
+  /** Further calls of a plan made after a sync. Their answers depend on no operation, so they need not wait for any. */
+  readonly answered?: readonly Call[];
   readonly incarnation?: Incarnation;
   /** A division of the calls and the last operations. The leader can refuse some sections, and apply the others. */
   readonly sections?: readonly Section<Call>[];

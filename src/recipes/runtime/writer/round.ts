@@ -214,6 +214,7 @@ export class Round<Call extends WriteCall> {
       // A call that was made during the sync could miss a write that was complete before it.
       this.calls = next.calls.filter(({ isOver }) => !isOver);
       next = this.calls.length === 0 ? undefined : await this.#planner.plan(this, fresh, next);
+      if (typeof next === 'object') for (const call of next.answered ?? []) call.settle();
     }
     // An attempt that sends nothing says little about the latency, unless its calls have timed out meanwhile.
     const isSample = (typeof next === 'object' && next.operations.length > 0) || planned.some(({ isOver }) => isOver);
