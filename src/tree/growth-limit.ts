@@ -4,15 +4,8 @@ import { compareZxid } from '../base/model/zxid.ts';
 import type { Octets } from '../base/util/bytes.ts';
 import { clearArray } from '../base/util/clear-array.ts';
 import { Advances } from './budget/advances.ts';
-import {
-  type Change,
-  type Creation,
-  lastingAccount,
-  netChanges,
-  sumOf,
-  transientCharges,
-} from './budget/bookkeeping.ts';
-import { type Account, Reserve } from './budget/reserve.ts';
+import { type Change, type Creation, lastingRight, netChanges, sumOf, transientCharges } from './budget/bookkeeping.ts';
+import { Reserve, type Right } from './budget/reserve.ts';
 import { footprintOf, ZNODE_BYTES } from './footprint.ts';
 import type { Outstanding, PendingZnode } from './outstanding.ts';
 import { EMBARGO_PATH } from './paths.ts';
@@ -120,21 +113,21 @@ export class GrowthLimit {
       change.bytes > 0 ? change : { ...change, bytes: Math.min(0, change.bytes + reserve.debtFor(change.path)) },
     );
     const room = Math.max(0, budget - (this.#size - reserve.transientDebt));
-    const charges = sumOf(own) <= room ? [] : transientCharges(own);
+    const charges = sumOf(own) <= room ? [] : transientCharges(own, session);
     const transients = new Set(charges.map(({ path }) => path));
     const lasting = own.filter(({ path, bytes }) => bytes !== 0 && !transients.has(path));
     const bytes = sumOf(lasting);
-    const kind = lastingAccount(lasting, this.#out);
-    const allows = (account?: Account): boolean =>
-      reserve.allows(account ? [...charges, { account, bytes: bytes - room }] : charges, after + this.#heldBack);
+    const right = lastingRight(lasting, this.#out);
+    const allows = (further?: Right): boolean =>
+      reserve.allows(further ? [...charges, { ...further, bytes: bytes - room }] : charges, after + this.#heldBack);
     if (bytes <= room) {
       const isExempt = isForced || charges.length === 0 || (changes.length === 1 && changes[0].path === EMBARGO_PATH);
       if (!isExempt && !allows()) return false;
-    } else if (kind !== undefined && allows(kind)) {
-      charges.push({ account: kind, bytes: bytes - room });
+    } else if (right !== undefined && allows(right)) {
+      charges.push({ account: right.account, bytes: bytes - room });
     } else if (!isForced) {
       const advance = this.#advances.offer(session, changes, bytes);
-      if (advance === undefined || !allows(advance.account)) return false;
+      if (advance === undefined || !allows(advance)) return false;
       advance.take();
       charges.push({ account: advance.account, bytes: bytes - room });
     }
@@ -143,7 +136,7 @@ export class GrowthLimit {
       else if (change.bytes < 0) reserve.release(change.path, -change.bytes);
     }
     for (const charge of charges) reserve.charge(charge);
-    reserve.update(budget, after, kind);
+    reserve.update(budget, after, right?.account);
     return true;
   }
 

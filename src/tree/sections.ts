@@ -1,4 +1,5 @@
 import { Op } from '../base/model/codes.ts';
+import { MARKER_PREFIX } from '../base/model/recipe-names.ts';
 import type { CheckTxn, MultiOp } from '../base/model/records.ts';
 
 /*
@@ -8,9 +9,6 @@ import type { CheckTxn, MultiOp } from '../base/model/records.ts';
  *
  * To any other leader the manifest is mere data. It applies all sections or none, which the sender must expect anyway.
  */
-
-/** The start of a marker's name. */
-export const MARKER_PREFIX = 'mark-';
 
 const MANIFEST = 'zab-ensemble sections ';
 const VERDICT = ' refused ';

@@ -1,3 +1,4 @@
+import { MARKS } from '../../base/model/recipe-names.ts';
 import type { EntryKind } from './entries.ts';
 
 /**
@@ -26,28 +27,23 @@ export const LAYOUTS: Readonly<Record<Layout, QueueLayout>> = {
     before: '_c_',
     after: '-',
     hasContainers: true,
-    lock: exclusive('lock-'),
-    read: { mark: '__READ__', waitsFor: ['__WRIT__'] },
-    write: { mark: '__WRIT__', waitsFor: ['__WRIT__', '__READ__'] },
+    lock: exclusive(MARKS.lock),
+    read: { mark: MARKS.read, waitsFor: [MARKS.write] },
+    write: { mark: MARKS.write, waitsFor: [MARKS.write, MARKS.read] },
   },
   kazoo: {
     before: '',
     after: '',
     // kazoo's lock creates its parent only once, and fails permanently if the parent is removed.
     hasContainers: false,
-    lock: exclusive('__lock__'),
-    read: { mark: '__rlock__', waitsFor: ['__lock__'] },
-    write: { mark: '__lock__', waitsFor: ['__lock__', '__rlock__'] },
+    lock: exclusive(MARKS.kazooLock),
+    read: { mark: MARKS.kazooRead, waitsFor: [MARKS.kazooLock] },
+    write: { mark: MARKS.kazooLock, waitsFor: [MARKS.kazooLock, MARKS.kazooRead] },
   },
 };
 
 /** The entries of Curator's `LeaderLatch`. Its `LeaderSelector` and kazoo's `Election` use a lock. */
-export const LATCH: EntryKind = exclusive('latch-');
+export const LATCH: EntryKind = exclusive(MARKS.latch);
 
 /** The markers of all wait queues: those above, semaphore leases and the clients of a queue. */
-export const ALL_MARKS: readonly string[] = [
-  ...Object.values(LAYOUTS).flatMap(({ lock, read, write }) => [lock.mark, read.mark, write.mark]),
-  LATCH.mark,
-  'lease-',
-  'next-',
-];
+export const ALL_MARKS: readonly string[] = Object.values(MARKS);

@@ -1,5 +1,7 @@
+import { DELETIONS_PREFIX, MAP_INTERNALS, MARKER_PREFIX, TURNS } from '../../base/model/recipe-names.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { hashOf } from '../runtime/hash.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 
 /* The znodes of a map (docs/guides/recipes/map.md#znodes). All clients must agree on everything here. */
@@ -48,13 +50,6 @@ export function checkKey(key: string, path: string): void {
     throw badArgument(`a key of ${key.length} characters exceeds the limit of ${MAX_KEY_LENGTH}`, path);
 }
 
-/** FNV-1a over the UTF-16 code units. */
-function hashOf(key: string): number {
-  let hash = 0x811c9dc5;
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);
-  return hash >>> 0;
-}
-
 export const counterIndexOf = (key: string): number => hashOf(key) % COUNTERS;
 
 /** An expiry znode has `+` and a duration from its write, or an absolute time, in ms. Other data never expires. */
@@ -77,10 +72,10 @@ export class Layout {
   constructor(path: string) {
     this.path = path;
     this.#entries = childPath(path, '');
-    this.internal = childPath(path, '.map');
+    this.internal = childPath(path, MAP_INTERNALS);
     this.#expiries = `${this.internal}/expires-`;
-    this.#counters = `${this.internal}/deletions-`;
-    this.#markers = `${this.internal}/mark-`;
+    this.#counters = `${this.internal}/${DELETIONS_PREFIX}`;
+    this.#markers = `${this.internal}/${MARKER_PREFIX}`;
   }
 
   entryOf(key: string): string {
@@ -102,7 +97,7 @@ export class Layout {
 
   /** The queue of the sessions that contend for one key or deletion counter, or else for the whole map. */
   queueOf(key?: string): string {
-    return `${this.#markers}turns${key === undefined ? '' : `-${hashOf(key).toString(16)}`}`;
+    return `${this.internal}/${TURNS}${key === undefined ? '' : `-${hashOf(key).toString(16)}`}`;
   }
 
   /** The key, if `path` is an entry. */

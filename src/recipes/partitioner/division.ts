@@ -1,5 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { PARTITIONER } from '../../base/model/recipe-names.ts';
 import { octetsFromText } from '../../base/util/bytes.ts';
 import { abortable, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -50,13 +51,17 @@ export class Division {
   readonly #plan: SharedValue<Plan>;
 
   constructor(source: Session | KeptSession, path: string, items: readonly string[], clock: Clock) {
-    this.plannerPath = childPath(path, 'planner');
+    this.plannerPath = childPath(path, PARTITIONER.election);
     this.itemsPath = childPath(path, 'items');
     this.#source = source;
     this.#membersPath = childPath(path, 'members');
     this.#items = items;
     this.#clock = clock;
-    this.#plan = new SharedValue<Plan>(source, childPath(path, 'plan'), { codec: recordCodec(), initial: {}, clock });
+    this.#plan = new SharedValue<Plan>(source, childPath(path, PARTITIONER.plan), {
+      codec: recordCodec(),
+      initial: {},
+      clock,
+    });
   }
 
   /** Runs until it fails, with ABORTED after `signal`. All work has finished by then. */

@@ -1,5 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { PARTITIONER } from '../../base/model/recipe-names.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -31,7 +32,7 @@ const SINGLE = /(?<!slots-)latch--?\d+$/;
 /** The number of lock parents that are deleted concurrently. */
 const PARALLEL = 100;
 
-export const slotsPath = (path: string): string => childPath(path, 'slots');
+export const slotsPath = (path: string): string => childPath(path, PARTITIONER.slots);
 
 /** Participates in the division of the slots of the partitioner at `path`. Ends like `Division.participate`. */
 export async function shareSlots(

@@ -1,5 +1,6 @@
 import type Long from 'long';
 import { ZabError } from '../../base/model/errors.ts';
+import { GENERATION_PREFIX } from '../../base/model/recipe-names.ts';
 import { until } from '../../io/async/waits.ts';
 import { childPath, remove } from '../runtime/znodes/own-znode.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
@@ -13,11 +14,9 @@ import type { QueueParents } from './layout.ts';
  * znode named after the czxid of `entries`, and any client that creates `entries` deletes that znode first.
  */
 
-const PREFIX = 'generation-';
-
 /** `czxid` is that of `entries`. */
 export const generationPath = ({ marks }: QueueParents, czxid: Long): string =>
-  childPath(marks, PREFIX + czxid.toString(16));
+  childPath(marks, GENERATION_PREFIX + czxid.toString(16));
 
 /**
  * Makes the transactions of earlier generations fail. Deleting the current one is safe, because consumers recreate it.
@@ -27,7 +26,7 @@ export async function endGenerations(
   signal?: AbortSignal,
   except?: string,
 ): Promise<void> {
-  const names = (await namesIn(session, parents.marks, signal)).filter((name) => name.startsWith(PREFIX));
+  const names = (await namesIn(session, parents.marks, signal)).filter((name) => name.startsWith(GENERATION_PREFIX));
   const paths = names.map((name) => childPath(parents.marks, name)).filter((path) => path !== except);
   await until(signal, Promise.all(paths.map((path) => remove(session, path))));
 }

@@ -1,4 +1,5 @@
 import { ZabError } from '../../base/model/errors.ts';
+import { ELEMENT_NAME, QUEUE, QUEUE_MARKS } from '../../base/model/recipe-names.ts';
 import { MAX_ATTEMPTS } from '../runtime/attempts.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 
@@ -26,21 +27,21 @@ export interface QueueParents {
 }
 
 export const parentsOf = (path: string): QueueParents => ({
-  entries: childPath(path, 'entries'),
-  taken: childPath(path, 'taken'),
-  delayed: childPath(path, 'delayed'),
-  deadLetters: childPath(path, 'set-aside'),
-  marks: childPath(path, 'marks'),
+  entries: childPath(path, QUEUE.entries),
+  taken: childPath(path, QUEUE.taken),
+  delayed: childPath(path, QUEUE.delayed),
+  deadLetters: childPath(path, QUEUE.deadLetters),
+  marks: childPath(path, QUEUE.marks),
   consumers: childPath(path, 'consumers'),
   producers: childPath(path, 'producers'),
 });
 
 /** The parent of the dead letters' failure records, which have the same names as the dead letters. */
-export const failuresOf = ({ marks }: QueueParents): string => childPath(marks, 'failures');
+export const failuresOf = ({ marks }: QueueParents): string => childPath(marks, QUEUE_MARKS.failures);
 
 /** The parents of the two znodes that link an element and its caller's id. */
-export const idsOf = ({ marks }: QueueParents): string => childPath(marks, 'ids');
-export const tagsOf = ({ marks }: QueueParents): string => childPath(marks, 'tags');
+export const idsOf = ({ marks }: QueueParents): string => childPath(marks, QUEUE_MARKS.ids);
+export const tagsOf = ({ marks }: QueueParents): string => childPath(marks, QUEUE_MARKS.tags);
 
 /** An element as its name describes it. */
 export interface ElementName {
@@ -77,12 +78,9 @@ export const delayedPrefix = (now: number, delay: number, priority: number, atte
 export const deadLetterName = (priority: number, zxid: string, position: number): string =>
   entryPrefix(priority) + zxid.padStart(20, '0') + digits(position, 2);
 
-/** Sequence numbers can be negative where the counter reaches its ceiling. */
-const NAME = /^(?:entry|due-(\d{15})-(\d+))-(\d{3})-(0*(?=\d{10}$|-)|)(-?\d+)$/;
-
 /** Undefined for a znode that is not an element. */
 export function entryOf(name: string): ElementName | undefined {
-  const match = NAME.exec(name);
+  const match = ELEMENT_NAME.exec(name);
   if (match === null) return undefined;
   const [, due = 0, delay = 0, priority, zeros, sequence] = match;
   return {

@@ -1,3 +1,4 @@
+import { MARKS } from '../../base/model/recipe-names.ts';
 import { firstOf } from '../../io/async/waits.ts';
 import type { EntryKind, QueueEntry } from '../locks/entries.ts';
 import { Ticket } from '../locks/ticket.ts';
@@ -13,7 +14,7 @@ import { unlessMissing } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';
 
 /** A ticket's name ends in this marker and its sequence number. */
-const NEXT: EntryKind = { mark: 'next-', waitsFor: ['next-'] };
+const NEXT: EntryKind = { mark: MARKS.next, waitsFor: [MARKS.next] };
 
 /**
  * How long the head of the wait queue has to act, in ms, in case its process is stalled. The second client tries after

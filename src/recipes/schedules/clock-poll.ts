@@ -1,6 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { VOTE_PREFIX } from '../../base/model/recipe-names.ts';
 import type { Stat } from '../../base/model/records.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { CLOCK_SETTLING, CLOCK_TOLERANCE } from '../../base/util/clock-skew.ts';
@@ -39,7 +40,6 @@ import { dataAt, namesIn, statAt, unlessMissing } from '../runtime/znodes/reads.
 /** How long a poll waits for the votes of other processes, in ms. */
 const VOTE_TIMEOUT = 1000;
 const FIRST_PAUSE = 10;
-const PREFIX = 'clock-';
 /** A waiting schedule ignores the other processes for this long after a poll, in ms, so a deployment causes few polls. */
 const QUIET = 60_000;
 /** The maximum age of the session's last reading while a schedule waits, in ms. */
@@ -132,7 +132,7 @@ export class ClockPoll {
   }
 
   async #answer(session: Session, signal: AbortSignal): Promise<never> {
-    const path = childPath(this.#parent, `${PREFIX}${uniqueId(session, this.#clock.wall())}`);
+    const path = childPath(this.#parent, `${VOTE_PREFIX}${uniqueId(session, this.#clock.wall())}`);
     const clock = this.#clock;
     const vote = (): string => String(clock.wall());
     const answer = (): Promise<Stat> => retried(session, signal, () => session.setData(path, vote(), { signal }));
@@ -182,7 +182,7 @@ export class ClockPoll {
   async #votes(session: Session, poll: Stat, signal: AbortSignal): Promise<number[]> {
     const deadline = this.#clock.now() + VOTE_TIMEOUT;
     for (let pause = FIRST_PAUSE; ; pause *= 2) {
-      const names = (await namesIn(session, this.#parent, signal)).filter((name) => name.startsWith(PREFIX));
+      const names = (await namesIn(session, this.#parent, signal)).filter((name) => name.startsWith(VOTE_PREFIX));
       const znodes = await Promise.all(names.map((name) => dataAt(session, childPath(this.#parent, name), signal)));
       const answers = znodes.filter(
         (znode) => znode !== undefined && compareZxid(znode.stat.mzxid, poll.mzxid) > 0,

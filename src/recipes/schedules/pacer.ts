@@ -1,5 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { SCHEDULE } from '../../base/model/recipe-names.ts';
 import { sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { unlessUnknown } from '../runtime/retry.ts';
@@ -37,7 +38,7 @@ export class Pacer {
   constructor(source: Session | KeptSession, path: string, poll: ClockPoll, clock: Clock) {
     this.#poll = poll;
     this.#clock = clock;
-    this.#beforeReset = storedTime(source, childPath(path, 'before-reset'), clock);
+    this.#beforeReset = storedTime(source, childPath(path, SCHEDULE.beforeReset), clock);
   }
 
   /** Resolves when `last` must be replaced, or to undefined after a wait. Without `mayWait` it is replaced at once. */

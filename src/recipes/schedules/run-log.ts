@@ -1,5 +1,6 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { SCHEDULE } from '../../base/model/recipe-names.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { Election } from '../locks/election.ts';
 import { hasCode, isUnknown, synced } from '../runtime/retry.ts';
@@ -20,9 +21,9 @@ export interface LogReading {
   readonly historyVersion: number;
 }
 
-export const electionPath = (path: string): string => childPath(path, 'leader');
-export const lastPath = (path: string): string => childPath(path, 'last');
-export const historyPath = (path: string): string => childPath(path, 'history');
+export const electionPath = (path: string): string => childPath(path, SCHEDULE.election);
+export const lastPath = (path: string): string => childPath(path, SCHEDULE.last);
+export const historyPath = (path: string): string => childPath(path, SCHEDULE.history);
 
 /**
  * The two znodes that record a schedule's runs. All releases advance `last` before they start a job. This one writes

@@ -1,5 +1,6 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { SCHEDULE } from '../../base/model/recipe-names.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
@@ -31,7 +32,7 @@ export interface ScheduleOptions {
   readonly offset?: number | undefined;
   /**
    * How often the job can start for one due time, from 1 to 100. With 1 it runs at most once. With more it runs at
-   * least once: a failed or interrupted attempt is repeated, and one that a shutdown interrupts does not count.
+   * least once: a failed or interrupted attempt is repeated. The first three that a shutdown interrupts do not count.
    *
    * @default 1
    */
@@ -122,7 +123,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     const times = timetableOf(checked);
     this.#source = source;
     this.#election = new Election(source, electionPath(recipePath(path)), { label, clock });
-    this.#poll = new ClockPoll(source, childPath(path, 'clocks'), clock);
+    this.#poll = new ClockPoll(source, childPath(path, SCHEDULE.clocks), clock);
     this.#terms = {
       ...checkedRetries(checked, 1, path),
       path,

@@ -1,10 +1,10 @@
 import { Op } from '../../base/model/codes.ts';
+import { MARKER_PREFIX } from '../../base/model/recipe-names.ts';
 import type { TxnBody } from '../../base/model/records.ts';
 import { octetsToText } from '../../base/util/bytes.ts';
 import { Layout } from '../../recipes/map/layout.ts';
 import { parentsOf as queueParentsOf } from '../../recipes/queues/layout.ts';
 import { outer, parentOf, parentsOf } from '../../tree/paths.ts';
-import { MARKER_PREFIX } from '../../tree/sections.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { brief } from './excerpt.ts';
 

@@ -2,8 +2,9 @@ import type Long from 'long';
 import { LongMap } from '../../base/util/long-map.ts';
 import { ZNODE_BYTES } from '../footprint.ts';
 import type { Outstanding } from '../outstanding.ts';
-import { type Change, claimAt, isForward } from './bookkeeping.ts';
-import type { Account } from './reserve.ts';
+import { type Change, sumOf } from './bookkeeping.ts';
+import { claimAt, queueOfElement } from './names.ts';
+import type { Right } from './reserve.ts';
 
 /*
  * A job frees its element only after it has stored its result. So a claim entitles to an *advance*: data of at most the
@@ -14,19 +15,26 @@ import type { Account } from './reserve.ts';
  * separate account (client/session/announcements.ts).
  */
 
-/**
- * A job that puts an element into another queue can add this many bytes more than it frees. A pipeline would otherwise
- * stand still because the name of its next queue is longer.
- */
+/** A job can put an element that is this much larger into another queue, whose name alone can be longer. */
 const FORWARD_BYTES = 4096;
+/** A job of any size can store this much. The result of a tiny job is easily larger than its element. */
+const SMALL_RESULT = 1024;
 
-export interface Advance {
-  readonly account: Account;
+/** A session's advances leave this margin in their account for parents, which a job's first result can need. */
+const SESSION_MARGIN = 1;
+
+/** Whether a job of `queue` may store `stored` bytes, which is `excess` more than it frees. */
+function mayExceed(changes: readonly Change[], queue: string, stored: number, excess: number): boolean {
+  const added = changes.filter(({ bytes }) => bytes > 0);
+  if (added.some(({ path }) => (queueOfElement(path) ?? queue) !== queue)) return excess <= FORWARD_BYTES;
+  return stored <= SMALL_RESULT && added.every(({ path }) => queueOfElement(path) === undefined);
+}
+
+export interface Advance extends Right {
   take(): void;
 }
 
 interface Job {
-  /** The path of its queue, with a final slash. */
   readonly queue: string;
   readonly bytes: number;
 }
@@ -59,26 +67,28 @@ export class Advances {
 
   /** The advance for a transaction that adds `bytes` of data, if it is entitled to one. */
   offer(session: Long, changes: readonly Change[], bytes: number): Advance | undefined {
-    // A completion has already counted its element, so only another queue's consumer could repay an advance.
-    const completed = changes.find(({ path }) => claimAt(path) !== undefined);
+    // A completion has already counted its element, so all that it adds is an excess.
+    const completed = changes.map(({ path }) => claimAt(path)).find(Boolean);
     if (completed !== undefined)
-      return bytes <= FORWARD_BYTES && isForward(changes, completed.path)
-        ? { account: 'forward', take: () => {} }
+      return mayExceed(changes, completed.queue, sumOf(changes.filter((change) => change.bytes > 0)), bytes)
+        ? { account: 'excess', take: () => {} }
         : undefined;
     const claim = this.#announced.get(session);
     if (claim !== undefined) {
       const taken = (this.#taken.get(claim) ?? 0) + bytes;
-      const excess = taken - (this.#jobAt(claim)?.bytes ?? 0);
-      if (!this.#out.has(claim) || excess > (isForward(changes, claim) ? FORWARD_BYTES : 0)) return undefined;
-      return { account: excess > 0 ? 'forward' : 'jobAdvance', take: () => this.#taken.set(claim, taken) };
+      const job = this.#jobAt(claim);
+      if (job === undefined || !this.#out.has(claim)) return undefined;
+      const excess = taken - job.bytes;
+      if (excess > 0 && !mayExceed(changes, job.queue, taken, excess)) return undefined;
+      return { account: excess > 0 ? 'excess' : 'advance', take: () => this.#taken.set(claim, taken) };
     }
     const borrower = this.#borrowerOf(session);
     if (borrower.taken + bytes > borrower.held) return undefined;
     const largest = changes.reduce((a, b) => (b.bytes > a.bytes ? b : a));
     for (const job of borrower.jobs.values()) {
       // A write to the job's own queue most likely comes from a producer.
-      if (bytes <= job.bytes && !largest.path.startsWith(job.queue))
-        return { account: 'sessionAdvance', take: () => (borrower.taken += bytes) };
+      if (bytes <= job.bytes && !largest.path.startsWith(`${job.queue}/`))
+        return { account: 'other', margin: SESSION_MARGIN, take: () => (borrower.taken += bytes) };
     }
     return undefined;
   }
@@ -130,6 +140,6 @@ export class Advances {
     const claim = claimAt(path);
     const element = claim && this.#out.find(claim.element);
     if (!element) return undefined;
-    return { queue: `${claim.queue}/`, bytes: ZNODE_BYTES + element.path.length + (element.data?.length ?? 0) };
+    return { queue: claim.queue, bytes: ZNODE_BYTES + element.path.length + (element.data?.length ?? 0) };
   }
 }

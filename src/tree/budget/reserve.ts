@@ -20,32 +20,33 @@ export const withoutReserve = (bytes: number): number =>
 
 /** What each account has to itself, and the most that it can use, in {@link PARTS} of the reserve. */
 const SHARES = {
-  ticket: { own: 2, most: 32 },
-  container: { own: 1, most: 8 },
+  lock: { own: 3, most: 32 },
   claim: { own: 1, most: 10 },
   presence: { own: 1, most: 8 },
-  jobAdvance: { own: 4, most: 16 },
-  sessionAdvance: { own: 0, most: 8 },
-  forward: { own: 1, most: 8 },
-  structure: { own: 1, most: 8 },
-  history: { own: 1, most: 8 },
-  move: { own: 2, most: 32 },
-  blank: { own: 1, most: 3 },
-  failure: { own: 0, most: 4 },
-  /** What a new leader finds above the budget. It takes any more for a budget that has fallen. */
-  inherited: { own: 0, most: 24 },
+  advance: { own: 4, most: 16 },
+  excess: { own: 1, most: 8 },
+  upkeep: { own: 3, most: 32 },
+  other: { own: 0, most: 9 },
 } as const;
 const PARTS = 32;
+/** A new leader that finds more parts above the budget assumes that the budget has fallen. */
+const MOST_INHERITED = 24;
 
 export type Account = keyof typeof SHARES;
 
 const ACCOUNTS = Object.keys(SHARES) as Account[];
 /** The accounts that are not transient, in the order of their repayment. */
-const LASTING = ACCOUNTS.slice(ACCOUNTS.indexOf('jobAdvance'));
+const LASTING = ACCOUNTS.slice(ACCOUNTS.indexOf('advance'));
+
+/** The room that a write can use. */
+export interface Right {
+  readonly account: Account;
+  /** The parts of that account which it must leave to more important writes. */
+  readonly margin?: number;
+}
 
 /** Bytes that a transaction adds to an account. `path` is that of a transient znode. */
-export interface Charge {
-  readonly account: Account;
+export interface Charge extends Right {
   readonly bytes: number;
   readonly path?: string;
 }
@@ -83,9 +84,9 @@ export class Reserve {
     const bytes = Number.isFinite(budget) ? Math.max(MIN_RESERVE, RESERVE * budget) : MIN_RESERVE;
     const excess = Math.ceil(size - budget);
     // Otherwise each change of the leader would grant a further reserve.
-    if (!Number.isFinite(this.#start) && excess > 0 && excess <= (SHARES.inherited.most * bytes) / PARTS) {
+    if (!Number.isFinite(this.#start) && excess > 0 && excess <= (MOST_INHERITED * bytes) / PARTS) {
       this.#start = budget;
-      this.charge({ account: 'inherited', bytes: excess });
+      this.charge({ account: 'other', bytes: excess });
     }
     this.#start = Math.max(budget, Math.min(this.#start, size - this.#transientDebt));
     this.#lift = Math.max(0, Math.min(this.#lift + this.#bytes - bytes, size - this.#start));
@@ -103,11 +104,12 @@ export class Reserve {
   /** Whether there is room for `charges`, with which the tree will have `size`. */
   allows(charges: readonly Charge[], size: number): boolean {
     const part = this.#bytes / PARTS;
-    let promised = 0;
+    const neededBy = ({ bytes, margin = 0 }: Charge): number => bytes + margin * part;
+    let promised = charges.reduce((sum, { margin = 0 }) => sum + margin * part, 0);
     let needsMore = false;
     for (const account of ACCOUNTS) {
       const { own, most } = SHARES[account];
-      const added = charges.reduce((sum, charge) => sum + (charge.account === account ? charge.bytes : 0), 0);
+      const added = charges.reduce((sum, charge) => sum + (charge.account === account ? neededBy(charge) : 0), 0);
       const debt = this.#debts[account] + added;
       if (added > 0 && debt > most * part) return false;
       needsMore ||= added > 0 && debt > own * part;

@@ -61,6 +61,25 @@ it.each(STORES)('no job that stores less with %s fails, while a producer retries
   expect(bed.failures).toEqual([]);
 });
 
+it.each(STORES)(
+  'tiny jobs store a larger result with %s, after other writes have taken all they can',
+  async (_, store) => {
+    const bed = await full(Array(30).fill(x(10)));
+    const grab = () => fits(bed.session.create('/padding/', '1', { mode: 'persistentSequential' }));
+    await bed.sim.run(async () => {
+      for (let isRoom = true; isRoom; ) {
+        const jobs = await bed.jobs.takeAll(30);
+        isRoom = (await Promise.all(jobs.map(grab))).includes(true);
+        await Promise.all(jobs.map((job) => job.release()));
+      }
+    });
+    bed.work((job) => store(bed, job, x(300)));
+    await bed.drained();
+    // The first call of the session is refused, because the worker has had no reason to announce it.
+    expect(bed.failures.length).toBeLessThanOrEqual(1);
+  },
+);
+
 it.each(STORES)('jobs of 100 KB store almost as much with %s', async (_, store) => {
   const bed = await full(Array(3).fill(x(100_000)));
   bed.work((job) => store(bed, job, x(99_000)), { concurrency: 3 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { CreateFlag, Err, Op } from '../../../src/base/model/codes.ts';
+import { idPrefixOf } from '../../../src/base/model/recipe-names.ts';
 import type { MultiOp, WriteRequest } from '../../../src/base/model/records.ts';
 import { footprintOf } from '../../../src/tree/footprint.ts';
 import { manifestOf } from '../../../src/tree/sections.ts';
@@ -8,12 +9,13 @@ import { check, create, del, Rig, set, text } from './support.ts';
 const MIB = 2 ** 20;
 const data = (length: number) => ({ data: text('x'.repeat(length)) });
 const multi = (...ops: MultiOp[]): WriteRequest => ({ op: Op.multi, ops });
-const element = (i: number): string => `/q/entries/entry-${i}`;
-const claim = (i: number): string => `/q/taken/entry-${i}`;
+const name = (i: number): string => `entry-100-${String(i).padStart(10, '0')}`;
+const element = (i: number): string => `/q/entries/${name(i)}`;
+const claim = (i: number): string => `/q/taken/${name(i)}`;
 const take = (i: number) => create(claim(i), { flags: CreateFlag.ephemeral });
 const done = (i: number): MultiOp[] => [del(element(i)), del(claim(i))];
 /** Its path is as long as that of its element. */
-const result = (i: number, length: number) => create(`/result-of-entry-${i}`, data(length));
+const result = (i: number, length: number) => create(`/result-of-${name(i)}`, data(length));
 const TICKET = create('/lock-', { flags: CreateFlag.ephemeralSequential });
 
 /** A queue that fills the budget exactly. */
@@ -24,17 +26,17 @@ function full(count: number, length: number) {
   for (let i = 0; i < count; i++) rig.run(create(element(i), data(length)));
   budget.bytes = footprintOf(rig.tree);
   const owner = rig.open(1);
-  return { rig, budget, err: (write: WriteRequest): number => rig.err(write, owner) };
+  return { rig, budget, owner, err: (write: WriteRequest): number => rig.err(write, owner) };
 }
 
 test('neither a claim nor a rename pays for one byte of data', () => {
   const { err } = full(2, 1000);
   for (const i of [0, 1]) err(take(i));
   expect(err(multi(...done(0), result(0, 1001)))).toBe(Err.quotaExceeded);
-  expect(err(multi(...done(0), create('/q/set-aside/entry-0', data(1001))))).toBe(Err.quotaExceeded);
+  expect(err(multi(...done(0), create(`/q/set-aside/${name(0)}`, data(1001))))).toBe(Err.quotaExceeded);
   expect(err(multi(...done(0), result(0, 1000)))).toBe(0);
-  expect(err(multi(...done(1), create('/q/set-aside/entry-1', data(1000))))).toBe(0);
-  expect(err(multi(del('/result-of-entry-0'), result(10, 1000)))).toBe(Err.quotaExceeded);
+  expect(err(multi(...done(1), create(`/q/set-aside/${name(1)}`, data(1000))))).toBe(0);
+  expect(err(multi(del(result(0, 0).path), result(10, 1001)))).toBe(Err.quotaExceeded);
 });
 
 test('bookkeeping in the reserve takes no room from data', () => {
@@ -109,7 +111,52 @@ test.each([1, 2, 3])('random writes keep the ceiling, and leave room for bookkee
   }
   expect(footprintOf(rig.tree)).toBeGreaterThan(budget.bytes + MIB / 2);
   for (let job = 1; job < 300; job++) err(del(claim(job)));
-  expect([err(take(0)), err(multi(...done(0), create('/q/set-aside/entry-0', data(10_000))))]).toEqual([0, 0]);
+  expect([err(take(0)), err(multi(...done(0), create(`/q/set-aside/${name(0)}`, data(10_000))))]).toEqual([0, 0]);
+});
+
+test('a small job can store a result of up to 1 KiB, before its completion or with it', () => {
+  const { err } = full(3, 10);
+  const length = 1024 - 128 - result(0, 0).path.length;
+  for (const i of [0, 1, 2]) err(take(i));
+  expect([length + 1, length].map((bytes) => err(multi(...done(0), result(0, bytes))))).toEqual([Err.quotaExceeded, 0]);
+  err(multi(check(claim(1), -1)));
+  expect([result(1, length + 1), result(1, length), result(2, 1)].map(err)).toEqual([
+    Err.quotaExceeded,
+    0,
+    Err.quotaExceeded,
+  ]);
+  err(multi(check(claim(2), -1)));
+  expect(err(create(element(3), data(11)))).toBe(Err.quotaExceeded);
+});
+
+test('names that resemble those of recipes get no more room than any other', () => {
+  const { owner, err } = full(1, 1000);
+  const ephemeral = { flags: CreateFlag.ephemeral, ...data(100_000) };
+  for (const path of ['/q/leader', '/q/planner']) err(create(path, { data: null }));
+  const lookalikes = [
+    ...['mary-jo-smith', 'mark-jo-smith', 'mark-a-b-1'].map((last) => create(`/q/${last}`, ephemeral)),
+    create('/q/history', data(100)),
+    set('/q/leader', 'x'.repeat(100)),
+    set('/q/planner', 'x'.repeat(100)),
+    multi(del(element(0)), create('/q/set-aside/entry-of-the-year-with-a-long-name', data(1000))),
+  ];
+  expect(lookalikes.map(err)).toEqual(lookalikes.map(() => Err.quotaExceeded));
+  expect(err(create(`/q/mark-${idPrefixOf(owner)}k4ujkx5u-1`, ephemeral))).toBe(0);
+});
+
+test('a flood of writes with a margin leaves room for the others in their account', () => {
+  const { err } = full(5000, 0);
+  const flood = (write: (i: number) => WriteRequest): void => {
+    for (let i = 1; err(write(i)) === 0; ) expect(++i).toBeLessThan(5000);
+  };
+  for (const path of ['/q/delayed', '/s', '/s/leader', '/s/clocks']) err(create(path, { data: null }));
+  flood((i) =>
+    multi(del(element(i)), create(`/q/delayed/due-${'0'.repeat(15)}-${'1'.repeat(200)}-${name(i).slice(6)}`, data(0))),
+  );
+  expect(err(create('/s/history', data(1000)))).toBe(0);
+  const container = (i: number) => create(`/c${i}`, { flags: CreateFlag.container, data: null });
+  flood((i) => multi(container(i), { ...TICKET, path: `/c${i}/lock-` }));
+  expect(err(multi(TICKET, TICKET, TICKET))).toBe(0);
 });
 
 test('a full fleet can record its backup', () => {

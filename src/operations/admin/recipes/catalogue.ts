@@ -1,3 +1,4 @@
+import { SCHEDULE } from '../../../base/model/recipe-names.ts';
 import { monotonicNow } from '../../../base/util/host-timers.ts';
 import { Layout } from '../../../recipes/map/layout.ts';
 import { parentsOf } from '../../../recipes/queues/layout.ts';
@@ -42,7 +43,7 @@ export function structureAt(path: string, reader: Reader): { kind: RecipeKind; o
   const queue = parentsOf(path);
   if ([queue.entries, queue.taken, queue.delayed, queue.marks, queue.consumers].filter(has).length > 1)
     return { kind: 'queue', own: Object.values(queue) };
-  const schedule = [electionPath(path), lastPath(path), historyPath(path), childPath(path, 'clocks')];
+  const schedule = [electionPath(path), lastPath(path), historyPath(path), childPath(path, SCHEDULE.clocks)];
   return schedule.filter(has).length > 1 ? { kind: 'schedule', own: schedule } : undefined;
 }
 

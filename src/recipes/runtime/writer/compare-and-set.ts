@@ -1,4 +1,5 @@
 import type { Session } from '../../../api/session.ts';
+import { TURNS } from '../../../base/model/recipe-names.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
 import { until } from '../../../io/async/waits.ts';
 import { synced } from '../retry.ts';
@@ -25,7 +26,7 @@ export interface CompareAndSet<Found, Result> {
 const SHORTEST_TURN = 500;
 
 /** The queue for the writers of a znode that can have children. */
-export const queueUnder = (path: string): string => childPath(path, 'mark-turns');
+export const queueUnder = (path: string): string => childPath(path, TURNS);
 
 /**
  * Repeats a read and a write until the write has no conflict. With plain retries the session nearest to the leader

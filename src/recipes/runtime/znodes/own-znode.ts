@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { CreateMode, CreateOptions, DataInput, MultiOperation } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
+import { idPrefixOf } from '../../../base/model/recipe-names.ts';
 import { acrossCopies } from '../../../base/util/across-copies.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import { until } from '../../../io/async/waits.ts';
@@ -24,7 +25,7 @@ const names = acrossCopies('name-counts', () => new WeakMap<Session, number>());
 export function uniqueId(session: Session, wallTime: number): string {
   const count = (names.get(session) ?? 0) + 1;
   names.set(session, count);
-  return `${session.id.toString(16)}-${wallTime.toString(36)}-${count}`;
+  return `${idPrefixOf(session.id)}${wallTime.toString(36)}-${count}`;
 }
 
 /** Splits a path into its parent and its name. */
