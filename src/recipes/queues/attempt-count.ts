@@ -8,8 +8,11 @@ import { childPath } from '../runtime/znodes/own-znode.ts';
  * which adds 2 to the cversion.
  */
 
+/** The refunds since the element was put or last moved. */
+export const refundsIn = ({ cversion }: Stat): number => cversion >> 1;
+
 /** The attempts since the element was put or last moved. Its name has the earlier ones. */
-export const attemptsIn = ({ version, cversion }: Stat): number => Math.max(0, version - (cversion >> 1));
+export const attemptsIn = (stat: Stat): number => Math.max(0, stat.version - refundsIn(stat));
 
 export function refund(element: string): MultiOperation[] {
   const path = childPath(element, 'refund');

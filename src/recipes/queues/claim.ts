@@ -12,7 +12,7 @@ import { isUnusable, onAbort, onEnd, sessionEndedError } from '../runtime/waits.
 import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
-import { attemptsIn, refund } from './attempt-count.ts';
+import { attemptsIn, refund, refundsIn } from './attempt-count.ts';
 import type { QueueContext } from './context.ts';
 import { learnTime } from './delays.ts';
 import type { Holder } from './element-writes.ts';
@@ -53,6 +53,8 @@ export class Claim implements Holder {
   readonly data: Uint8Array | null;
   /** The attempts before this claim. */
   readonly attempts: number;
+  /** The refunds since the element last moved. */
+  readonly refunds: number;
   readonly path: string;
   readonly takenPath: string;
   /** The id that the element was put with. */
@@ -75,6 +77,7 @@ export class Claim implements Holder {
     this.token = token;
     this.data = element.data;
     this.attempts = entry.attempts + attemptsIn(element.stat) - Number(isCounted);
+    this.refunds = refundsIn(element.stat);
     this.isPrepaid = isCounted;
     this.path = childPath(context.parents.entries, entry.name);
     this.takenPath = childPath(context.parents.taken, entry.name);

@@ -2,7 +2,7 @@ import PQueue from 'p-queue';
 import { TransientMap } from '../../base/util/transient-map.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
-import { anySignal, sleep } from '../../io/async/waits.ts';
+import { abortable, anySignal, sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout, delayAfter, timeLimit } from '../runtime/attempts.ts';
 import { awaitRecord } from '../runtime/cleanup.ts';
@@ -10,15 +10,16 @@ import { messageOf, storedStackOf } from '../runtime/exceptions.ts';
 import { isDueToShutdown, shutdownNotice } from '../runtime/job.ts';
 import { mayHold, mayHoldNow } from '../runtime/lease.ts';
 import { refuseLookalikes } from '../runtime/options.ts';
+import { isDueToSpace, MAX_REFUNDS } from '../runtime/refunds.ts';
 import { isEnding, isTransient, isUnknown } from '../runtime/retry.ts';
-import { isDueToSpace, LEAST_DELAY, Shortage } from '../runtime/shortage.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
 import { checkedWait, onAbort } from '../runtime/waits.ts';
 import { warn } from '../runtime/warnings.ts';
 import type { Claim } from './claim.ts';
 import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
-import { refundAttempt } from './refunds.ts';
+import { refundAttempt } from './refund-writes.ts';
+import { Shortage } from './shortage.ts';
 import { USAGES } from './usages.ts';
 
 /*
@@ -29,8 +30,8 @@ import { USAGES } from './usages.ts';
  *
  * An attempt is counted in the ensemble before the handler starts, normally by the claim (taker.ts). If only failures
  * were counted, an element whose handler crashes the process would never use up its attempts, and would crash one worker
- * after another. An attempt that a shutdown interrupts, or that is refused for space, says nothing about the element,
- * and is refunded.
+ * after another. An attempt that a shutdown interrupts, or that is refused for space, is refunded within bounds
+ * (runtime/refunds.ts, shortage.ts).
  *
  * Two kinds of element get special treatment. A *suspect* has one attempt left, and its previous one ended without a
  * result, so it might have caused a crash (`#schedule`). A *parked* element has failed but is too large to move, and
@@ -47,7 +48,8 @@ export interface WorkOptions {
   readonly attempts?: number | undefined;
   /**
    * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1. If it throws, returns no valid delay
-   * or takes over a minute, that is logged and the default applies.
+   * or takes over a minute, that is logged and the default applies. An attempt that is refused for space is repeated
+   * after this delay, which doubles with each further refusal.
    *
    * @default 1 s, doubled for each attempt up to 5 minutes
    */
@@ -83,6 +85,10 @@ export interface WorkerHost<T> {
 
 const NO_RESULT =
   'the last attempt ended without a result: its process crashed, its session ended, or it released the element';
+const INTERRUPTED = `${NO_RESULT}, or a shutdown interrupted it after ${MAX_REFUNDS} attempts had been given back`;
+
+/** The least wait after a claim or a move was refused for space, in ms. */
+const LEAST_WAIT = 1000;
 
 export class Worker<T> {
   readonly #host: WorkerHost<T>;
@@ -98,7 +104,7 @@ export class Worker<T> {
   readonly #busy = new TransientMap<Claim, true>();
   /** The busy elements whose handler is about to be called, or was called in this turn of the event loop. */
   readonly #starting = new TransientMap<Claim, true>();
-  readonly #shortage = new Shortage();
+  readonly #shortage: Shortage;
   #wake = (): void => {};
   /**
    * Limits the elements in progress. One that was claimed early starts only when an earlier one has left the worker.
@@ -123,6 +129,7 @@ export class Worker<T> {
     this.#slots = new PQueue({ concurrency });
     this.#attempts = attempts;
     this.#backoff = backoff;
+    this.#shortage = new Shortage(host.clock);
     this.#timeout = checkedTimeout(timeout, path);
   }
 
@@ -146,9 +153,11 @@ export class Worker<T> {
     try {
       while (!stop.aborted) {
         const free = this.#concurrency - this.#busy.size;
+        const { pause, isProbing } = this.#shortage;
         // Short jobs that are about to start will free their slots together, so waiting keeps the batches large.
-        if (free > 0 && this.#starting.size === 0) for (const claim of await this.#claim(free, stop)) start(claim);
-        else await new Promise<void>((resolve) => (this.#wake = resolve));
+        if (free <= 0 || this.#starting.size > 0) await new Promise<void>((resolve) => (this.#wake = resolve));
+        else if (pause > 0) await this.#pause(pause, stop);
+        else for (const claim of await this.#claim(isProbing ? 1 : free, stop)) start(claim);
       }
     } catch (error) {
       if (!stop.aborted) fatal.abort(error);
@@ -159,6 +168,15 @@ export class Worker<T> {
     );
     forget();
     fatal.signal.throwIfAborted();
+  }
+
+  /** The end of a job cuts the pause short. */
+  #pause(ms: number, stop: AbortSignal): Promise<void> {
+    const { clock } = this.#host;
+    return abortable<void>(stop, (resolve) => {
+      const timer = clock.setTimer(ms, (this.#wake = () => resolve()));
+      return () => clock.clearTimer(timer);
+    });
   }
 
   async #claim(count: number, stop: AbortSignal): Promise<Claim[]> {
@@ -172,11 +190,11 @@ export class Worker<T> {
   }
 
   /** A worker that ended for lack of space could not free any. */
-  async #awaitSpace(step: string, error: unknown, stop: AbortSignal): Promise<void> {
+  async #awaitSpace(step: string, error: unknown, stop: AbortSignal, delay = 0): Promise<void> {
     const { source, path, clock } = this.#host;
     const what = `the worker has no space to ${step}, which stays in the queue, and tries again`;
     warn(source, `space to ${step} ${path}`, `${path}: ${what}: ${messageOf(error)}`);
-    await sleep(clock, LEAST_DELAY, stop).catch(() => {});
+    await sleep(clock, Math.max(delay, LEAST_WAIT), stop).catch(() => {});
   }
 
   #vacate(claim: Claim): void {
@@ -208,7 +226,8 @@ export class Worker<T> {
       const decoded = this.#host.decode(claim);
       if ('leaving' in decoded) return await awaitRecord(claim.context.session, decoded.leaving, stop);
       if (claim.attempts >= this.#attempts) {
-        const moving = this.#host.deadLetter(claim, failure(claim.attempts, NO_RESULT));
+        const why = claim.refunds < MAX_REFUNDS ? NO_RESULT : INTERRUPTED;
+        const moving = this.#host.deadLetter(claim, failure(claim.attempts, why));
         await awaitRecord(claim.context.session, moving, stop);
         return void moving.catch(() => claim.abandon());
       }
@@ -222,7 +241,7 @@ export class Worker<T> {
     } catch (error) {
       if (isTooLarge(error)) return this.#park(claim, error);
       if (isDueToSpace(error)) {
-        await this.#awaitSpace('move an element', error, stop);
+        await this.#awaitSpace('move an element', error, stop, this.#shortage.delayOf(claim));
         return await awaitRecord(
           claim.context.session,
           claim.giveBack().catch(() => {}),
@@ -241,7 +260,8 @@ export class Worker<T> {
     // their slots, and one claim refills them all.
     claim.context.clock.defer(() => this.#starting.delete(claim) && this.#wake());
     let refunding: Promise<void> | undefined;
-    const refund = (): Promise<void> => (refunding ??= delivery.ifHeld(() => refundAttempt(claim)));
+    const refund = (): Promise<void> =>
+      (refunding ??= claim.refunds < MAX_REFUNDS ? delivery.ifHeld(() => refundAttempt(claim)) : Promise.resolve());
     try {
       await this.#call(claim, delivery, attempt, refund);
       this.#vacate(claim);
@@ -262,8 +282,14 @@ export class Worker<T> {
     const handler = this.#handler;
     const limit = timeLimit(claim.context.clock, this.#timeout, claim.path);
     const stop = onAbort(overdueSignal(claim.context.session), refund);
+    this.#shortage.started();
     try {
-      await delivery.perform(() => handler(delivery, attempt), limit?.signal, this.#shortage.lasts(this.#host.clock));
+      await delivery.perform(() => handler(delivery, attempt), limit?.signal, this.#shortage.isRecent);
+      this.#shortage.passed(claim);
+    } catch (error) {
+      if (isDueToSpace(error)) this.#shortage.refused();
+      else this.#shortage.passed(claim);
+      throw error;
     } finally {
       stop();
       limit?.end();
@@ -272,18 +298,20 @@ export class Worker<T> {
 
   async #retry(claim: Claim, delivery: ElementDelivery<T>, attempt: number, error: unknown): Promise<void> {
     const { session, clock } = claim.context;
-    if (isDueToSpace(error)) return this.#putBack(claim, delivery, error);
-    if (attempt >= this.#attempts)
+    const isRefused = isDueToSpace(error);
+    if (attempt >= this.#attempts && !isRefused)
       return delivery.handOn(() => this.#host.deadLetter(claim, failure(attempt, error, storedStackOf(error, clock))));
     const delay = await delayAfter({ session, clock, path: this.#host.path }, this.#backoff, attempt, error);
     // Even without a delay the element moves to the end, so that it cannot starve the others.
-    await delivery.ifHeld(() => delivery.handOn(() => claim.delay(delay, attempt)));
+    await delivery.ifHeld(() =>
+      isRefused ? this.#putBack(claim, delivery, delay, error) : delivery.handOn(() => claim.delay(delay, attempt)),
+    );
   }
 
   /** The element moves behind the others, because they might free the space that it needs. */
-  #putBack(claim: Claim, delivery: ElementDelivery<T>, error: unknown): Promise<void> {
-    const { source, path, clock } = this.#host;
-    const delay = this.#shortage.refused(clock);
+  #putBack(claim: Claim, delivery: ElementDelivery<T>, backoff: number, error: unknown): Promise<void> {
+    const { source, path } = this.#host;
+    const delay = this.#shortage.postpone(claim, backoff);
     const what = `a job was refused for space, and is repeated in ${delay} ms without using an attempt`;
     warn(source, `space ${path}`, `${path}: ${what}: ${messageOf(error)}`);
     // If the move fails, the release of the claim refunds the attempt.

@@ -20,7 +20,10 @@ export const ATTEMPTS_LOOKALIKES: readonly string[] = ['retries', 'maxRetries', 
 /** How long an asynchronous `backoff` can take, in ms. It occupies a worker meanwhile. */
 const BACKOFF_TIMEOUT = 60_000;
 
-const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), 300_000);
+/** The limit of the default backoff, in ms. */
+export const LONGEST_BACKOFF = 300_000;
+
+const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), LONGEST_BACKOFF);
 
 /** Throws BAD_ARGUMENTS. */
 export function checkedRetries(options: Partial<Retries>, defaultAttempts: number, path: string): Retries {

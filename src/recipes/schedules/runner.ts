@@ -5,8 +5,8 @@ import { delayAfter, type Retries } from '../runtime/attempts.ts';
 import { awaitRecord } from '../runtime/cleanup.ts';
 import { messageOf, storedStackOf } from '../runtime/exceptions.ts';
 import { isDueToShutdown } from '../runtime/job.ts';
+import { delayAfterRefusal, isDueToSpace, MAX_REFUNDS } from '../runtime/refunds.ts';
 import { isUnknown } from '../runtime/retry.ts';
-import { isDueToSpace, Shortage } from '../runtime/shortage.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
 import { onAbort } from '../runtime/waits.ts';
 import { warn } from '../runtime/warnings.ts';
@@ -62,7 +62,6 @@ export class Runner {
   readonly #termOfJobs: Term;
   readonly #token: string;
   readonly #log: RunLog;
-  readonly #shortage = new Shortage();
   /** The value of `last` that this term knows. It still holds if the znodes are deleted. */
   #last = 0;
 
@@ -121,7 +120,9 @@ export class Runner {
 
   async #retry(found: LogReading, open: OpenRun): Promise<void> {
     const now = await this.#host.pacer.backOff(open, this.#term.signal);
-    await this.#attempt(found, { history: found.history }, this.#opened(open.due, open.attempts + 1, open.limit, now));
+    const { due, attempts, limit, refunds, refusals } = open;
+    const next = { ...this.#opened(due, attempts + 1, limit, now), refunds, refusals };
+    await this.#attempt(found, { history: found.history }, next);
   }
 
   #opened(due: number, attempts: number, limit: number, started: number): OpenRun {
@@ -163,12 +164,17 @@ export class Runner {
       this.#amend((now) => ended(now, run, { ...result, ...more }));
     if (ending.status === 'done') return write(open);
     const { error } = ending;
-    if (ending.status === 'interrupted')
-      return write(isDueToShutdown(session, error) ? refunded(open) : open, { error: messageOf(error), delay: 0 });
-    if (awaitsSpace(open, error))
-      return write(refunded(open), { error: messageOf(error), delay: this.#shortage.refused(clock) });
-    const isLast = open.attempts >= open.limit;
-    const delay = isLast ? undefined : await delayAfter({ session, clock, path }, backoff, open.attempts, error);
+    const { refunds = 0, refusals = 0 } = open;
+    if (ending.status === 'interrupted') {
+      const isRefunded = refunds < MAX_REFUNDS && isDueToShutdown(session, error);
+      return write(isRefunded ? refunded(open, 'refunds') : open, { error: messageOf(error), delay: 0 });
+    }
+    const backOff = (): Promise<number> => delayAfter({ session, clock, path }, backoff, open.attempts, error);
+    if (awaitsSpace(open, error)) {
+      const delay = delayAfterRefusal(await backOff(), refusals);
+      return write(refunded(open, 'refusals'), { error: messageOf(error), delay });
+    }
+    const delay = open.attempts >= open.limit ? undefined : await backOff();
     return write(open, { error: messageOf(error), stack: storedStackOf(error, clock), delay });
   }
 

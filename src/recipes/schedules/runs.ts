@@ -54,6 +54,9 @@ export interface OpenRun extends RunRecord {
   readonly token: string;
   /** The backoff before the next attempt, in ms. */
   readonly delay?: number;
+  /** How many attempts were given back after a shutdown, and after a refusal for space. */
+  readonly refunds?: number;
+  readonly refusals?: number;
 }
 
 export interface History {
@@ -105,7 +108,8 @@ export function withResult(
 }
 
 /** Takes back an attempt that says nothing about the job. A run with one attempt must still start at most once. */
-export const refunded = (open: OpenRun): OpenRun => (open.limit > 1 ? { ...open, attempts: open.attempts - 1 } : open);
+export const refunded = (open: OpenRun, count: 'refunds' | 'refusals'): OpenRun =>
+  open.limit > 1 ? { ...open, attempts: open.attempts - 1, [count]: (open[count] ?? 0) + 1 } : open;
 
 export const withOutcome = (history: History, record: RunRecord | undefined): History =>
   record === undefined ? history : { ...history, closed: [record, ...history.closed] };
@@ -173,11 +177,11 @@ function isRecord(record: RunRecord | undefined): boolean {
 }
 
 function isOpenRun(run: OpenRun | undefined): boolean {
-  const { status, limit, token, delay = 0 } = Object(run);
+  const { status, limit, token, delay = 0, refunds = 0, refusals = 0 } = Object(run);
   return (
     isRecord(run) &&
     (status === 'running' || status === 'retrying') &&
     typeof token === 'string' &&
-    [limit, delay].every(Number.isInteger)
+    [limit, delay, refunds, refusals].every(Number.isInteger)
   );
 }
