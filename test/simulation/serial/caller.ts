@@ -1,9 +1,19 @@
 import type { EnsembleNode, Session } from '../../../src/index.ts';
-import { Counter, Lock, Queue, SharedMap, SharedValue, text, type WriteOptions } from '../../../src/recipes/index.ts';
+import {
+  Counter,
+  type KeptSession,
+  Lock,
+  Queue,
+  SharedMap,
+  SharedValue,
+  text,
+  type WriteOptions,
+} from '../../../src/recipes/index.ts';
 import type { Chance } from '../../../src/testing/time/chance.ts';
+import type { Endings } from './endings.ts';
 import type { Call, Step } from './history.ts';
 import type { Mix, Trait } from './mix.ts';
-import type { Perform, Recorder } from './recorder.ts';
+import type { HasCause, Perform, Recorder } from './recorder.ts';
 
 export const MAX_REQUEST_BYTES = 16_384;
 
@@ -14,7 +24,7 @@ const MOST_UNKNOWNS = 8;
 export interface Instance {
   readonly id: number;
   readonly name: string;
-  readonly session: Session;
+  readonly session: Session | KeptSession;
   readonly node?: EnsembleNode;
   readonly sleep: (ms: number) => Promise<void>;
 }
@@ -30,6 +40,7 @@ export interface Stage {
   readonly mix: Mix;
   readonly chance: Chance;
   readonly recorder: Recorder;
+  readonly endings: Endings;
   /** The number of unique names so far. */
   names: number;
   /** The latest hold of any caller's lock. Every session uses it, so that writes race its release. */
@@ -50,6 +61,8 @@ export const seen = (value: string | undefined): string | null => value?.trimEnd
 /** The recipes of one instance in one episode, and the random parts of its calls. */
 export class Caller {
   readonly maps: SharedMap<string>[] = [];
+  /** The maps that were opened on a session, and so follow the tree with a delay. */
+  readonly copies = new Set<SharedMap<string>>();
   readonly queues: readonly Queue<string>[];
   readonly value: SharedValue<string>;
   readonly counter: Counter;
@@ -79,10 +92,11 @@ export class Caller {
   async open(): Promise<void> {
     const { node, session } = this.instance;
     const { root, mix, chance } = this.stage;
-    for (let i = 0; i < mix.maps; i++)
-      this.maps.push(
-        await SharedMap.open(node && chance.chance(0.7) ? node : session, `${root}/m${i}`, { codec: text }),
-      );
+    for (let i = 0; i < mix.maps; i++) {
+      const source = node && chance.chance(0.7) ? node : session;
+      this.maps.push(await SharedMap.open(source, `${root}/m${i}`, { codec: text }));
+      if (source === session) this.copies.add(this.maps[i]);
+    }
   }
 
   draws(trait: Trait): boolean {
@@ -107,13 +121,18 @@ export class Caller {
     return this.maps[0].sync();
   }
 
-  /** Records a call that can fail only with `codes`. */
+  /** Records a call that can fail only with `codes`, or because its session has ended. */
   call(name: string, perform: Perform, codes: readonly string[] = []): Promise<Call> {
-    return this.stage.recorder.record({ who: this.instance.name, name }, codes, perform);
+    return this.stage.recorder.record({ who: this.instance.name, name }, this.#causes(codes), perform);
   }
 
   /** Records a write, which can get a timeout, an abort, a fence and an oversize value. */
-  write(name: string, lane: string | undefined, perform: (write: Write) => Promise<readonly Step[]>): Promise<Call> {
+  write(
+    name: string,
+    lane: string | undefined,
+    perform: (write: Write) => Promise<readonly Step[]>,
+    ownFence?: Fence,
+  ): Promise<Call> {
     const { chance, recorder, lockFence } = this.stage;
     const delay = (trait: Trait, ms?: number): number | undefined =>
       recorder.unknowns < MOST_UNKNOWNS && (ms !== undefined || this.draws(trait))
@@ -127,18 +146,26 @@ export class Caller {
     this.nextTimeout = undefined;
     const abort = abortAfter === undefined ? undefined : new AbortController();
     if (abort) void this.instance.sleep(abortAfter!).then(() => abort.abort());
-    const fence = chance.pick([lockFence, lockFence, this.deliveryFence, undefined]);
-    const causes = { OPERATION_TIMEOUT: timeout, ABORTED: abort, BAD_ARGUMENTS: isOversize, ENDED_HOLD: fence };
+    const fence = ownFence ?? chance.pick([lockFence, lockFence, this.deliveryFence, undefined]);
+    // A transaction that completes a delivery is fenced by it.
+    const isFenced = fence || (this.stage.mix.endsSessions && name === 'map.transaction');
+    const causes = { OPERATION_TIMEOUT: timeout, ABORTED: abort, BAD_ARGUMENTS: isOversize, ENDED_HOLD: isFenced };
     const codes = Object.entries(causes).flatMap(([code, cause]) => (cause ? code : []));
     const options = { timeout, signal: abort?.signal, ...(fence && { fence: fence.hold }) };
     const pad = (value: string): string => (isOversize ? value.padEnd(MAX_REQUEST_BYTES + 1) : value);
     const head = { who: this.instance.name, name: isOversize ? `oversize ${name}` : name, lane, fence: fence?.step };
-    return recorder.record(head, codes, (record) => {
+    return recorder.record(head, this.#causes(codes), (record) => {
       const might: Write['might'] = (steps) => {
         record(steps);
         this.beforeWrite?.();
       };
       return perform({ options, might, pad });
     });
+  }
+
+  /** A kept session repeats a call that was not applied, so its end can only make an outcome unknown. */
+  #causes(codes: readonly string[]): HasCause {
+    return ({ code, outcome }, { startedAt }) =>
+      codes.includes(code) || (outcome === 'unknown' && this.stage.endings.since(this.instance, startedAt));
   }
 }

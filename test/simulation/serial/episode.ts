@@ -1,10 +1,11 @@
 import type { Simulation } from '../../../src/testing/simulation.ts';
 import { Caller, type Instance, type Stage } from './caller.ts';
-import { lock } from './calls/locks.ts';
+import { lock, underLock } from './calls/locks.ts';
 import * as maps from './calls/maps.ts';
 import * as queues from './calls/queues.ts';
 import { publish, transaction } from './calls/transactions.ts';
 import * as values from './calls/values.ts';
+import { Endings } from './endings.ts';
 import { describeCall, excerptOf, HistoryViolation } from './excerpt.ts';
 import type { Faults } from './faults.ts';
 import type { Call } from './history.ts';
@@ -22,6 +23,7 @@ const ACTIONS: Record<ActionName, (caller: Caller) => Promise<unknown>> = {
   transaction,
   publish,
   lock,
+  underLock,
 };
 
 const ACTIONS_PER_EPISODE = 80;
@@ -29,6 +31,8 @@ const ACTIONS_PER_EPISODE = 80;
 const STORM = 3000;
 /** An episode must end within so many ms. */
 const PATIENCE = 30_000;
+/** An episode that ends sessions gets so many ms more, which is for two expiries. */
+const EXPIRIES = 90_000;
 
 /**
  * Runs one mix of calls on new paths, reads what they have left, and judges the history. Its rules are:
@@ -36,7 +40,8 @@ const PATIENCE = 30_000;
  * - Serializable: the model accepts the calls in some order that respects their times.
  * - Decided: the search for that order ends.
  * - CallsEnd: every call ends once the faults have.
- * - ErrorsHaveCauses: a call fails only for its own timeout, abort, fence or size.
+ * - ErrorsHaveCauses: a call fails only for its own timeout, abort, fence or size, or with an unknown outcome at
+ *   the end of its session.
  */
 export async function runEpisode(
   sim: Simulation,
@@ -51,6 +56,7 @@ export async function runEpisode(
     mix: drawMix(chance, faults.clocks !== 'right'),
     chance,
     recorder,
+    endings: new Endings(sim),
     names: 0,
   };
   const chosen = chance.shuffle(instances).slice(0, chance.between(2, 4));
@@ -61,7 +67,7 @@ export async function runEpisode(
       rule,
       [`episode ${number}, theme ${stage.mix.theme}, clocks ${faults.clocks}`, ...lines].join('\n'),
     );
-  const timer = sim.clock.setTimer(PATIENCE, () =>
+  const timer = sim.clock.setTimer(PATIENCE + (stage.mix.endsSessions ? EXPIRIES : 0), () =>
     sim.kernel.fail(violation('CallsEnd', Array.from(recorder.pending, describeCall))),
   );
 
@@ -71,7 +77,11 @@ export async function runEpisode(
   const work = stage.mix.hasVolleys
     ? actInVolleys(sim, callers, stage, () => ACTIONS[chance.pick(stage.mix.actions)])
     : act(callers, stage);
+  const endOne = (): void => stage.endings.endOne(chosen, chance);
+  const timers = stage.mix.endsSessions ? [100, 500].map((ms) => sim.clock.setTimer(chance.below(ms), endOne)) : [];
   await faults.during(work, STORM);
+  for (const pending of timers) sim.clock.clearTimer(pending);
+  await stage.endings.over();
   if (stage.mix.traits.ttl && chance.chance(0.2)) await sim.advance(LATE + 500);
   await readAll(callers);
   await Promise.all(callers.flatMap((caller) => caller.maps.map((map) => map.close())));

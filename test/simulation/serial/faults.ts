@@ -11,7 +11,7 @@ const COLD_LAG = 10_000;
 const CLOCKS = ['right', 'right', 'right', 'forward', 'back', 'both ways', 'one wrong', 'cold start'] as const;
 const KINDS = ['stall', 'stall', 'slow path', 'slow path', 'cut', 'reset', 'lost reply', 'crash'] as const;
 
-/** The faults of one run. They are dense and short, so that they hit calls in flight and end no session. */
+/** The faults of one run. They are dense and short, so that they hit calls in flight. Only endings.ts ends sessions. */
 export class Faults {
   readonly clocks: (typeof CLOCKS)[number];
   readonly clockSteps: ClockStep[] = [];

@@ -3,7 +3,7 @@ import type { Chance } from '../../../src/testing/time/chance.ts';
 const MAP = ['set', 'delete', 'update', 'trySet', 'expire', 'renewLate', 'peek', 'transaction'] as const;
 const VALUE = ['setValue', 'updateValue', 'trySetValue', 'getValue', 'add', 'getCount'] as const;
 const QUEUE = ['put', 'putAll', 'remove', 'consume'] as const;
-const ACTIONS = [...MAP, ...VALUE, ...QUEUE, 'publish', 'lock'] as const;
+const ACTIONS = [...MAP, ...VALUE, ...QUEUE, 'publish', 'lock', 'underLock'] as const;
 const TRAITS = [
   'ttl',
   'lasting',
@@ -41,6 +41,8 @@ export interface Mix {
   readonly pause: number;
   /** Whether the calls come in volleys (volleys.ts) instead of a steady stream. */
   readonly hasVolleys?: boolean;
+  /** Whether sessions are closed or expire. The consumers must be `impatient`, because no history shows all claims. */
+  readonly endsSessions?: boolean;
 }
 
 /** Each theme replaces parts of a random mix. */
@@ -88,6 +90,13 @@ const THEMES: Readonly<Record<string, Partial<Mix>>> = {
     hasVolleys: true,
   },
   fences: { actions: ['lock', 'set', 'set', 'peek'], maps: 1, keys: 3, lag: 'sending', pause: 20 },
+  'hand-overs': { actions: ['underLock'], traits: { timeout: 0.3, abort: 0.1 }, maps: 1, lag: 'sending', pause: 5 },
+  endings: { consumers: 'impatient', endsSessions: true },
+  'ending holders': {
+    actions: ['underLock', 'lock', 'set', 'put', 'consume'],
+    consumers: 'impatient',
+    endsSessions: true,
+  },
   outbox: {
     actions: ['publish', 'consume', 'consume'],
     traits: { txDone: 1, readOnly: 1, id: 1 },

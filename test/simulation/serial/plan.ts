@@ -1,3 +1,4 @@
+import { keepSession } from '../../../src/recipes/index.ts';
 import type { OwnRunOptions } from '../../../src/testing/explore/run.ts';
 import type { Simulation } from '../../../src/testing/simulation.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
@@ -23,7 +24,11 @@ export function recipes(seed: number): OwnRunOptions {
       const faults = new Faults(sim);
       await faults.prepare();
       const hosts = sim.servers.filter((id) => id !== faults.bare);
-      const instances = await Promise.all([...hosts.map((id) => inProcess(sim, id)), remote(sim), remote(sim)]);
+      const instances = await Promise.all([
+        ...hosts.map((id) => inProcess(sim, id)),
+        remote(sim, false),
+        remote(sim, true),
+      ]);
       const counts = new Map<string, number>();
       for (let number = 1; number <= EPISODES; number++)
         for (const { name, outcome } of await runEpisode(sim, instances, faults, number)) {
@@ -40,11 +45,10 @@ const inProcess = (sim: Simulation, id: number): Promise<Instance> =>
     sim.spawn(id, ({ node, sleep }) => resolve({ id, name: `server${id}`, node, session: node.session, sleep })),
   );
 
-const remote = (sim: Simulation): Promise<Instance> =>
+const remote = (sim: Simulation, isKept: boolean): Promise<Instance> =>
   new Promise((resolve) =>
-    sim
-      .client()
-      .spawn(async ({ client: id, name, connect, sleep }) =>
-        resolve({ id, name, session: await connect({ timeout: 30_000, maxRequestBytes: MAX_REQUEST_BYTES }), sleep }),
-      ),
+    sim.client().spawn(async ({ client: id, name, connect, clock, sleep }) => {
+      const open = () => connect({ timeout: isKept ? 20_000 : 60_000, maxRequestBytes: MAX_REQUEST_BYTES });
+      resolve({ id, name, session: isKept ? keepSession(open, { clock }) : await open(), sleep });
+    }),
   );

@@ -11,6 +11,9 @@ export class Refusal extends Error {
 /** Makes a call, and resolves to what it did. It first tells `might` what it does if its outcome stays unknown. */
 export type Perform = (might: (steps: readonly Step[]) => void) => Promise<readonly Step[]>;
 
+/** Whether the workload has given a call a cause to fail with an error. */
+export type HasCause = (error: ZabError, call: Call) => boolean;
+
 /** Records calls as they start and end. */
 export class Recorder {
   readonly calls: Call[] = [];
@@ -25,10 +28,10 @@ export class Recorder {
     this.#now = now;
   }
 
-  /** `codes` are the errors for which the caller has given a cause. Never rejects. */
+  /** Never rejects. */
   async record(
     head: Pick<Call, 'who' | 'name' | 'lane' | 'fence'>,
-    codes: readonly string[],
+    hasCause: HasCause,
     perform: Perform,
   ): Promise<Call> {
     const runs: (readonly Step[])[] = [];
@@ -45,7 +48,7 @@ export class Recorder {
       end({ outcome: 'done', runs: [await perform(might)] });
     } catch (error) {
       if (error instanceof Refusal) end({ outcome: 'done', runs: [[...error.steps, { op: 'throw' }]] });
-      else if (!(error instanceof ZabError && codes.includes(error.code))) this.surprises.push({ call, error });
+      else if (!(error instanceof ZabError && hasCause(error, call))) this.surprises.push({ call, error });
       else if (error.outcome === 'not-done') end({ outcome: 'not-done' });
       else this.unknowns++;
     }

@@ -83,8 +83,8 @@ const inLocks: readonly LockMutant[] = [
     why: 'a write lock is exclusive',
     rule: 'readWriteLock',
     file: layouts,
-    find: "waitsFor: ['__lock__', '__rlock__']",
-    replace: "waitsFor: ['__lock__']",
+    find: 'waitsFor: [MARKS.kazooLock, MARKS.kazooRead]',
+    replace: 'waitsFor: [MARKS.kazooLock]',
     seeds: 10,
   },
   {

@@ -16,7 +16,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a call of the session is not repeated after a refusal, so it must be announced beforehand',
     rule: 'drains',
     file: 'src/recipes/queues/worker.ts',
-    find: 'this.#shortage.lasts(this.#host.clock)',
+    find: 'this.#shortage.isRecent',
     replace: 'false',
     seeds: 8,
   },

@@ -1,6 +1,7 @@
 import type { Delivery } from '../../../../src/recipes/index.ts';
 import type { Caller } from '../caller.ts';
 import type { Call, Step } from '../history.ts';
+import type { Perform } from '../recorder.ts';
 import { drawId, drawPut, drawQueue } from './arguments.ts';
 import { transaction } from './transactions.ts';
 
@@ -52,13 +53,28 @@ export async function consume(caller: Caller): Promise<void> {
     return Array.from(held, ([hold, { value }]) => ({ op: 'take', on, value, hold, inOrder }));
   };
   caller.mayConsume = !inOrder;
-  await caller.call('queue.take', take, isImpatient ? ['OPERATION_TIMEOUT'] : []);
-  await Promise.all(Array.from(held, ([hold, delivery]) => finish(caller, on, hold, delivery)));
+  const { startedAt } = await caller.call('queue.take', take, isImpatient ? ['OPERATION_TIMEOUT'] : []);
+  const end = async ([hold, delivery]: [string, Delivery<string>]): Promise<void> => {
+    const finishing = finish(caller, on, hold, delivery);
+    if (!stage.mix.endsSessions) return finishing;
+    // The end of the session returns the element at some moment of the delivery.
+    await caller.call('end of a session', async () => {
+      await finishing;
+      await stage.endings.over(caller.instance);
+      return stage.endings.since(caller.instance, startedAt) ? [{ op: 'release', on, hold }] : [];
+    });
+  };
+  await Promise.all(Array.from(held, end));
   caller.mayConsume = true;
 }
 
 async function finish(caller: Caller, on: string, hold: string, delivery: Delivery<string>): Promise<void> {
   const done: Step[] = [{ op: 'done', on, hold }];
+  const complete: Perform = async (might) => {
+    might(done);
+    await delivery.done();
+    return done;
+  };
   caller.deliveryFence = { hold: delivery, step: { op: 'holds', on, hold } };
   if (caller.chance.chance(0.5)) await caller.pause();
   if (caller.draws('txDone'))
@@ -66,7 +82,8 @@ async function finish(caller: Caller, on: string, hold: string, delivery: Delive
       tx.done(delivery);
       return done;
     });
-  else if (caller.chance.chance(0.8)) await caller.call('delivery.done', () => delivery.done().then(() => done));
+  else if (caller.chance.chance(0.8))
+    await caller.call('delivery.done', complete, caller.stage.mix.endsSessions ? ['SESSION_EXPIRED'] : []);
   await caller.call('delivery.release', async () => {
     // A release does nothing while the transaction of a cancelled call is in flight.
     for (await delivery.release(); !delivery.lost.aborted; await delivery.release()) await caller.instance.sleep(20);
