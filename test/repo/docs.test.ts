@@ -78,7 +78,7 @@ describe.each(pages)('%s', (page) => {
 
   test('its commands exist', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
-    const named = [...text.matchAll(/npm run ([\w:]+)/g)].map((match) => match[1]);
+    const named = [...text.matchAll(/npm run ([\w:-]+)/g)].map((match) => match[1]);
     expect(named.filter((name) => scripts[name] === undefined)).toEqual([]);
   });
 
