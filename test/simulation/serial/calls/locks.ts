@@ -44,17 +44,23 @@ export async function underLock(caller: Caller): Promise<void> {
   const steps: Step[] = [
     { op: 'get', on, value: seen(map.get('guarded')) },
     { op: 'set', on, value },
+    { op: 'set', on: `m0/${value}`, value },
   ];
   const writing = caller.write(
-    'map.set under a lock',
+    'write under a lock',
     undefined,
     async ({ options, might }) => {
       might(steps);
-      await map.set('guarded', value, options);
+      await map.transaction((tx) => void [tx.set('guarded', value), tx.set(value, value)], options);
       return steps;
     },
     fence,
   );
   await (chance.chance(0.5) ? writing : Promise.race([writing, caller.pause()]));
   await Promise.all([release(caller, hold, fence), writing]);
+  // The second key shows whether a write with an unknown outcome has happened, even if the next holder has replaced it.
+  await caller.call('map.sync', async () => {
+    await map.sync();
+    return [{ op: 'peek', on: `m0/${value}`, value: seen(map.get(value)) }];
+  });
 }
