@@ -53,7 +53,7 @@ export class Transaction<Call extends WriteCall> {
   constructor(session: Session, terms: TransactionTerms, plan: Plan<Call>, sent?: () => void) {
     for (const call of plan.calls) {
       assert(!call.isOver && !call.mayBeApplied, 'a call that might be applied cannot be sent again');
-      call.join(this, session);
+      call.enter(this, session);
     }
     this.#session = session;
     this.#terms = terms;

@@ -100,7 +100,7 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
   }
 
   /** Makes the call part of a transaction in `session`. */
-  join(transaction: NonNullable<WriteCall['transaction']>, session: Session): void {
+  enter(transaction: NonNullable<WriteCall['transaction']>, session: Session): void {
     this.transaction = transaction;
     if (this.fence !== undefined) this.#tellFence ??= countWrite(this.fence, session);
   }
