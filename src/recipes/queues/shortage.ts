@@ -12,6 +12,9 @@ const PAUSE_STEP = 100;
 const LONGEST_PAUSE = 60_000;
 /** A shortage is recent for this long after the last refused job was due again, in ms. */
 const RECENT = 60_000;
+/** A shortage is brief up to this many refusals of one job, and this many probes. Both take a few seconds by default. */
+const BRIEF_REFUSALS = 3;
+const BRIEF_PROBES = 10;
 /** How many refused jobs a worker remembers. */
 const REMEMBERED = 10_000;
 
@@ -83,6 +86,11 @@ export class Shortage {
     if (this.#jobs.size > REMEMBERED) this.#jobs.delete(this.#jobs.keys().next().value!);
     this.#lastDue = Math.max(this.#lastDue, now + delay);
     return delay;
+  }
+
+  /** Whether the refusal of this job might be mere backpressure, as from a bounded queue during a burst. */
+  isBrief(claim: Claim): boolean {
+    return this.#probes <= BRIEF_PROBES && (this.#jobs.get(keyOf(claim))?.refusals ?? 0) <= BRIEF_REFUSALS;
   }
 
   /** What is left of the delay of a job, in ms. */

@@ -313,7 +313,7 @@ export class Worker<T> {
     const { source, path } = this.#host;
     const delay = this.#shortage.postpone(claim, backoff);
     const what = `a job was refused for space, and is repeated in ${delay} ms without using an attempt`;
-    warn(source, `space ${path}`, `${path}: ${what}: ${messageOf(error)}`);
+    if (!this.#shortage.isBrief(claim)) warn(source, `space ${path}`, `${path}: ${what}: ${messageOf(error)}`);
     // If the move fails, the release of the claim refunds the attempt.
     claim.isPrepaid = true;
     return delivery.handOn(() => claim.delay(delay, claim.attempts));

@@ -74,7 +74,10 @@ async function accounts({ library, node, server, sleep, chance, tally, every }: 
     const name = unique();
     await sleep(chance.below(1000));
     tally.begin(name);
-    await deposits.put(`${customer} ${name}`);
+    await deposits.put(`${customer} ${name}`).catch((error) => {
+      tally.end(name);
+      tally.failed(error);
+    });
   };
   return Promise.all([deposits.work(deposit, { concurrency: 4, timeout: 1000 }), every(2000, pay)]);
 }

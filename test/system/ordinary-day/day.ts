@@ -98,6 +98,7 @@ export async function runDay(
     await sim.start();
     await sim.advance(5000);
     const [tally, began, firstEpoch] = [new Tally(sim), sim.now, sim.node(sim.leader!).epoch];
+    const ofFounding = warningsIn(sim).length;
     const leaving = new Set<number>();
     sim.spawn((program) => {
       const every: Instance['every'] = async (period, work) => {
@@ -122,7 +123,7 @@ export async function runDay(
     await pauseUntil(sim, began + DAY);
     await sim.advance(EVENING);
     for (const operation of tally.waiting.keys()) tally.end(operation);
-    const lines = sim.story(Number.POSITIVE_INFINITY).match(/\b(?:warn|error): .*/g) ?? [];
+    const lines = warningsIn(sim).slice(ofFounding);
     const warnings = lines.filter((line) => !ABOUT_A_PEER.test(line));
     const finished = sim.servers.map((id) => tally.finished.get(id) ?? 0);
     const counts = {
@@ -140,6 +141,9 @@ export async function runDay(
     sim.close();
   }
 }
+
+const warningsIn = (sim: testing.Simulation): string[] =>
+  sim.story(Number.POSITIVE_INFINITY).match(/\b(?:warn|error): .*/g) ?? [];
 
 /** Pauses a random instance every few seconds, as a collection or a busy neighbour does. */
 async function pauseUntil(sim: testing.Simulation, end: number): Promise<void> {

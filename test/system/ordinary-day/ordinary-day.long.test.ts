@@ -19,8 +19,8 @@ const QUIET: Counts = {
 };
 
 const BOUNDS: Readonly<Record<string, Partial<Counts>>> = {
-  // Each of six bursts has 10 jobs too many. Each instance warns of that once a minute.
-  pipeline: { refusals: 70, 'other warnings': 9, 'most runs of a job': 3, 'longest wait, ms': 6000 },
+  // Each of six bursts has 10 jobs too many.
+  pipeline: { refusals: 70, 'most runs of a job': 3, 'longest wait, ms': 6000 },
   // A job that times out is repeated after a second, and can then wait behind another that times out.
   accounts: { 'most runs of a job': 4, 'longest wait, ms': 8000 },
 };

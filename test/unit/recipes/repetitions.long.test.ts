@@ -71,7 +71,9 @@ describe('refusals for space', () => {
     await put(200);
     await sim.advance(1000);
     const first = runs.splice(0).length;
-    await sim.advance(119_000);
+    await sim.advance(9000);
+    expect(sim.story(Infinity)).toContain('a job was refused for space');
+    await sim.advance(110_000);
     expect(first).toBeLessThan(24);
     expect(runs.length).toBeGreaterThan(30);
     expect(runs.length).toBeLessThan(50);
@@ -98,6 +100,7 @@ describe('refusals for space', () => {
     isFull = false;
     await sim.advance(1500);
     expect(done).toHaveLength(300);
+    expect(sim.story(Infinity)).not.toContain('refused for space');
   });
 
   it('let a probe that hangs hold back the next for a minute only', async () => {
