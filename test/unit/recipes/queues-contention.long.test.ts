@@ -50,3 +50,23 @@ it('concurrent calls cost no more with a new Queue each', async () => {
   await run(Promise.all(numbered(60).map(() => queueOf(session).take())));
   expect(transactions()).toBeLessThan(10 + 60);
 });
+
+it('a distant producer stores its put although its later puts keep losing their ids to the leader', async () => {
+  const { sim } = bed;
+  const hosts = [sim.leader!, sim.servers.find((id) => id !== sim.leader)!];
+  const [near, far] = await Promise.all(hosts.map(async (id) => queueOf(await sim.openSession(id))));
+  sim.network.slow(hosts[1], hosts[0], { latency: { min: 25, max: 25 } });
+  await sim.run(Promise.all([near, far].map((queue) => queue.put('first', { id: 'first' }))));
+  const waits: number[] = [];
+  for (let i = 0; i < 100; i++) {
+    const began = sim.now;
+    void near.put('page', { id: `page-${i}` }).catch(() => {});
+    far.put('page', i % 20 === 19 ? {} : { id: `page-${i + 3}` }).then(
+      () => waits.push(sim.now - began),
+      () => {},
+    );
+    await sim.advance(10);
+  }
+  await sim.until(() => waits.length === 100);
+  expect(Math.max(...waits)).toBeLessThan(400);
+});
