@@ -20,14 +20,18 @@ const FORWARD_BYTES = 4096;
 /** A job of any size can store this much. The result of a tiny job is easily larger than its element. */
 const SMALL_RESULT = 1024;
 
-/** A session's advances leave this margin in their account for parents, which a job's first result can need. */
-const SESSION_MARGIN = 1;
+const ADVANCE: Right = { account: 'advance' };
+/** The margin is for parents, which a job's first result can need. */
+const SESSION_ADVANCE: Right = { account: 'other', margin: 1 };
+const FORWARD: Right = { account: 'excess' };
+/** Results can stay for ever. The wide margin leaves room to pipelines, also when one leader after another grants it. */
+const RESULT: Right = { account: 'excess', margin: 7 };
 
-/** Whether a job of `queue` may store `stored` bytes, which is `excess` more than it frees. */
-function mayExceed(changes: readonly Change[], queue: string, stored: number, excess: number): boolean {
-  const added = changes.filter(({ bytes }) => bytes > 0);
-  if (added.some(({ path }) => (queueOfElement(path) ?? queue) !== queue)) return excess <= FORWARD_BYTES;
-  return stored <= SMALL_RESULT && added.every(({ path }) => queueOfElement(path) === undefined);
+/** The right of a job of `queue` to store `stored` bytes, which is `excess` more than it frees. */
+function rightToExceed(changes: readonly Change[], queue: string, stored: number, excess: number): Right | undefined {
+  const queues = changes.flatMap(({ path, bytes }) => (bytes > 0 ? (queueOfElement(path) ?? []) : []));
+  if (queues.some((other) => other !== queue)) return excess <= FORWARD_BYTES ? FORWARD : undefined;
+  return queues.length === 0 && stored <= SMALL_RESULT ? RESULT : undefined;
 }
 
 export interface Advance extends Right {
@@ -69,18 +73,18 @@ export class Advances {
   offer(session: Long, changes: readonly Change[], bytes: number): Advance | undefined {
     // A completion has already counted its element, so all that it adds is an excess.
     const completed = changes.map(({ path }) => claimAt(path)).find(Boolean);
-    if (completed !== undefined)
-      return mayExceed(changes, completed.queue, sumOf(changes.filter((change) => change.bytes > 0)), bytes)
-        ? { account: 'excess', take: () => {} }
-        : undefined;
+    if (completed !== undefined) {
+      const right = rightToExceed(changes, completed.queue, sumOf(changes.filter((one) => one.bytes > 0)), bytes);
+      return right && { ...right, take: () => {} };
+    }
     const claim = this.#announced.get(session);
     if (claim !== undefined) {
       const taken = (this.#taken.get(claim) ?? 0) + bytes;
       const job = this.#jobAt(claim);
       if (job === undefined || !this.#out.has(claim)) return undefined;
       const excess = taken - job.bytes;
-      if (excess > 0 && !mayExceed(changes, job.queue, taken, excess)) return undefined;
-      return { account: excess > 0 ? 'excess' : 'advance', take: () => this.#taken.set(claim, taken) };
+      const right = excess > 0 ? rightToExceed(changes, job.queue, taken, excess) : ADVANCE;
+      return right && { ...right, take: () => this.#taken.set(claim, taken) };
     }
     const borrower = this.#borrowerOf(session);
     if (borrower.taken + bytes > borrower.held) return undefined;
@@ -88,7 +92,7 @@ export class Advances {
     for (const job of borrower.jobs.values()) {
       // A write to the job's own queue most likely comes from a producer.
       if (bytes <= job.bytes && !largest.path.startsWith(`${job.queue}/`))
-        return { account: 'other', margin: SESSION_MARGIN, take: () => (borrower.taken += bytes) };
+        return { ...SESSION_ADVANCE, take: () => (borrower.taken += bytes) };
     }
     return undefined;
   }

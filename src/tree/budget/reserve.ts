@@ -24,13 +24,13 @@ const SHARES = {
   claim: { own: 1, most: 10 },
   presence: { own: 1, most: 8 },
   advance: { own: 4, most: 16 },
-  excess: { own: 1, most: 8 },
+  excess: { own: 1, most: 15 },
   upkeep: { own: 3, most: 32 },
   other: { own: 0, most: 9 },
+  /** What a new leader finds above the budget. It takes any more for a budget that has fallen. */
+  inherited: { own: 0, most: 24 },
 } as const;
 const PARTS = 32;
-/** A new leader that finds more parts above the budget assumes that the budget has fallen. */
-const MOST_INHERITED = 24;
 
 export type Account = keyof typeof SHARES;
 
@@ -84,9 +84,9 @@ export class Reserve {
     const bytes = Number.isFinite(budget) ? Math.max(MIN_RESERVE, RESERVE * budget) : MIN_RESERVE;
     const excess = Math.ceil(size - budget);
     // Otherwise each change of the leader would grant a further reserve.
-    if (!Number.isFinite(this.#start) && excess > 0 && excess <= (MOST_INHERITED * bytes) / PARTS) {
+    if (!Number.isFinite(this.#start) && excess > 0 && excess <= (SHARES.inherited.most * bytes) / PARTS) {
       this.#start = budget;
-      this.charge({ account: 'other', bytes: excess });
+      this.charge({ account: 'inherited', bytes: excess });
     }
     this.#start = Math.max(budget, Math.min(this.#start, size - this.#transientDebt));
     this.#lift = Math.max(0, Math.min(this.#lift + this.#bytes - bytes, size - this.#start));

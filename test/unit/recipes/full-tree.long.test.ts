@@ -209,7 +209,7 @@ it.each([true, false])(
     const { next, results } = bed;
     let delivered = 0;
     bed.work((job) =>
-      isAtomic ? results.transaction((tx) => void [tx.put(next, x(5000)), tx.done(job)]) : next.put(x(5000)),
+      isAtomic ? results.transaction((tx) => void [tx.put(next, x(6000)), tx.done(job)]) : next.put(x(6000)),
     );
     // Without a consumer of the second queue it stops within the reserve, and locks still work.
     await bed.sim.until(() => bed.failures.length > 0, 600_000);

@@ -129,6 +129,21 @@ test('a small job can store a result of up to 1 KiB, before its completion or wi
   expect(err(create(element(3), data(11)))).toBe(Err.quotaExceeded);
 });
 
+test('small results leave room for pipelines and bookkeeping, however often the leader changes', () => {
+  const { rig, budget, err } = full(3000, 10);
+  for (const path of ['/next', '/next/entries']) err(create(path, { data: null }));
+  let job = 0;
+  for (let leaders = 0; leaders < 30; leaders++) {
+    while (err(take(job)) === 0 && err(multi(...done(job), result(job, 800))) === 0) job++;
+    const forwarded = `/next/entries/${name(0)}`;
+    expect(err(multi(...done(job++), create(forwarded, data(1000))))).toBe(0);
+    expect([err(del(forwarded)), err(create(`/blank-${leaders}`, { data: null }))]).toEqual([0, 0]);
+    rig.preparer.reset();
+  }
+  expect(job).toBeGreaterThan(300);
+  expect(footprintOf(rig.tree)).toBeLessThan(budget.bytes + MIB / 2);
+});
+
 test('names that resemble those of recipes get no more room than any other', () => {
   const { owner, err } = full(1, 1000);
   const ephemeral = { flags: CreateFlag.ephemeral, ...data(100_000) };
