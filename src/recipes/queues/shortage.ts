@@ -1,42 +1,44 @@
 import { octetsFromBytes } from '../../base/util/bytes.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { hashOf } from '../runtime/hash.ts';
-import { delayAfterRefusal } from '../runtime/refunds.ts';
+import { delayAfterRefusal, LEAST_DELAY } from '../runtime/refunds.ts';
 import type { Claim } from './claim.ts';
 
-/** A worker probes after this many refusals in a row. */
+/*
+ * What a worker knows of the refusals for space. Each refused job has a delay of its own. While every job is refused,
+ * the worker repeats only one of them at a time, the *probe*, and delays the others again without running them. A job
+ * that it has not refused always runs, because that one might fit, or might free the space.
+ */
+
+/** A worker begins to probe when a job is refused again after this many refusals in a row. */
 const STREAK = 5;
-/** Each refused probe adds this to the pause before the next, in ms. The jobs behind it might fit, so it grows slowly. */
-const PAUSE_STEP = 100;
-/** The longest pause, in ms. It is also the longest time for which a running probe holds back the next. */
-const LONGEST_PAUSE = 60_000;
+/** A running probe holds back the next for at most this long, in ms. */
+const LONGEST_PROBE = 60_000;
 /** A shortage is recent for this long after the last refused job was due again, in ms. */
 const RECENT = 60_000;
-/** A shortage is brief up to this many refusals of one job, and this many probes. Both take a few seconds by default. */
-const BRIEF_REFUSALS = 3;
-const BRIEF_PROBES = 10;
-/** How many refused jobs a worker remembers. */
-const REMEMBERED = 10_000;
+/** A shortage is brief up to this many refusals of one job or of probes, which by default take a few seconds. */
+const BRIEF = 3;
+/** A worker remembers this many refused jobs, until they are overdue by this many ms. Another worker can have run them. */
+const MOST_REMEMBERED = 100_000;
+const MEMORY = 3_600_000;
 
-/** A job that a worker has refused, and has not seen end in another way. */
 interface RefusedJob {
   readonly refusals: number;
+  readonly delay: number;
   readonly due: number;
 }
 
 /** A job is known by its id or its data, because its name changes with each delay and has no room for a further count. */
 const keyOf = ({ callerId, data }: Claim): number => hashOf(callerId ?? (data === null ? '' : octetsFromBytes(data)));
 
-/**
- * What a worker knows of the refusals for space. Each job has a delay of its own. While every job is refused, the worker
- * also *probes*: it runs one job at a time, with pauses, until one ends in another way.
- */
 export class Shortage {
   readonly #clock: Clock;
   /** The most recently refused job comes last. */
   readonly #jobs = new Map<number, RefusedJob>();
   #streak = 0;
-  #probes = 0;
+  /** The refusal that began the probing, and those of the probes since. 0 while the worker does not probe. */
+  #refusedRepeats = 0;
+  #probe: { readonly claim: Claim; readonly startedAt: number } | undefined;
   #nextProbe = 0;
   #lastDue = Number.NEGATIVE_INFINITY;
 
@@ -44,58 +46,66 @@ export class Shortage {
     this.#clock = clock;
   }
 
-  get isProbing(): boolean {
-    return this.#streak >= STREAK;
-  }
-
   get isRecent(): boolean {
     return this.#clock.now() < this.#lastDue + RECENT;
   }
 
-  /** The time until the worker may start another job, in ms. */
-  get pause(): number {
-    return this.isProbing ? Math.ceil(this.#nextProbe - this.#clock.now()) : 0;
-  }
-
-  started(): void {
-    if (!this.isProbing) return;
-    this.#probes++;
-    this.#nextProbe = this.#clock.now() + LONGEST_PAUSE;
-  }
-
-  refused(): void {
-    this.#streak++;
-    this.#nextProbe = this.#clock.now() + Math.min(this.#probes * PAUSE_STEP, LONGEST_PAUSE);
+  /** Returns the further delay of a job that must not run now, in ms. Otherwise the job can become the probe. */
+  holdBack(claim: Claim): number | undefined {
+    if (this.#refusedRepeats === 0 || !this.#jobs.has(keyOf(claim))) return undefined;
+    const now = this.#clock.now();
+    if (now >= this.#nextProbe) {
+      this.#probe = { claim, startedAt: now };
+      this.#nextProbe = now + LONGEST_PROBE;
+      return undefined;
+    }
+    // A running probe might succeed at any moment, so the job returns after as long as that has taken so far.
+    const delay = Math.min(this.#nextProbe - now, this.#probe ? now - this.#probe.startedAt : Number.POSITIVE_INFINITY);
+    return Math.max(Math.ceil(delay), LEAST_DELAY);
   }
 
   /** An attempt has ended without a refusal. */
   passed(claim: Claim): void {
-    this.#streak = this.#probes = 0;
     if (this.#jobs.size > 0) this.#jobs.delete(keyOf(claim));
+    this.#streak = this.#refusedRepeats = 0;
+    this.#probe = undefined;
   }
 
-  /** Counts a refusal of a job whose attempt has this `backoff`, and returns its delay in ms. */
-  postpone(claim: Claim, backoff: number): number {
+  /** Counts the refusal of a job whose attempt has this `backoff`, and returns its delay in ms. */
+  refused(claim: Claim, backoff: number): number {
     const [key, now] = [keyOf(claim), this.#clock.now()];
-    const { refusals: before = 0, due = now } = this.#jobs.get(key) ?? {};
+    const before = this.#jobs.get(key);
+    this.#streak++;
     // A refusal before the job was due is that of another element with the same data.
-    const refusals = now < due ? before : before + 1;
-    const delay = delayAfterRefusal(backoff, refusals - 1);
-    this.#jobs.delete(key);
-    this.#jobs.set(key, { refusals, due: now < due ? due : now + delay });
-    if (this.#jobs.size > REMEMBERED) this.#jobs.delete(this.#jobs.keys().next().value!);
-    this.#lastDue = Math.max(this.#lastDue, now + delay);
+    const isTwin = before !== undefined && now < before.due;
+    const beginsProbing = this.#refusedRepeats === 0 && this.#streak > STREAK && before !== undefined && !isTwin;
+    if (beginsProbing || claim === this.#probe?.claim) {
+      this.#probe = undefined;
+      this.#nextProbe = now + delayAfterRefusal(backoff, ++this.#refusedRepeats);
+    }
+    if (isTwin) return before.delay;
+    const delay = delayAfterRefusal(backoff, before?.refusals ?? 0);
+    this.#remember(key, { refusals: (before?.refusals ?? 0) + 1, delay, due: now + delay }, now);
     return delay;
   }
 
   /** Whether the refusal of this job might be mere backpressure, as from a bounded queue during a burst. */
   isBrief(claim: Claim): boolean {
-    return this.#probes <= BRIEF_PROBES && (this.#jobs.get(keyOf(claim))?.refusals ?? 0) <= BRIEF_REFUSALS;
+    return Math.max(this.#refusedRepeats, this.#jobs.get(keyOf(claim))?.refusals ?? 0) <= BRIEF;
   }
 
-  /** What is left of the delay of a job, in ms. */
+  /** The last delay of a job, in ms. */
   delayOf(claim: Claim): number {
-    const now = this.#clock.now();
-    return (this.#jobs.get(keyOf(claim))?.due ?? now) - now;
+    return this.#jobs.get(keyOf(claim))?.delay ?? 0;
+  }
+
+  #remember(key: number, job: RefusedJob, now: number): void {
+    this.#jobs.delete(key);
+    this.#jobs.set(key, job);
+    this.#lastDue = Math.max(this.#lastDue, job.due);
+    for (const [oldest, { due }] of this.#jobs) {
+      if (this.#jobs.size <= MOST_REMEMBERED && now < due + MEMORY) break;
+      this.#jobs.delete(oldest);
+    }
   }
 }

@@ -2,7 +2,7 @@ import PQueue from 'p-queue';
 import { TransientMap } from '../../base/util/transient-map.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
-import { abortable, anySignal, sleep } from '../../io/async/waits.ts';
+import { anySignal, sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout, delayAfter, timeLimit } from '../runtime/attempts.ts';
 import { awaitRecord } from '../runtime/cleanup.ts';
@@ -49,7 +49,7 @@ export interface WorkOptions {
   /**
    * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1. If it throws, returns no valid delay
    * or takes over a minute, that is logged and the default applies. An attempt that is refused for space is repeated
-   * after this delay, which doubles with each further refusal.
+   * after this delay, which grows by half with each further refusal.
    *
    * @default 1 s, doubled for each attempt up to 5 minutes
    */
@@ -153,11 +153,9 @@ export class Worker<T> {
     try {
       while (!stop.aborted) {
         const free = this.#concurrency - this.#busy.size;
-        const { pause, isProbing } = this.#shortage;
         // Short jobs that are about to start will free their slots together, so waiting keeps the batches large.
-        if (free <= 0 || this.#starting.size > 0) await new Promise<void>((resolve) => (this.#wake = resolve));
-        else if (pause > 0) await this.#pause(pause, stop);
-        else for (const claim of await this.#claim(isProbing ? 1 : free, stop)) start(claim);
+        if (free > 0 && this.#starting.size === 0) for (const claim of await this.#claim(free, stop)) start(claim);
+        else await new Promise<void>((resolve) => (this.#wake = resolve));
       }
     } catch (error) {
       if (!stop.aborted) fatal.abort(error);
@@ -168,15 +166,6 @@ export class Worker<T> {
     );
     forget();
     fatal.signal.throwIfAborted();
-  }
-
-  /** The end of a job cuts the pause short. */
-  #pause(ms: number, stop: AbortSignal): Promise<void> {
-    const { clock } = this.#host;
-    return abortable<void>(stop, (resolve) => {
-      const timer = clock.setTimer(ms, (this.#wake = () => resolve()));
-      return () => clock.clearTimer(timer);
-    });
   }
 
   async #claim(count: number, stop: AbortSignal): Promise<Claim[]> {
@@ -227,10 +216,10 @@ export class Worker<T> {
       if ('leaving' in decoded) return await awaitRecord(claim.context.session, decoded.leaving, stop);
       if (claim.attempts >= this.#attempts) {
         const why = claim.refunds < MAX_REFUNDS ? NO_RESULT : INTERRUPTED;
-        const moving = this.#host.deadLetter(claim, failure(claim.attempts, why));
-        await awaitRecord(claim.context.session, moving, stop);
-        return void moving.catch(() => claim.abandon());
+        return await this.#move(claim, this.#host.deadLetter(claim, failure(claim.attempts, why)), stop);
       }
+      const delay = this.#shortage.holdBack(claim);
+      if (delay !== undefined) return await this.#move(claim, claim.delay(delay, claim.attempts), stop);
       if (!claim.isPrepaid || !mayHoldNow(claim.context.session))
         await awaitOutcome(claim, stop, (signal) => prepare(claim, signal));
       if (claim.isLost) throw claim.lost.reason;
@@ -252,6 +241,12 @@ export class Worker<T> {
       claim.abandon();
       if (isFatal) throw error;
     }
+  }
+
+  /** Waits for the move of an element whose handler has not run. Without a quorum it continues in the background. */
+  async #move(claim: Claim, moving: Promise<void>, stop: AbortSignal): Promise<void> {
+    await awaitRecord(claim.context.session, moving, stop);
+    moving.catch(() => claim.abandon());
   }
 
   async #attempt(claim: Claim, delivery: ElementDelivery<T>): Promise<void> {
@@ -282,13 +277,11 @@ export class Worker<T> {
     const handler = this.#handler;
     const limit = timeLimit(claim.context.clock, this.#timeout, claim.path);
     const stop = onAbort(overdueSignal(claim.context.session), refund);
-    this.#shortage.started();
     try {
       await delivery.perform(() => handler(delivery, attempt), limit?.signal, this.#shortage.isRecent);
       this.#shortage.passed(claim);
     } catch (error) {
-      if (isDueToSpace(error)) this.#shortage.refused();
-      else this.#shortage.passed(claim);
+      if (!isDueToSpace(error)) this.#shortage.passed(claim);
       throw error;
     } finally {
       stop();
@@ -311,7 +304,7 @@ export class Worker<T> {
   /** The element moves behind the others, because they might free the space that it needs. */
   #putBack(claim: Claim, delivery: ElementDelivery<T>, backoff: number, error: unknown): Promise<void> {
     const { source, path } = this.#host;
-    const delay = this.#shortage.postpone(claim, backoff);
+    const delay = this.#shortage.refused(claim, backoff);
     const what = `a job was refused for space, and is repeated in ${delay} ms without using an attempt`;
     if (!this.#shortage.isBrief(claim)) warn(source, `space ${path}`, `${path}: ${what}: ${messageOf(error)}`);
     // If the move fails, the release of the claim refunds the attempt.

@@ -11,8 +11,8 @@ import { hasCode } from './retry.ts';
 /** After this many refunds an interruption uses its attempt, because the job might be what causes the shutdowns. */
 export const MAX_REFUNDS = 3;
 
-/** The least delay that is doubled, in ms. */
-const LEAST_DELAY = 100;
+/** A delay grows from at least this, in ms. */
+export const LEAST_DELAY = 100;
 
 /**
  * Whether a job has failed because a write was refused for space. The memory budget, a hard quota and the limit of a
@@ -21,8 +21,14 @@ const LEAST_DELAY = 100;
 export const isDueToSpace = (error: unknown): boolean =>
   withCauses(error).some((one) => orElse(() => hasCode(one, 'QUOTA_EXCEEDED'), false));
 
-/** The delay of a job that was refused for space: the `backoff` of its attempt, doubled for each earlier refusal. */
+/**
+ * The delay of a job that was refused for space: the `backoff` of its attempt, which grows by half with each
+ * earlier refusal. A job is thus late by about half the time for which it has been refused.
+ */
 export function delayAfterRefusal(backoff: number, earlierRefusals: number): number {
   if (earlierRefusals === 0) return backoff;
-  return Math.max(backoff, Math.min(Math.max(backoff, LEAST_DELAY) * 2 ** earlierRefusals, LONGEST_BACKOFF));
+  return Math.max(
+    backoff,
+    Math.min(Math.ceil(Math.max(backoff, LEAST_DELAY) * 1.5 ** earlierRefusals), LONGEST_BACKOFF),
+  );
 }

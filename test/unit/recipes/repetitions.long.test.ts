@@ -27,27 +27,27 @@ async function working(isRefused: (value: string) => boolean | Promise<boolean>,
     if (await isRefused(value)) throw NO_SPACE;
     done.push(value);
   };
-  const ended = queue.work(handle, { attempts: 1, ...options });
+  void queue.work(handle, { attempts: 1, ...options });
   const put = (count: number) => sim.run(queue.putAll(Array.from({ length: count }, (_, i) => `${i}`)));
   const gapsOf = (value: string): number[] => gaps(runs.filter((run) => run.value === value).map(({ at }) => at));
-  return { sim, queue, runs, done, ended, put, gapsOf };
+  return { sim, queue, runs, done, put, gapsOf };
 }
 
 /** The times between runs, in whole seconds. */
 const gaps = (times: readonly number[]): number[] => times.slice(1).map((at, i) => Math.round((at - times[i]) / 1000));
 
 describe('a refusal for space', () => {
-  it('doubles the backoff of its own job up to five minutes, while other jobs succeed', async () => {
+  it('prolongs the backoff of its own job up to five minutes, while other jobs succeed', async () => {
     let wasRefused = false;
     const isRefused = (value: string) => value === 'large' || (value === 'once' && !wasRefused && (wasRefused = true));
-    const { sim, queue, gapsOf } = await working(isRefused, { backoff: () => 5000 });
+    const { sim, queue, gapsOf } = await working(isRefused, { backoff: () => 16_000 });
     await sim.run(queue.put('large'));
-    for (let i = 0; i < 100; i++) {
+    for (let i = 0; i < 115; i++) {
       await sim.run(queue.put(i === 50 ? 'once' : 'small'));
       await sim.advance(10_000);
     }
-    expect(gapsOf('large')).toEqual([5, 10, 20, 40, 80, 160, 300, 300]);
-    expect(gapsOf('once')).toEqual([5]);
+    expect(gapsOf('large')).toEqual([16, 24, 36, 54, 81, 122, 182, 273, 300]);
+    expect(gapsOf('once')).toEqual([16]);
   });
 
   it('delays jobs with the same data as briefly as one, each time', async () => {
@@ -65,30 +65,29 @@ describe('a refusal for space', () => {
 });
 
 describe('refusals for space', () => {
-  it('of every job make the worker probe with one at a time, until one succeeds', async () => {
+  it('of every job make the worker repeat one at a time, until one succeeds', async () => {
     let isFull = true;
-    const { sim, runs, done, put } = await working(() => isFull, { concurrency: 8, backoff: () => 0 });
-    await put(200);
-    await sim.advance(1000);
-    const first = runs.splice(0).length;
-    await sim.advance(9000);
-    expect(sim.story(Infinity)).toContain('a job was refused for space');
-    await sim.advance(110_000);
-    expect(first).toBeLessThan(24);
-    expect(runs.length).toBeGreaterThan(30);
-    expect(runs.length).toBeLessThan(50);
+    const { sim, runs, done, put } = await working(() => isFull, { concurrency: 8 });
+    await put(50);
+    await sim.advance(2000);
+    expect(runs.splice(0).length).toBeLessThan(50 + 2 * 8);
+    await sim.advance(118_000);
+    expect(runs.length).toBeGreaterThan(5);
+    expect(runs.length).toBeLessThan(15);
     expect(runs.filter(({ beside }) => beside > 0)).toEqual([]);
+    expect(sim.story(Infinity)).toContain('a job was refused for space');
     isFull = false;
-    await sim.advance(6000);
-    expect(done).toHaveLength(200);
-    expect(runs.some(({ beside }) => beside === 7)).toBe(true);
+    await sim.until(() => done.length === 50, 70_000);
+    expect(runs.some(({ beside }) => beside > 0)).toBe(true);
   });
 
-  it('of every other job do not slow the rest', async () => {
-    const { sim, done, put } = await working((value) => Number(value) % 2 === 1, { backoff: () => 60_000 });
+  it('of a long backlog neither delay a new job nor limit its concurrency', async () => {
+    const { sim, queue, runs, done, put } = await working((value) => value !== 'new', { concurrency: 8 });
     await put(200);
-    await sim.advance(200 * 20);
-    expect(done).toHaveLength(100);
+    await sim.advance(20_000);
+    await sim.run(queue.putAll(Array(8).fill('new')));
+    await sim.until(() => done.length === 8, 1000);
+    expect(Math.max(...runs.filter(({ value }) => value === 'new').map(({ beside }) => beside))).toBeGreaterThan(3);
   });
 
   it('of many jobs at once delay them only by their backoff', async () => {
@@ -103,42 +102,31 @@ describe('refusals for space', () => {
     expect(sim.story(Infinity)).not.toContain('refused for space');
   });
 
-  it('let a probe that hangs hold back the next for a minute only', async () => {
-    const verdictOf = (value: string) => (value === '6' ? new Promise<boolean>(() => {}) : Number(value) < 6);
-    const { sim, done, put } = await working(verdictOf, { concurrency: 2, backoff: () => 1e9 });
-    await put(10);
+  it('let a probe that hangs hold back the others for a minute only', async () => {
+    let calls = 0;
+    const verdict = () => (sim.now < hangsAt ? true : ++calls === 1 ? new Promise<boolean>(() => {}) : false);
+    const { sim, done, put } = await working(verdict, { concurrency: 2 });
+    const hangsAt = sim.now + 2000;
+    await put(6);
     await sim.advance(55_000);
     expect(done).toEqual([]);
-    await sim.advance(10_000);
-    expect(done).toEqual(['7', '8', '9']);
+    await sim.until(() => done.length === 5, 15_000);
   });
 
-  it('do not make a worker that probes slow to stop', async () => {
-    const stop = new AbortController();
-    const { sim, runs, ended, put } = await working(() => true, { signal: stop.signal });
-    await put(100);
-    await sim.until(() => runs.length === 40, 120_000);
-    await sim.advance(100);
-    const stoppedAt = sim.now;
-    stop.abort();
-    await sim.run(ended);
-    expect(sim.now).toBe(stoppedAt);
-  });
-
-  it('double the backoff of a scheduled run across restarts, and not that of the next run', async () => {
+  it('prolong the backoff of a scheduled run across restarts, and not that of the next run', async () => {
     const { sim } = await started();
     const times: number[] = [];
     const job = (): void => {
       if (times.push(sim.now) % 5 !== 0) throw NO_SPACE;
     };
-    const options = { every: 600_000, attempts: 2, backoff: () => 10_000 };
+    const options = { every: 600_000, attempts: 2, backoff: () => 8000 };
     sim.spawn(({ node }) => new Schedule(node.session, '/report', options).on('failed', () => {}).run(job));
     await sim.until(() => times.length === 3, 700_000);
     await sim.advance(1000);
     await sim.shutdown(1);
     sim.restart(1);
     await sim.until(() => times.length === 7, 700_000);
-    expect([gaps(times.slice(0, 5)), gaps(times.slice(5))]).toEqual([[10, 20, 40, 80], [10]]);
+    expect([gaps(times.slice(0, 5)), gaps(times.slice(5))]).toEqual([[8, 12, 18, 27], [8]]);
   });
 });
 
