@@ -15,6 +15,7 @@ import {
   text,
 } from 'zab-ensemble/recipes';
 import { createSimulation } from 'zab-ensemble/testing';
+import { sample } from '../../support/thorough.ts';
 import { aborted } from './activities.ts';
 
 async function started(isRemote: boolean) {
@@ -99,7 +100,10 @@ describe.each([
       (error) => (ending = `${error}`),
     );
     // The closes meet the loop in each phase of its start, of its work and of its wait.
-    for (let delay = 0; delay < 80; delay += 2) {
+    for (const delay of sample(
+      Array.from({ length: 40 }, (_, i) => 2 * i),
+      4,
+    )) {
       const before = turns;
       await sim.until(() => turns > before || ending !== 'none');
       await sim.run((await sim.run(kept.ready())).close());
