@@ -36,7 +36,7 @@ export const mutants: readonly RecipeMutant<never>[] = [
     file: 'src/recipes/queues/transacted.ts',
     find: "(result === 'ignored' ? checks : changes).push(...operations);",
     replace: "if (result !== 'ignored') changes.push(...operations);",
-    seeds: 40,
+    seeds: 80,
   },
   {
     name: 'serial: a plan is sent again after a conflict over an id',
