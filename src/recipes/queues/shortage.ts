@@ -66,13 +66,17 @@ export class Shortage {
 
   /** An attempt has ended without a refusal. */
   passed(claim: Claim): void {
-    if (this.#jobs.size > 0) this.#jobs.delete(keyOf(claim));
+    if (this.#jobs.size > 0) {
+      this.#jobs.delete(keyOf(claim));
+      this.#forgetOldJobs();
+    }
     this.#streak = this.#refusedRepeats = 0;
     this.#probe = undefined;
   }
 
   /** Counts the refusal of a job whose attempt has this `backoff`, and returns its delay in ms. */
   refused(claim: Claim, backoff: number): number {
+    this.#forgetOldJobs();
     const [key, now] = [keyOf(claim), this.#clock.now()];
     const before = this.#jobs.get(key);
     this.#streak++;
@@ -85,7 +89,7 @@ export class Shortage {
     }
     if (isTwin) return before.delay;
     const delay = delayAfterRefusal(backoff, before?.refusals ?? 0);
-    this.#remember(key, { refusals: (before?.refusals ?? 0) + 1, delay, due: now + delay }, now);
+    this.#remember(key, { refusals: (before?.refusals ?? 0) + 1, delay, due: now + delay });
     return delay;
   }
 
@@ -99,13 +103,17 @@ export class Shortage {
     return this.#jobs.get(keyOf(claim))?.delay ?? 0;
   }
 
-  #remember(key: number, job: RefusedJob, now: number): void {
+  #remember(key: number, job: RefusedJob): void {
     this.#jobs.delete(key);
     this.#jobs.set(key, job);
     this.#lastDue = Math.max(this.#lastDue, job.due);
-    for (const [oldest, { due }] of this.#jobs) {
-      if (this.#jobs.size <= MOST_REMEMBERED && now < due + MEMORY) break;
-      this.#jobs.delete(oldest);
+  }
+
+  /** A worker that remembers no job need not hash the data of each. */
+  #forgetOldJobs(): void {
+    for (const [key, { due }] of this.#jobs) {
+      if (this.#jobs.size < MOST_REMEMBERED && this.#clock.now() < due + MEMORY) return;
+      this.#jobs.delete(key);
     }
   }
 }
