@@ -84,7 +84,7 @@ async function accounts({ library, node, server, sleep, chance, tally, every }: 
 
 const isTimeout = (error: unknown): boolean => (error as { code?: string }).code === 'OPERATION_TIMEOUT';
 
-/** Requests fill a cache whose entries last 5 s. None may vanish early or outlast its deadline by more than a pause. */
+/** Requests fill a cache whose entries last 5 s. Each is there after its write, and gone 2 s after its deadline. */
 async function cache({ library, node, server, chance, tally, every }: Instance): Promise<unknown> {
   const deadlines = await library.SharedMap.open(node, '/cache', { codec: library.text });
   const request = async () => {

@@ -16,6 +16,9 @@ const { values } = parseArgs({
   },
 });
 
+if (values.only !== undefined && !(values.only in APPLICATIONS))
+  throw new Error(`--only takes one of ${Object.keys(APPLICATIONS).join(', ')}`);
+
 async function builtIn(folder: string): Promise<Library> {
   const load = (entry: string) => import(pathToFileURL(resolve(folder, 'dist', entry, 'index.js')).href);
   return { ...(await load('recipes')), ...(await load('testing')) };
