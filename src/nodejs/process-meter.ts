@@ -1,39 +1,17 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { counter, type Family, gauge, type Labels } from '../base/metrics/families.ts';
-import { clearTimeout, setTimeout } from '../base/util/host-timers.ts';
 import type { ProcessMeter } from '../seams/process-meter.ts';
-
-/** How often Node.js samples the event loop delay, and how often the samples are read, in ms. */
-const RESOLUTION = 20;
-const PERIOD = 1000;
+import { StallMeter } from './stall-meter.ts';
 
 /** Measures the Node.js process. On systems without `/proc`, some gauges are missing. */
 export function hostProcessMeter(): ProcessMeter {
-  let histogram: IntervalHistogram | null = null;
-  let timer: ReturnType<typeof setTimeout> | undefined;
+  let stalls: StallMeter | undefined;
   return {
     start(blocked) {
-      const delays = monitorEventLoopDelay({ resolution: RESOLUTION });
-      histogram = delays;
-      delays.enable();
-      const sample = (): void => {
-        const longest = delays.max / 1e6 - RESOLUTION;
-        delays.reset();
-        if (longest > RESOLUTION) blocked(longest);
-        scheduleSample();
-      };
-      const scheduleSample = (): void => {
-        timer = setTimeout(sample, PERIOD);
-        timer.unref();
-      };
-      scheduleSample();
+      stalls = new StallMeter(blocked);
     },
-    stop() {
-      histogram?.disable();
-      clearTimeout(timer);
-    },
+    stop: () => stalls?.stop(),
     *gauges() {
       const open = openFiles();
       const limit = maxOpenFiles();

@@ -22,6 +22,8 @@ const MIN_LOG = 64 << 10;
 /** A growing log causes a check after this many ms, or when it has taken this share of the free space. */
 const CHECK_PERIOD = 1000;
 const CHECK_SHARE = 1 / 16;
+/** A volume that does not change is measured this often, in ms. Each measurement wakes an idle process five times. */
+const STEADY_PERIOD = 3000;
 /** The shares of the room (volume-gauge.ts) for the tree, and for one file or batch of the log. */
 const TREE_SHARE = 1 / 5;
 const PIECE_SHARE = 1 / 32;
@@ -107,7 +109,8 @@ export class SpaceKeeper {
     const { calls } = this.#host;
     if (calls.ended !== null) return;
     const done = (error: Error | null): void => void (error !== null && this.#watchLater());
-    this.#timer.set(CHECK_PERIOD, () => calls.job({ name: 'watch', steps: () => this.watch(), done }));
+    const period = this.#gauge.isSteady ? STEADY_PERIOD : CHECK_PERIOD;
+    this.#timer.set(period, () => calls.job({ name: 'watch', steps: () => this.watch(), done }));
   }
 
   stop(): void {

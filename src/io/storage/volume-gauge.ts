@@ -28,6 +28,8 @@ interface Volume {
 export class VolumeGauge {
   /** In bytes, and the lesser of two volumes. Undefined until a measurement has succeeded. */
   room: number | undefined;
+  /** Whether the last measurement found no reason to count the files. */
+  isSteady = false;
   readonly #disk: Disk;
   readonly #log: LogState;
   /** What the last measurement found, if that was not `room`. */
@@ -46,7 +48,8 @@ export class VolumeGauge {
     const { room } = this;
     const figures = [this.#log.bytesWritten, ...volumes.map(({ before }) => before.free)];
     const isQuiet = figures.every((bytes, i) => Math.abs(bytes - this.#counted[i]) < (TOLERANCE / 4) * (room ?? 0));
-    if (isQuiet && this.#unconfirmed === undefined) return;
+    this.isSteady = isQuiet && this.#unconfirmed === undefined;
+    if (this.isSteady) return;
     this.#adopt(yield* this.#count(volumes));
     this.#counted = figures;
   }

@@ -1,0 +1,40 @@
+import { createHook } from 'node:async_hooks';
+import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { StallMeter } from '../../../src/nodejs/stall-meter.ts';
+import { eventually } from '../../support/waiting.ts';
+
+function started() {
+  const state = { stalls: [] as number[], callbacks: 0 };
+  const init = () => void (new Error().stack?.includes('stall-meter.ts') && state.callbacks++);
+  const hook = createHook({ init }).enable();
+  const meter = new StallMeter((ms) => state.stalls.push(ms));
+  onTestFinished(() => {
+    hook.disable();
+    meter.stop();
+  });
+  return state;
+}
+
+test('an idle event loop is left asleep, and its sleep is no stall', async () => {
+  const state = started();
+  await sleep(2100);
+  expect(state.callbacks).toBeGreaterThan(0);
+  expect(state.callbacks).toBeLessThan(40);
+  expect(state.stalls.filter((ms) => ms > 800)).toEqual([]);
+});
+
+test('a busy event loop is not sampled in every turn', async () => {
+  const state = started();
+  for (let i = 0; i < 5000; i++) await turn();
+  expect(state.callbacks).toBeLessThan(2500);
+});
+
+test.each([0, 100])('a stall after %d turns is reported once, with its whole length', async (turns) => {
+  const { stalls } = started();
+  for (let i = 0; i < turns; i++) await turn();
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000);
+  await eventually('the report', () => stalls.length > 0);
+  await sleep(1100);
+  expect(stalls.filter((ms) => ms > 800)).toEqual([expect.toSatisfy((ms) => ms > 1900)]);
+});
