@@ -99,6 +99,7 @@ const external = (filter: RegExp, path: string): Plugin => ({
 });
 
 const packageFiles = external(/\/package-files\.ts$/, './package-files.cjs');
+const forge = external(/\/forge\.cjs$/, './forge.cjs');
 
 /** Replaces the start of each `import()` of a computed path. */
 const computedImports = (replacement: string): Plugin => ({
@@ -209,7 +210,7 @@ const library: Options = {
   platform: 'node',
   removeNodeProtocol: false,
   banner: { js: DISPOSE_SYMBOLS },
-  esbuildPlugins: [notices, packageFiles, playerScript, runtimeImports],
+  esbuildPlugins: [notices, packageFiles, forge, playerScript, runtimeImports],
   // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,
   // One copy of each class for all entry points, so that `instanceof` works, also in CJS.
@@ -228,6 +229,7 @@ export default defineConfig(({ dts, silent }) => {
   // The builds write there concurrently, so none of them may clean it.
   rmSync('dist', { recursive: true, force: true });
   cpSync('src/nodejs/package-files.cjs', 'dist/package-files.cjs');
+  cpSync('src/io/tls/forge.cjs', 'dist/forge.cjs');
   // The declarations take longest, in a thread of their own, so the library is built meanwhile.
   const others = Promise.all([
     buildPage().then(buildWorkerScript),
