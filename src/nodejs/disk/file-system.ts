@@ -8,7 +8,7 @@ import type { FileCalls } from './file-calls.ts';
 import { type FileAccess, FileModes } from './file-modes.ts';
 import { startIoThread } from './io-thread.ts';
 import { takeLock } from './process-lock.ts';
-import { syncDirectory } from './sync-directory.ts';
+import { explainSync, syncDirectory } from './sync-directory.ts';
 import { WriteThread } from './write-thread.ts';
 
 /**
@@ -225,7 +225,7 @@ class NodeFile implements ChainingFile {
   }
 
   datasync(done: FileDone): void {
-    this.#calls.fdatasync(this.#fd, normalized(done));
+    this.#calls.fdatasync(this.#fd, (error) => done(explainSync(error)));
   }
 
   close(done: FileDone): void {

@@ -334,7 +334,7 @@ function withRole(servers: readonly ServerSpec[], instance: InstanceHealth, role
 function stateOf({ isLeaving, isFlapping, hasHungDisk, duration }: InstanceHealth): string {
   if (isLeaving) return 'is shutting down';
   if (isFlapping) return 'keeps failing';
-  return `has been down for ${Math.round(duration)} ms${hasHungDisk ? ' (hung disk)' : ''}`;
+  return `has been down for ${Math.round(duration)} ms${hasHungDisk ? ' (hung disk or full thread pool)' : ''}`;
 }
 
 const removal = (members: readonly ServerSpec[], voter: InstanceHealth): Change => ({

@@ -5,6 +5,10 @@ import { writeTimeoutOf } from '../../zab/election/withdrawal.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import { ReplicationLimits } from './replication-limits.ts';
 
+/** A write that waits for a thread cannot be told from one that waits for the disk. */
+export const SLOW_WRITE_CAUSES =
+  'The cause is the disk, or a full libuv thread pool, which the option thread or a larger UV_THREADPOOL_SIZE avoids';
+
 interface PendingWrite {
   readonly what: string;
   readonly bytes: number;
@@ -101,7 +105,9 @@ export class DiskMonitor {
     if (oldest !== undefined && this.overdue > 0) {
       metrics.overdueWriteTime.add(Math.max(0, age - before));
       if (this.#warnings.admits('overdue', now))
-        logger('warn', `the disk is stalled: ${oldest.what} has not completed after ${age} ms`, { server });
+        logger('warn', `the disk is stalled: ${oldest.what} has not completed after ${age} ms. ${SLOW_WRITE_CAUSES}`, {
+          server,
+        });
     } else if (this.#warnings.forget('overdue')) logger('info', 'the overdue write has completed', { server });
   }
 }

@@ -5,6 +5,7 @@ import { payloadTime } from '../../io/wire/txnlog.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import type { Peer } from '../../zab/peer.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
+import { SLOW_WRITE_CAUSES } from './disk-monitor.ts';
 
 /** Measures a replica's roles, and its part in each transaction. */
 export class ReplicaMetrics {
@@ -42,7 +43,9 @@ export class ReplicaMetrics {
     this.#metrics.slowFsyncs.add();
     // ZooKeeper's wording, for operators who search for it.
     const took = `fsync-ing the write ahead log took ${Math.round(ms)}ms`;
-    logger('warn', `${took}, and every write waits for it (fsyncWarningThreshold)`, { server: id });
+    logger('warn', `${took}, and every write waits for it (fsyncWarningThreshold). ${SLOW_WRITE_CAUSES}`, {
+      server: id,
+    });
   }
 
   /** Must be called after each step that may have changed the role. */

@@ -51,7 +51,7 @@ test.runIf(has('mkfifo'))('the server logs a hung write and ends on SIGTERM', as
   const session = await connect(`127.0.0.1:${clientPort}`);
   hang();
   session.create('/late', '').catch(() => {});
-  await server.says(/the disk is stalled: a log write/, 'stderr');
+  await server.says(/the disk is stalled: a log write.* or a full libuv thread pool/, 'stderr');
   await session.detach();
 
   const { signal, stderr } = await server.stop('SIGTERM');

@@ -90,7 +90,11 @@ function instanceTable({ instances, leaderId }: FleetView, ownId: number): HTMLE
 function healthOf({ problems, cutOffFrom }: InstanceView): HTMLElement {
   if (problems === null) return unknown();
   if (problems.length === 0) return h('span', { class: 'good' }, 'healthy');
-  const texts = problems.map((text) => (text === 'cut off' ? `cut off from ${cutOffFrom?.join(' and ')}` : text));
+  const details: Record<string, string> = {
+    'cut off': ` from ${cutOffFrom?.join(' and ')}`,
+    'hung disk': ' or full thread pool',
+  };
+  const texts = problems.map((text) => text + (details[text] ?? ''));
   return h('span', { class: problems.every((text) => ROUTINE.includes(text)) ? 'warn' : 'bad' }, texts.join(', '));
 }
 
