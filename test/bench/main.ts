@@ -11,6 +11,7 @@ import { everyday } from './everyday.ts';
 import { failover } from './failover.ts';
 import { fleet, secret } from './fleet.ts';
 import { endurance, flood } from './flood.ts';
+import { host } from './host.ts';
 import { map } from './map.ts';
 import { commits, heap, reads } from './memory.ts';
 import { pauses } from './pauses.ts';
@@ -46,6 +47,7 @@ const ROWS: readonly Row[] = [
   queue,
   map,
   scale,
+  host,
   changes,
   testEnsemble,
 ];
