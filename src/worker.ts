@@ -5,12 +5,10 @@ import { ZabError } from './base/model/errors.ts';
 import { asError } from './base/util/assert.ts';
 import { markReplicaThread } from './nodejs/file-storage.ts';
 import { servicesOf } from './nodejs/http/services.ts';
-import { hostMemoryMeter } from './nodejs/memory-meter.ts';
 import { NODE_JS } from './nodejs/platform.ts';
 import type { OptionWarning, ThreadStart } from './nodejs/thread/replica-thread.ts';
 import { withDirectoryCheck } from './nodejs/unused-directories.ts';
 import { MemberSearch, type SearchDependencies, type SearchTarget } from './server/node/joining/member-search.ts';
-import { FORMS } from './server/options/forms.ts';
 import { planReplicaThread } from './server/options/plan.ts';
 import { exportedOptions } from './server/options/thread.ts';
 import { errorRecord } from './server/thread/error-record.ts';
@@ -65,14 +63,7 @@ async function run(start: ThreadStart): Promise<void> {
   const plan = planReplicaThread({ ...(await optionsOf(start)), logger, audit }, form, NODE_JS, warn);
   lines.account = plan.resolved.account;
   if (start.search !== undefined) return search(start.search, { ...plan.seams, logger });
-  const memory = FORMS[form].hasBudget ? hostMemoryMeter(false) : undefined;
-  assembleReplicaThread(withDirectoryCheck(plan, warn), {
-    link,
-    memory,
-    services: servicesOf(plan),
-    hangTimeout,
-    lines,
-  });
+  assembleReplicaThread(withDirectoryCheck(plan, warn), { link, services: servicesOf(plan), hangTimeout, lines });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

@@ -234,6 +234,13 @@ export interface PortableNodeOptions {
    * @default none; in a fleet and a single server, what the voters' memory and disks can hold
    */
   readonly memoryBudget?: number | undefined;
+  /**
+   * Lets a replica under heavy traffic force garbage collections and limit V8's young generation when memory is short.
+   * Without that, its garbage can exhaust a small container.
+   *
+   * @default true
+   */
+  readonly manageGc?: boolean | undefined;
   /** Stores ZooKeeper's tree digest in the transaction log and in snapshots. @default false */
   readonly digest?: boolean | undefined;
   /** How often the leader deletes empty containers and expired TTL znodes, in ms. @default 60000 */

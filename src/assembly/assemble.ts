@@ -88,7 +88,7 @@ export function assembleApplication(
 ): AssembledNode {
   const own = applicationOptions(options);
   const remote = engineOf((hooks) => new RemoteReplica(own, hooks, parts), parts);
-  const node = new LocalNode(own, remote.create, parts);
+  const node = new LocalNode(own, remote.create, { ...parts, hasThread: true });
   return { node, replica: remote.get(), guided: remote.get() };
 }
 
@@ -103,7 +103,7 @@ export function assembleReplicaThread(
 }
 
 /** What a node has in addition to its options. */
-interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests'> {
+interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests' | 'hasThread'> {
   /** Lets a test tool observe what the engine reports. `engine` can be called once that exists. */
   readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
 }

@@ -17,7 +17,6 @@ import { joinEnsemble } from '../server/node/joining/join.ts';
 import { MemberSearch } from '../server/node/joining/member-search.ts';
 import type { Service } from '../server/node/service.ts';
 import type { ResolvedBackups } from '../server/options/backups.ts';
-import { FORMS } from '../server/options/forms.ts';
 import { clientOf } from '../server/options/open-ports.ts';
 import { type NodePlan, planInstance, planJoin, planMember, planSingleServer } from '../server/options/plan.ts';
 import { type AnyOptions, wayToStart } from '../server/options/ways-to-start.ts';
@@ -26,7 +25,6 @@ import { nodeFileSystem } from './disk/file-system.ts';
 import { ownBoot } from './disk/process-lock.ts';
 import { sessionFile } from './disk/session-file.ts';
 import { servicesOf } from './http/services.ts';
-import { hostMemoryMeter } from './memory-meter.ts';
 import { quorumSockets } from './net/quorum-sockets.ts';
 import { NODE_JS } from './platform.ts';
 import { startThread } from './thread/replica-thread.ts';
@@ -90,8 +88,7 @@ function buildNode(plan: NodePlan, warn: Warn, services: readonly Service[] = []
   // A thread creates its own HTTP services. Invalid certificates must still be reported now instead of on start.
   const ports = servicesOf(plan);
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
-  const memory = FORMS[resolved.form].hasBudget ? hostMemoryMeter(thread !== null) : undefined;
-  const parts = { sessionRecord, memory, hasAlarms: true };
+  const parts = { sessionRecord, hasAlarms: true };
   if (thread === null)
     return assembleNode(withDirectoryCheck(plan, warn), { ...parts, services: [...ports, ...services] });
   return assembleApplication(resolved, {

@@ -1,149 +1,162 @@
-import { clearTimeout, monotonicNow, setTimeout } from '../base/util/host-timers.ts';
-import type { HostMemory } from '../base/util/memory-account.ts';
-import { freezeYoungGeneration, garbageCollector } from './garbage.ts';
+import { getOrAdd } from '../base/util/get-or-add.ts';
+import type { HostMemory, MemoryReading, MemoryUser } from '../base/util/memory-account.ts';
+import { LEVELS } from '../base/util/memory-levels.ts';
+import { traffic } from '../base/util/traffic.ts';
 import { memoryLimit } from './memory-limit.ts';
-import { type MemoryReading, oldSpaceLimit, readMemory } from './memory-readings.ts';
+import { MEMORY_RUNTIME } from './memory-runtime.ts';
 
-const MIB = 1 << 20;
-/** Memory is lent while the process and the heap use less than this part of their limits. */
-const LENDING = 1 / 2;
-/** Garbage is collected when less than this part of the limit is free, and less than this many bytes. */
-const TIGHT = { part: 1 / 4, bytes: 256 * MIB };
-/** V8 ends a process whose heap is still this full after several collections in quick succession. */
-const FULL_HEAP = 0.8;
-/** A collection is worth its pause only when this part of the memory has been allocated since the last one. */
-const LEAST_GARBAGE = 1 / 64;
-/**
- * Buffers are collected when they have grown by this part of the limit. The C library seldom returns their memory, so
- * the most that they have ever taken is lost to the heap.
- */
-const BUFFER_GARBAGE = 1 / 16;
-/** Up to this limit a process cannot afford the young generation of a large machine, which takes up to 192 MiB. */
-const SMALL = 1024 * MIB;
-/** No process is assumed to grow by more bytes per ms, so a reading holds longer when more is free. */
-const FASTEST_GROWTH = MIB;
-/** The bounds of the time between two readings, in ms. */
-const PERIOD = { min: 10, max: 1000 };
-
-/** What {@link ProcessMemory} needs from the runtime. */
-export interface MemoryRuntime {
-  readonly limit: number;
-  readonly heapLimit: number;
-  read(): MemoryReading;
-  collect(): void;
-  freezeYoungGeneration(): void;
-  now(): number;
-}
+/** A reading holds for this many ms. */
+const READING_TIME = 10;
+/** The library is busy while its traffic causes a reading within this many ms. */
+const BUSY_TIME = 1000;
+/** The bytes of garbage that a byte of traffic can leave: one in a buffer, and one in a string. */
+const GARBAGE_PER_BYTE = 2;
+/** The pause of a full collection for each byte of small live objects on a slow core, in ms. */
+const PAUSE_PER_BYTE = 3 / (1 << 20);
 
 /**
- * Measures the memory, and collects garbage when it is about to run out. V8 does not do that: it lets each thread's
- * buffers grow by 64 MB between two collections, and knows neither the other threads nor the limit of a parent cgroup.
+ * Measures the memory of a thread, and keeps the library's garbage from exhausting it. V8 does not do that: it lets each
+ * thread's buffers grow by 64 MB between two collections, and knows neither the other threads nor a parent cgroup.
  */
 export class ProcessMemory implements HostMemory {
-  readonly limit: number;
   readonly heapLimit: number;
-  readonly #runtime: MemoryRuntime;
-  /** Memory is tight when fewer bytes than this are free. */
+  /** The size beyond which a young generation must not grow, or Infinity if V8 has chosen one that fits. */
+  readonly youngLimit: number;
+  readonly #runtime: typeof MEMORY_RUNTIME;
+  readonly #users = new Set<MemoryUser>();
   readonly #margin: number;
-  #reading: MemoryReading = { process: 0, heap: 0, external: 0 };
+  readonly #leastGarbage: number;
+  #reading: MemoryReading = { resident: 0, process: 0, heap: 0, buffers: 0 };
+  #readAt = Number.NEGATIVE_INFINITY;
   /** The reading that has last shown the memory to be exhausted. */
   #whenFull = this.#reading;
-  #readAt = Number.NEGATIVE_INFINITY;
-  /** The least that this thread has used since the last collection. Only what exceeds it can be new garbage. */
-  #least = { total: 0, external: 0 };
+  /** The traffic at the last full collection, and the least use since. Only what exceeds that can be new garbage. */
+  #base = { traffic: traffic.bytes, heap: Infinity, buffers: Infinity, isForced: false };
+  #trafficAt = Number.NEGATIVE_INFINITY;
+  #unobserve = (): void => {};
 
-  constructor(runtime: MemoryRuntime) {
+  constructor(
+    readonly limit: number,
+    runtime = MEMORY_RUNTIME,
+  ) {
     this.#runtime = runtime;
-    this.limit = runtime.limit;
-    this.heapLimit = runtime.heapLimit;
-    this.#margin = Math.min(TIGHT.part * this.limit, TIGHT.bytes);
+    this.heapLimit = runtime.heapLimit();
+    const isUnseen = limit <= LEVELS.young.limit && this.heapLimit > 1.5 * limit;
+    this.youngLimit = isUnseen ? LEVELS.young.part * limit : Number.POSITIVE_INFINITY;
+    this.#margin = Math.min(LEVELS.margin.part * limit, LEVELS.margin.bytes);
+    this.#leastGarbage = LEVELS.garbage * Math.min(limit, this.heapLimit);
+    this.read();
   }
 
-  spare(): number {
-    const { process, heap } = this.#recent();
-    return Math.max(0, Math.min(LENDING * this.limit - process, LENDING * this.heapLimit - heap));
-  }
-
-  used(): number {
-    const { heap, external } = this.#read();
-    return heap + external;
-  }
-
-  isExhausted(): boolean {
-    if (!this.#isFull(this.#recent())) return false;
-    this.#collectAfter(0);
-    if (!this.#isFull(this.#reading)) return false;
-    this.#whenFull = this.#reading;
-    return true;
-  }
-
-  #isFull({ process, heap }: MemoryReading): boolean {
-    if (heap > FULL_HEAP * this.heapLimit) return true;
-    // V8 keeps the pages that it has freed for a while, so the heap can grow into them without taking more.
-    const [before, step] = [this.#whenFull, LEAST_GARBAGE * this.limit];
-    const hasIdlePages = process <= before.process + step && heap < before.heap - this.#margin / 2;
-    return this.limit - process < this.#margin / 2 && !hasIdlePages;
-  }
-
-  watch(): () => void {
-    let timer: ReturnType<typeof setTimeout>;
-    // A heap of that size shows that V8 has not seen the limit, as on a parent cgroup.
-    const isOversized = this.limit <= SMALL && this.heapLimit > 1.5 * this.limit;
-    const tick = (): void => {
-      if (isOversized) this.#runtime.freezeYoungGeneration();
-      timer = setTimeout(tick, this.relieve());
-      timer.unref?.();
-    };
-    tick();
-    return () => clearTimeout(timer);
-  }
-
-  /** Collects garbage if memory is tight. Returns after how many ms it must be called again. */
-  relieve(): number {
-    const { process, external } = this.#read();
-    const free = this.limit - process;
-    // The other thread needs room for its garbage too.
-    if (free < this.#margin) this.#collectAfter(free / 4);
-    else if (free < 3 * this.#margin && external - this.#least.external > BUFFER_GARBAGE * this.limit)
-      this.#collectAfter(0);
-    return Math.min(PERIOD.max, Math.max(PERIOD.min, (free - this.#margin / 2) / FASTEST_GROWTH));
-  }
-
-  /** Collects garbage if this thread has grown by `bytes`. */
-  #collectAfter(bytes: number): void {
-    const growth = this.#reading.heap + this.#reading.external - this.#least.total;
-    if (growth < Math.max(bytes, LEAST_GARBAGE * Math.min(this.limit, this.heapLimit))) return;
-    this.#runtime.collect();
-    this.#least = { total: Number.POSITIVE_INFINITY, external: Number.POSITIVE_INFINITY };
-    this.#read();
-  }
-
-  /** A flood of calls can produce its garbage within one turn of the event loop, where no timer fires. */
-  #recent(): MemoryReading {
-    if (this.#runtime.now() - this.#readAt >= PERIOD.min) this.relieve();
-    return this.#reading;
-  }
-
-  #read(): MemoryReading {
+  read(maxAge = 0): MemoryReading {
+    if (this.#runtime.now() - this.#readAt < maxAge) return this.#reading;
     this.#readAt = this.#runtime.now();
     try {
       this.#reading = this.#runtime.read();
     } catch {
       // The last reading stands in while the process has no file descriptor left.
     }
-    const [{ heap, external }, least] = [this.#reading, this.#least];
-    this.#least = { total: Math.min(least.total, heap + external), external: Math.min(least.external, external) };
+    this.#base.heap = Math.min(this.#base.heap, this.#reading.heap);
+    this.#base.buffers = Math.min(this.#base.buffers, this.#reading.buffers);
     return this.#reading;
   }
+
+  spare(): number {
+    const { process, heap } = this.read(READING_TIME);
+    return Math.min(this.limit - this.#margin / 2 - process, this.heapLimit - heap);
+  }
+
+  isExhausted(): boolean {
+    const { live, withGarbage } = LEVELS.exhaustedHeap;
+    if (!this.#isFull(this.read(READING_TIME), live)) return false;
+    if (this.#growth >= this.#leastGarbage) this.collect();
+    if (!this.#isFull(this.#reading, this.#growth < this.#leastGarbage ? live : withGarbage)) return false;
+    this.#whenFull = this.#reading;
+    return true;
+  }
+
+  #isFull({ process, heap }: MemoryReading, heapLevel: number): boolean {
+    if (heap > heapLevel * this.heapLimit) return true;
+    // V8 keeps the pages that it has freed for a while, so the heap can grow into them without taking more.
+    const [before, step] = [this.#whenFull, LEVELS.garbage * this.limit];
+    const hasIdlePages = process <= before.process + step && heap < before.heap - this.#margin / 2;
+    return this.limit - process < this.#margin / 2 && !hasIdlePages;
+  }
+
+  /** Every forced collection must pass this rule. */
+  collect(bytes = 0): void {
+    const garbage = GARBAGE_PER_BYTE * (traffic.bytes - this.#base.traffic);
+    if (garbage < Math.max(bytes, this.#leastGarbage) || !this.#isPauseBearable(garbage)) return;
+    this.#runtime.collect();
+    this.#rebase(true);
+  }
+
+  #isPauseBearable(garbage: number): boolean {
+    const own = { data: 0, objects: 0 };
+    for (const { account } of this.#users) {
+      own.data += account.treeBytes() + account.maps.data;
+      own.objects += account.maps.objects;
+    }
+    const live = Math.max(this.#base.heap, this.#reading.heap - garbage);
+    // A collection spends its time on live objects, and hardly any on garbage or on the characters of strings.
+    const objects = Math.max(own.objects, live - Math.max(0, own.data - this.#base.buffers));
+    // If V8 would let the library's own heap outgrow the limit, the kill would cost more than any pause.
+    const isDoomed = this.heapLimit > this.limit && this.spare() < 0 && own.data + own.objects > live / 2;
+    return PAUSE_PER_BYTE * objects < this.#maxPause || (isDoomed && this.#maxPause > 0);
+  }
+
+  get #maxPause(): number {
+    return Math.min(...[...this.#users].map(({ maxPause }) => maxPause));
+  }
+
+  get #growth(): number {
+    return this.#reading.heap + this.#reading.buffers - this.#base.heap - this.#base.buffers;
+  }
+
+  #rebase(isForced: boolean): void {
+    this.#base = { traffic: traffic.bytes, heap: Infinity, buffers: Infinity, isForced };
+    this.read();
+  }
+
+  watch(user: MemoryUser): () => void {
+    if (this.#users.size === 0) {
+      this.#rebase(false);
+      this.#unobserve = this.#runtime.observeCollections(this.#collected);
+    }
+    this.#users.add(user);
+    traffic.listeners.add(this.#relieve);
+    traffic.due = 0;
+    return () => {
+      if (!this.#users.delete(user) || this.#users.size > 0) return;
+      this.#unobserve();
+      traffic.listeners.delete(this.#relieve);
+    };
+  }
+
+  /** The report of a forced collection comes late, and must not hide the garbage that has been made since. */
+  readonly #collected = (): void => {
+    if (this.#base.isForced) this.#base.isForced = false;
+    else this.#rebase(false);
+    for (const user of this.#users) user.collected();
+  };
+
+  /** Traffic drives this check. A timer would wake an idle process, and miss a flood within one turn of the event loop. */
+  readonly #relieve = (): void => {
+    traffic.due = traffic.bytes + LEVELS.traffic * this.limit;
+    const free = this.limit - this.read(READING_TIME).process;
+    const isBusy = this.#readAt - this.#trafficAt < BUSY_TIME;
+    this.#trafficAt = this.#readAt;
+    if (isBusy && this.#maxPause > 0) this.#runtime.capYoungGeneration(this.youngLimit, BUSY_TIME);
+    // The other thread needs room for its garbage too.
+    const bearable = Math.max(free / 4, this.#leastGarbage);
+    if (free < this.#margin && this.#growth >= bearable) this.collect(bearable);
+  };
 }
 
-/** The memory of this process, for the calling thread. */
-export const hostMemory = (): HostMemory =>
-  new ProcessMemory({
-    limit: memoryLimit(),
-    heapLimit: oldSpaceLimit(),
-    read: readMemory,
-    collect: garbageCollector(),
-    freezeYoungGeneration,
-    now: monotonicNow,
-  });
+const samplers = new Map<number, ProcessMemory>();
+
+/** The sampler that all nodes and clients of this thread share. It is replaced only if the container has been resized. */
+export function hostMemory(): ProcessMemory {
+  const limit = memoryLimit();
+  return getOrAdd(samplers, limit, () => new ProcessMemory(limit));
+}

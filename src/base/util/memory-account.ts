@@ -1,4 +1,24 @@
+import { LEVELS } from './memory-levels.ts';
 import { THRESHOLDS } from './thresholds.ts';
+import { countTraffic } from './traffic.ts';
+
+/**
+ * The use of memory at one moment, with garbage, in bytes. `process` is the part of the `resident` set that the kernel
+ * cannot take back. The others are this thread's: the old generation of its `heap`, and its `buffers`.
+ */
+export type MemoryReading = Readonly<Record<'resident' | 'process' | 'heap' | 'buffers', number>>;
+
+/** An estimate of memory in bytes: the `data` in strings and buffers, and the `objects` around it. */
+export type Size = Record<'data' | 'objects', number>;
+
+/** A running node. */
+export interface MemoryUser {
+  readonly account: MemoryAccount;
+  /** The longest collection that it can bear, in ms. With 0, the garbage collector is left alone. */
+  readonly maxPause: number;
+  /** Called soon after each full collection. */
+  collected(): void;
+}
 
 /** The memory of a process, as one of its threads sees it. Sizes are in bytes. */
 export interface HostMemory {
@@ -6,18 +26,16 @@ export interface HostMemory {
   readonly limit: number;
   /** The limit of this thread's heap, or Infinity if the runtime has none. */
   readonly heapLimit: number;
-  /** What could be lent now, so that enough is left for the whole account and for garbage. */
+  read(): MemoryReading;
+  /** What is free under both limits. */
   spare(): number;
   /** Whether so little is left, even without garbage, that further growth would soon end the process. */
   isExhausted(): boolean;
-  /** The size of this thread's heap and buffers, with their garbage. */
-  used(): number;
-  /** Keeps garbage from filling the limit, until the returned function is called. */
-  watch(): () => void;
+  /** Runs a full collection if the library's own traffic can have left `bytes` of garbage, and the pause is bearable. */
+  collect(bytes?: number): void;
+  /** Keeps the library's garbage from filling the limit, until the returned function is called. */
+  watch(user: MemoryUser): () => void;
 }
-
-/** The account is this part of the process's memory, or this part of the heap if that is less. */
-export const ACCOUNT = { ofProcess: 1 / 4, ofHeap: 1 / 2 } as const;
 
 /**
  * How the account is divided, in 64ths (docs/operations/memory.md#buffers). The shares are fixed, so that a flood of
@@ -56,16 +74,25 @@ export type Share = keyof typeof SHARES;
  */
 export class MemoryAccount {
   /** Undefined in a simulation, and for a node whose caller supplies the seams. */
-  readonly host: HostMemory | undefined;
+  readonly memory: HostMemory | undefined;
+  /** What the decoded entries of all open maps take. */
+  readonly maps: Size = { data: 0, objects: 0 };
+  treeBytes = (): number => 0;
   /** Set while so much stays in use that not even work that shrinks the tree may add to it. */
   isOverfull = false;
-  /** Tells the budget that a map has taken memory which will stay in use. */
-  retained = (): void => {};
   readonly #size: number;
+  readonly #floor: number;
 
-  constructor(host?: HostMemory) {
-    this.host = host;
-    this.#size = host ? Math.min(ACCOUNT.ofProcess * host.limit, ACCOUNT.ofHeap * host.heapLimit) : Infinity;
+  constructor(memory?: HostMemory) {
+    const { limit = Infinity, heapLimit = Infinity } = memory ?? {};
+    this.memory = memory;
+    this.#size = Math.min(LEVELS.account.process * limit, LEVELS.account.heap * heapLimit);
+    this.#floor = LEVELS.floor * Math.min(limit, heapLimit);
+  }
+
+  /** Whether a size reaches the level from which it can be refused for lack of memory. */
+  isLarge({ data, objects }: Size): boolean {
+    return data + objects >= this.#floor;
   }
 
   /** The bytes that the buffers of a kind can always have. */
@@ -73,9 +100,13 @@ export class MemoryAccount {
     return Math.floor((Math.min(this.#size, THRESHOLDS.accountBytes) * SHARES[kind]) / 64);
   }
 
-  /** The share, and what it could borrow now. */
+  /** The share, and what it could borrow now: half of what is free besides the room for a second tree. */
   limit(kind: Share): number {
-    return this.share(kind) + (this.host?.spare() ?? 0);
+    if (this.memory === undefined) return this.share(kind);
+    const tree = this.treeBytes();
+    // Beside a small tree it is the application that fills the memory, and that must not refuse its own modest burst.
+    const least = tree < this.#floor && (kind === 'calls' || kind === 'recipes') ? this.#floor : 0;
+    return this.share(kind) + Math.max(least, this.memory.spare() - tree) / 2;
   }
 
   /** Whether `bytes` are within the {@link limit}. Nothing is measured while they are within the share. */
@@ -85,9 +116,12 @@ export class MemoryAccount {
 
   /** Whether buffers that backpressure cannot bound have outgrown their share, and the process cannot bear that. */
   endangers(kind: Share, bytes: number): boolean {
-    return bytes > this.share(kind) && this.host?.isExhausted() === true;
+    return bytes > this.share(kind) && this.memory?.isExhausted() === true;
   }
 }
+
+/** The traffic that a call counts as besides its data, in bytes. */
+const CALL_GARBAGE = 1024;
 
 /** Admits the pending calls of one share. */
 export class Admission {
@@ -103,6 +137,8 @@ export class Admission {
 
   /** `total` is what the earlier calls take. The new one does not count, so that none is too large by itself. */
   admits(total: number, hasReserve: boolean): boolean {
+    // The objects of a call outlive the young generation only behind many others.
+    if (total > 100 * CALL_GARBAGE) countTraffic(CALL_GARBAGE);
     const fits = this.#account.fits(this.#kind, total);
     this.#level = fits ? Number.POSITIVE_INFINITY : Math.min(this.#level, total);
     return fits || (hasReserve && total <= this.#level + this.#account.share('reserve') / 2);

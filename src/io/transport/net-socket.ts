@@ -1,5 +1,6 @@
 import { Fifo } from '../../base/util/fifo.ts';
 import { setImmediate } from '../../base/util/host-timers.ts';
+import { countTraffic } from '../../base/util/traffic.ts';
 import type { ByteSocket, SocketHandler } from '../../seams/sockets.ts';
 import { type ConnectionFault, type SystemError, textOf } from '../tls/faults.ts';
 
@@ -24,6 +25,8 @@ export interface NodeStream {
 
 const RESOLVED = Promise.resolve(null);
 const NO_BYTES = new Uint8Array(0);
+/** Fewer bytes do not count as traffic, so that the pings of an idle replica never add up to a collection. */
+const LARGE = 4096;
 
 /** A Node.js connection, with or without TLS. */
 export class NetSocket implements ByteSocket {
@@ -80,6 +83,7 @@ export class NetSocket implements ByteSocket {
       if (!this.#destroyed) handler.opened();
     });
     socket.on('data', (chunk: Uint8Array) => {
+      if (chunk.length >= LARGE) countTraffic(chunk.length);
       if (!this.#destroyed) handler.data(chunk);
     });
     socket.on('end', () => {
@@ -122,6 +126,7 @@ export class NetSocket implements ByteSocket {
   write(bytes: Uint8Array, taken?: () => void): void {
     if (this.#ended || this.#destroyed) return;
     const socket = this.#socket;
+    if (bytes.length >= LARGE) countTraffic(bytes.length);
     if (taken === undefined) return void socket.write(bytes);
     this.#writeCallbacks.push(taken);
     if (this.isSecure || socket.writableLength > 0) return void socket.write(bytes, this.#taken);

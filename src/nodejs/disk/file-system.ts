@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { emitHostWarning } from '../../base/util/host-warning.ts';
+import { countTraffic } from '../../base/util/traffic.ts';
 import type { ChainingFile, WriteChain } from '../../seams/chained-writes.ts';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
 import { deleteFile, openFile, renameFile } from './busy-files.ts';
@@ -181,8 +182,9 @@ class NodeFile implements ChainingFile {
   ): void {
     const next = (from: number): void => {
       this.#calls.read(this.#fd, into, at + from, length - from, position + from, (error, n) => {
-        if (error) done(error, 0);
-        else if (n === 0 || from + n === length) done(null, from + n);
+        if (error) return done(error, 0);
+        countTraffic(n);
+        if (n === 0 || from + n === length) done(null, from + n);
         else next(from + n);
       });
     };
@@ -190,6 +192,7 @@ class NodeFile implements ChainingFile {
   }
 
   write(bytes: Uint8Array, length: number, position: number, done: FileDone): void {
+    countTraffic(length);
     // A chain might have to wait for this write, which therefore must not queue behind a snapshot.
     if (this.#thread?.takes(length))
       return this.#thread.write([{ fd: this.#fd, write: { bytes, length, position } }], done);

@@ -6,6 +6,7 @@ import type { SearchTarget } from '../../server/node/joining/member-search.ts';
 import type { ResolvedThread } from '../../server/options/thread.ts';
 import type { ReplicaLink, ToApplication, ToReplica } from '../../server/thread/link.ts';
 import { transferred } from '../../server/thread/transferred.ts';
+import { hostMemory } from '../host-memory.ts';
 import { installedFile } from '../installed-file.ts';
 import { workerScript } from '../package-files.ts';
 
@@ -28,6 +29,10 @@ export interface OptionWarning {
 export function startThread(name: string, start: ThreadStart, warn: Warn): ReplicaLink {
   const file = installedFile('worker.js');
   const options: WorkerOptions = { workerData: start, name, eval: file === undefined };
+  const { youngLimit } = hostMemory();
+  // This option also counts the space for large young objects, which adds a half.
+  if (Number.isFinite(youngLimit) && start.options.manageGc !== false)
+    options.resourceLimits = { maxYoungGenerationSizeMb: (1.5 * youngLimit) / (1 << 20) };
   // For `new` with a computed path, Turbopack compiles every file of the package, and fails on the declarations.
   const worker: Worker = Reflect.construct(Worker, [file ?? workerScript(unpack), options]);
   return new WorkerLink(worker, warn);

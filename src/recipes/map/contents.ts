@@ -16,7 +16,7 @@ import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
 import { deadlineIn, type Layout } from './layout.ts';
-import type { LoadGuard } from './memory-guards.ts';
+import { MapMemory } from './memory-guards.ts';
 
 /** The change of one key of a {@link SharedMap}. */
 export interface MapChange<T> {
@@ -47,12 +47,22 @@ export interface ContentsListener<T> {
   deadlinesChanged(): void;
 }
 
+/** The memory of an entry besides its value, in bytes. */
+const ENTRY_BYTES = 160;
+/** Instances of classes are taken to need this many times the size of their encoding. */
+const OPAQUE_FACTOR = 8;
+/** While a map loads, the memory is checked after this many bytes, which can take 30 times as much when decoded. */
+const CHECK_BYTES = 64 * 1024;
+
 const NO_STAMP: Stamp = { mzxid: ZXID_NONE, mtime: Number.NaN };
 
 /** A key whose znode exists. It is updated in place, because each lookup in a large map misses the processor's cache. */
 class Entry<T> implements Revision {
   stamp = NO_STAMP;
   version = 0;
+  /** Its estimated memory, as a `Size`. */
+  data = 0;
+  objects = 0;
   /** Undefined if it cannot be decoded. */
   stored: T | Binary<T> | undefined;
   /** What a read finds. The entry stands for a value that has a deadline, so that reads of all others need no clock. */
@@ -97,6 +107,7 @@ export const isSame = (a: Stamp | undefined, b: Stamp | undefined): boolean =>
  */
 export class Contents<T> {
   readonly time: TimeEstimate;
+  readonly memory = new MapMemory();
   /** Includes the keys that have expired and are not deleted yet. */
   readonly #entries = new Map<string, Entry<T>>();
   /** How many of them have a value. */
@@ -216,7 +227,8 @@ export class Contents<T> {
   }
 
   /** Reads what the mirror already has. Concurrent changes arrive as events. */
-  async load(clock: Clock, signal: AbortSignal, guard?: LoadGuard): Promise<void> {
+  async load(clock: Clock, signal: AbortSignal): Promise<void> {
+    let unchecked = 0;
     const mirror = this.#mirror;
     for (const parent of [this.#layout.path, this.#layout.internal]) {
       await mirror.ready({ signal });
@@ -225,10 +237,11 @@ export class Contents<T> {
         await nextSlice({ ...this.time.scope, clock });
         if (signal.aborted || !mirror.isCurrent) await until(signal, mirror.ready({ signal }));
         for (const name of names.slice(at, at + THRESHOLDS.recipeSliceItems)) {
-          const bytes = this.#read(childPath(parent, name));
-          if (guard?.isDueAfter(bytes) !== true) continue;
+          unchecked += ENTRY_BYTES + this.#read(childPath(parent, name));
+          if (unchecked < CHECK_BYTES) continue;
+          unchecked = 0;
           this.apply();
-          guard.check(this.#entries.size);
+          this.memory.checkRoom(this.#layout.path, this.#entries.size);
         }
         this.apply();
       }
@@ -306,6 +319,8 @@ export class Contents<T> {
     if (write?.version === entry.version && isSame(entry.stamp, write)) return;
     const previous = entry.stored;
     entry.stored = undefined;
+    this.memory.add(entry, -1);
+    entry.data = entry.objects = 0;
     if (write === null) {
       if (this.unreadable.get(key)?.code === 'MARSHALLING_ERROR') this.unreadable.delete(key);
       this.#entries.delete(key);
@@ -316,7 +331,7 @@ export class Contents<T> {
       entry.stamp = this.#lastStamp;
       entry.version = write.version;
       try {
-        entry.stored = this.#decoded(write.data);
+        entry.stored = this.#decoded(write.data, entry);
       } catch (cause) {
         const error = undecodable(this.#layout.entryOf(key), cause);
         this.unreadable.set(key, error);
@@ -346,13 +361,18 @@ export class Contents<T> {
     else this.#index[key] = slot;
   }
 
-  #decoded(data: Octets | null): T | Binary<T> {
+  /** Decodes the value of an entry, and counts its memory. */
+  #decoded(data: Octets | null, entry: Entry<T>): T | Binary<T> {
     const value = this.#decode(data ?? ('' as Octets));
     if (isThenable(value)) {
       value.then(undefined, () => {});
       throw new TypeError('the codec is asynchronous, which a map does not support');
     }
-    const stored = immutable(value);
+    const size = { data: entry.key.length, objects: ENTRY_BYTES, isOpaque: false };
+    const stored = immutable(value, size);
+    entry.data = size.data;
+    entry.objects = size.objects + (size.isOpaque ? OPAQUE_FACTOR * Math.max(0, (data?.length ?? 0) - size.data) : 0);
+    this.memory.add(entry, 1);
     this.#hasWrappers ||= !Object.is(stored, value);
     return stored;
   }

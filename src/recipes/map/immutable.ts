@@ -1,3 +1,5 @@
+import type { Size } from '../../base/util/memory-account.ts';
+
 /* All readers of a map share one decoded value, so none of them may be able to change it. */
 
 type Copier = () => unknown;
@@ -7,6 +9,28 @@ const MUTATORS: readonly (readonly [type: new (...args: never[]) => object, meth
   [Set, ['add', 'delete', 'clear']],
   [Date, Object.getOwnPropertyNames(Date.prototype).filter((name) => name.startsWith('set'))],
 ];
+
+/** One pass over a value. It adds up the memory that the value takes. */
+interface Walk {
+  readonly visited: Map<object, Copier | undefined>;
+  readonly size: ValueSize;
+}
+
+interface ValueSize extends Size {
+  /** Whether the value has instances of classes, whose contents are not counted. */
+  isOpaque: boolean;
+}
+
+/** What V8 typically takes for a reference or a number, and for the header of a string or an object, in bytes. */
+const BYTES = { slot: 8, string: 16, object: 48 };
+
+/** Counts a value without what it refers to. */
+function count(value: unknown, size: Size): void {
+  size.objects += BYTES.slot + (typeof value === 'object' && value !== null ? BYTES.object : 0);
+  if (typeof value !== 'string') return;
+  size.objects += BYTES.string;
+  size.data += value.length;
+}
 
 function refuse(): never {
   throw new TypeError('a value of a SharedMap cannot be modified: change a copy, and store it with set or update');
@@ -35,27 +59,40 @@ function isFlat(value: object): boolean {
   return true;
 }
 
-/** Freezes the data in a value deeply. Instances of classes, and all that they refer to, stay untouched. */
-export function immutable<T>(value: T): T | Binary<T> {
-  if (typeof value !== 'object' || value === null) return value;
-  if (isFlat(value)) return Object.freeze(value);
-  const copier = freeze(value, new Map());
+/**
+ * Freezes the data in a value deeply. Instances of classes, and all that they refer to, stay untouched.
+ * Adds the memory of the value to `size`.
+ */
+export function immutable<T>(value: T, size: ValueSize = { data: 0, objects: 0, isOpaque: false }): T | Binary<T> {
+  const isObject = typeof value === 'object' && value !== null;
+  if (!isObject || isFlat(value)) {
+    count(value, size);
+    if (isObject) for (const name in value) count(value[name], size);
+    return isObject ? Object.freeze(value) : value;
+  }
+  const copier = freeze(value, { visited: new Map(), size });
   return copier === undefined ? value : new Binary(copier as () => T);
 }
 
 export const readable = <T>(stored: T | Binary<T>): T => (stored instanceof Binary ? stored.copy() : stored);
 
 /** Returns a function that copies `value` if it contains binary data. The copy shares all other parts. */
-function freeze(value: unknown, visited: Map<object, Copier | undefined>): Copier | undefined {
+function freeze(value: unknown, walk: Walk): Copier | undefined {
+  const { visited, size } = walk;
+  count(value, size);
   if (typeof value !== 'object' || value === null) return undefined;
+  if (value instanceof ArrayBuffer || ArrayBuffer.isView(value)) size.data += value.byteLength;
   if (value instanceof ArrayBuffer) return () => value.slice(0);
   if (value instanceof DataView) return () => new DataView(value.buffer.slice(0), value.byteOffset, value.byteLength);
   // A Buffer's own `slice` does not copy.
   if (ArrayBuffer.isView(value)) return () => Uint8Array.prototype.slice.call(value);
-  if (!isData(value)) return undefined;
+  if (!isData(value)) {
+    size.isOpaque = true;
+    return undefined;
+  }
   if (visited.has(value)) return visited.get(value);
   visited.set(value, undefined);
-  const copier = value instanceof Map || value instanceof Set ? ofCollection(value, visited) : ofObject(value, visited);
+  const copier = value instanceof Map || value instanceof Set ? ofCollection(value, walk) : ofObject(value, walk);
   visited.set(value, copier);
   for (const [type, methods] of MUTATORS) {
     if (!(value instanceof type) || !Object.isExtensible(value)) continue;
@@ -65,10 +102,10 @@ function freeze(value: unknown, visited: Map<object, Copier | undefined>): Copie
   return copier;
 }
 
-function ofObject(value: object, visited: Map<object, Copier | undefined>): Copier | undefined {
+function ofObject(value: object, walk: Walk): Copier | undefined {
   const binary: [name: string, copier: Copier][] = [];
   for (const name of Object.keys(value)) {
-    const copier = freeze((value as Record<string, unknown>)[name], visited);
+    const copier = freeze((value as Record<string, unknown>)[name], walk);
     if (copier !== undefined) binary.push([name, copier]);
   }
   if (binary.length === 0) return undefined;
@@ -79,10 +116,7 @@ function ofObject(value: object, visited: Map<object, Copier | undefined>): Copi
   };
 }
 
-function ofCollection(
-  value: Map<unknown, unknown> | Set<unknown>,
-  visited: Map<object, Copier | undefined>,
-): Copier | undefined {
-  const copier = freeze([...value], visited) as (() => [unknown, unknown][]) | undefined;
+function ofCollection(value: Map<unknown, unknown> | Set<unknown>, walk: Walk): Copier | undefined {
+  const copier = freeze([...value], walk) as (() => [unknown, unknown][]) | undefined;
   return copier && (() => (value instanceof Map ? new Map(copier()) : new Set(copier())));
 }

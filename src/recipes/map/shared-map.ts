@@ -36,7 +36,7 @@ import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';
 import { checkKey, Layout } from './layout.ts';
-import { checkRoomForResult, LoadGuard } from './memory-guards.ts';
+import { checkRoomForResult } from './memory-guards.ts';
 import type { MapCall, MapWrite } from './planner.ts';
 import { MapPlanner } from './planner.ts';
 import { PutAnswers } from './put-answers.ts';
@@ -119,6 +119,8 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
       ? new NodeMirror(from, this.path, clock, (at, zxid, write) => contents.collect(at, zxid, write))
       : new CopiedMirror(from, this.path, { clock, maxDelay: Number.POSITIVE_INFINITY, omits });
     const contents: Contents<T> = new Contents(mirror, layout, codec, timeOf({ session: source(), clock }));
+    // A map that has ended with its session need not be closed.
+    if (mirror instanceof CopiedMirror) void mirror.done.then(() => contents.memory.chargeTo(undefined));
     const catchUp = (session: Session, signal: AbortSignal): Promise<void> | undefined => {
       if (!isNode) return mirror.reached(session.lastZxid, { signal }).then(contents.apply);
       // A node reports a change before its session does, but only while it serves and is not stopped.
@@ -176,10 +178,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const [contents, sweeper] = [this.#contents, this.#sweeper];
     // A kept session knows its account only once it has a session.
     if (!this.#mirror.isCurrent) await this.#mirror.ready({ signal });
-    const { account } = internalsOf(this.#source());
-    const guard = account?.host && new LoadGuard(account.host, this.path);
-    await contents.load(this.#subject.clock, signal, guard);
-    if (guard?.isLarge) account?.retained();
+    contents.memory.chargeTo(internalsOf(this.#source()).account);
+    await contents.load(this.#subject.clock, signal);
+    contents.memory.loaded();
     await this.sync({ signal });
     const [first] = contents.unreadable.values();
     if (first !== undefined) {
@@ -392,6 +393,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     this.#closing.abort(new ZabError('ABORTED', `ABORTED: the map at ${this.path} was closed`, 'not-done', this.path));
     this.#writer.cancelAll(this.#closing.signal.reason);
     this.#sweeper.plan();
+    this.#contents.memory.chargeTo(undefined);
     await this.#mirror.close();
   }
 

@@ -26,7 +26,8 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
   readonly #options: TrackerOptions;
   readonly #ready = new ReadyCalls();
   readonly #closing = new AbortController();
-  readonly #done: Promise<void>;
+  /** Resolves when the mirror has stopped. */
+  readonly done: Promise<void>;
   #session: Session | null = null;
   #tracker: SubtreeTracker | null = null;
   #isCurrent = false;
@@ -44,7 +45,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
     this.tree = new LocalTree(this.#copy, options.clock);
     this.#source = source;
     this.#options = options;
-    this.#done = this.#run();
+    this.done = this.#run();
   }
 
   get isCurrent(): boolean {
@@ -89,7 +90,7 @@ export class CopiedMirror extends MirrorView implements TrackerHost {
 
   async close(): Promise<void> {
     this.#closing.abort();
-    await this.#done;
+    await this.done;
   }
 
   // ---- what the tracker reports ----

@@ -37,7 +37,6 @@ import { INSPECT, nodeSummary } from '../../client/session/summary.ts';
 import { TreeEvents } from '../../client/session/tree-events.ts';
 import { WatchOwner, watchOf } from '../../client/session/watch-owner.ts';
 import { Watches } from '../../client/session/watches.ts';
-import type { MemoryMeter } from '../../seams/memory-meter.ts';
 import { eachChild } from '../../tree/each-child.ts';
 import type { TxnResult, ZnodeTree } from '../../tree/tree.ts';
 import { configText, serversIn } from '../../zab/ensemble-config.ts';
@@ -115,8 +114,8 @@ export interface NodeExtras {
   readonly sessionRecord?: SessionRecord;
   /** Set for the node of an application, except in the test tools whose users cause outages on purpose. */
   readonly hasAlarms?: boolean;
-  /** Set if the memory budget follows from the memory of this thread. */
-  readonly memory?: MemoryMeter;
+  /** Set for the application's half of a node whose replica is in another thread. */
+  readonly hasThread?: boolean;
 }
 
 export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNode {
@@ -154,7 +153,6 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #settler = new CallSettler();
   readonly #ready = new ReadyCalls();
   #session: KeptNodeSession | null = null;
-  #unwatchMemory: (() => void) | undefined;
   #lastCxid = 0;
   #starting: Promise<void> | null = null;
   readonly #life = new NodeLifecycle();
@@ -173,7 +171,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   constructor(
     options: ResolvedOptions,
     engine: (hooks: ReplicaHooks) => Engine,
-    { services = [], guests, sessionRecord, hasAlarms, memory }: NodeExtras = {},
+    { services = [], guests, sessionRecord, hasAlarms, hasThread = false }: NodeExtras = {},
   ) {
     super(logListenerErrors(options.logger));
     this.#services = services;
@@ -201,7 +199,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const log = (text: string): void => options.logger('warn', text, { server: options.id });
     // With a replica thread, the application's node warns.
     const warn = guests === undefined ? (this.alarms?.raise ?? log) : () => {};
-    this.#budget = new BudgetWatch(options, { control: this.#engine, access, meter: memory, warn });
+    this.#budget = new BudgetWatch(options, { control: this.#engine, access, hasThread, warn });
     const host: HolderHost = {
       control: this.#engine,
       access,
@@ -341,7 +339,6 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     };
     try {
       this.#options.processMeter.start((ms) => this.#blocked(ms));
-      this.#unwatchMemory = this.#options.account.host?.watch();
       this.#budget.start();
       this.#opening.begin(this.#services, this.#serviceHost);
       this.#engine.start(done);
@@ -431,7 +428,6 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#life.end(cause);
     this.#opening.cancel();
     this.#budget.stop();
-    this.#unwatchMemory?.();
     this.alarms?.setOutage(false);
     if (isRunning) this.#options.audit?.server('serverStop', 'invoked');
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');

@@ -39,6 +39,7 @@ export const REPLICA_SETTINGS = {
   maxOutstanding: integer({ default: 100_000, min: 1 }),
   maxOutstandingBytes: integer({ default: 536_870_912, min: 1, max: Number.MAX_SAFE_INTEGER }),
   maxLearnerBacklog: integer({ default: 268_435_456, min: 1, max: Number.MAX_SAFE_INTEGER }),
+  manageGc: toggle({ default: true }),
   fsyncWarningThreshold: integer({ default: 1000, min: 1, key: 'fsync.warningthresholdms' }),
 
   skipAcl: toggle({ default: false, key: 'skipACL' }),

@@ -5,6 +5,7 @@ import type { Request, SnapshotSource, TxnHeader } from '../../base/model/record
 import { clearArray } from '../../base/util/clear-array.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
+import { countTraffic } from '../../base/util/traffic.ts';
 import { UnbatchedWrites } from '../../base/util/unbatched-writes.ts';
 import type { Contact } from '../../client/session/contact.ts';
 import { deferOnce } from '../../io/async/defer-once.ts';
@@ -734,6 +735,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   #applyOne(entry: LogEntry): void {
     this.#unchecked += memoryOf(entry);
+    countTraffic(entry.bytes.length);
     const hidden = this.#state.incoming !== null;
     const { txn, result } = this.#state.apply(entry, this.#applying);
     this.#replicaMetrics.applied(txn);

@@ -1,4 +1,5 @@
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
+import { countTraffic } from '../../base/util/traffic.ts';
 import { JuteWriter } from '../../io/wire/jute.ts';
 import { encodeQuorumMessage } from '../../io/wire/quorum.ts';
 import type { QuorumMessage } from '../../zab/messages.ts';
@@ -41,6 +42,7 @@ export class PacketOutput {
     const writer = this.#writer;
     if (writer.pos === 0) return;
     const bytes = writer.copy();
+    countTraffic(bytes.length);
     if (writer.buf.length > THRESHOLDS.feedKeptBytes) this.#writer = new JuteWriter(4096);
     else writer.reset();
     this.#send(bytes);

@@ -11,6 +11,7 @@ import { Fifo } from '../../base/util/fifo.ts';
 import { Inbox } from '../../base/util/inbox.ts';
 import { LongMap } from '../../base/util/long-map.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
+import { countTraffic } from '../../base/util/traffic.ts';
 import { Contact } from '../../client/session/contact.ts';
 import { QuorumDecoder } from '../../io/wire/quorum.ts';
 import { decodeTxn } from '../../io/wire/txn.ts';
@@ -296,6 +297,7 @@ export class RemoteReplica implements Engine, Guided {
 
   #onPackets({ bytes, generation }: PacketsMessage): void {
     const messages: QuorumMessage[] = [];
+    countTraffic(bytes.length);
     this.#decoder.push(bytes, messages);
     for (const message of messages) this.#packet(message);
     this.#window.advance();

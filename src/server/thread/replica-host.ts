@@ -3,7 +3,6 @@ import { asError } from '../../base/util/assert.ts';
 import { NOTICED_PAUSE } from '../../client/session/lease-terms.ts';
 import { QuorumDecoder } from '../../io/wire/quorum.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
-import type { MemoryMeter } from '../../seams/memory-meter.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { type Engine, LocalNode } from '../node/ensemble-node.ts';
 import type { Guided } from '../node/guidance.ts';
@@ -30,7 +29,6 @@ export interface ReplicaHostParts {
   /** For an instance of a fleet: what takes the application's guidance. It is called once the engine exists. */
   readonly guided?: () => Guided;
   readonly services?: readonly Service[];
-  readonly memory?: MemoryMeter;
   readonly maxUnread?: number;
   /** How long the sessions of an unresponsive application are kept alive, in ms. @default no limit */
   readonly hangTimeout?: number;
@@ -60,7 +58,7 @@ export class ReplicaHost {
   #silence = 0;
 
   constructor(options: ResolvedOptions, parts: ReplicaHostParts) {
-    const { link, engine, services, memory, hangTimeout = Number.POSITIVE_INFINITY, lines } = parts;
+    const { link, engine, services, hangTimeout = Number.POSITIVE_INFINITY, lines } = parts;
     // A single transaction is no backlog, however large.
     const maxUnread = parts.maxUnread ?? Math.max(MAX_UNREAD, 2 * options.maxRequestBytes);
     const limits = new ReplicationLimits(options);
@@ -86,7 +84,7 @@ export class ReplicaHost {
       this.#guests = new GuestSessions(host, this.#feed);
       return this.#guests;
     };
-    this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, { services, memory, guests: newGuests });
+    this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, { services, guests: newGuests });
     const guided = parts.guided?.();
     this.#guided = guided;
     if (guided) guided.verdictChanged = () => this.#feed.notify({ kind: 'verdict', verdict: guided.verdict });

@@ -32,6 +32,9 @@ export interface Shape {
   readonly memory: number;
   readonly parent: boolean;
   readonly node: string;
+  readonly leaderTimeout: number;
+  /** What the application keeps in its heap, in MiB. */
+  readonly heap?: number;
 }
 
 /** A fleet of voters, each in a cgroup of its own. */
@@ -54,9 +57,10 @@ export class LimitedFleet {
   }
 
   start(i: number): void {
-    const { ports, thread, node } = this.#shape;
+    const { ports, thread, node, leaderTimeout, heap } = this.#shape;
     const hook = pathOf('../ensemble/hanging-writes.mjs');
-    const command = ['env', `ZAB_TEST_FIFO=${this.#fifo(i)}`, node, '--import', hook, join(outdir, 'program.js')];
+    const flags = ['--import', hook, ...(heap ? [`--max-old-space-size=${heap + 200}`] : [])];
+    const command = ['env', `ZAB_TEST_FIFO=${this.#fifo(i)}`, node, ...flags, join(outdir, 'program.js')];
     this.instances[i] = new InstanceProcess(this.#groups[i].enclose(command), {
       discover: ports.map((port) => `127.0.0.1:${port}`),
       voters: ports.length,
@@ -65,10 +69,11 @@ export class LimitedFleet {
       port: ports[i],
       dataDir: join(this.#root, `${i}`),
       thread,
+      heap,
+      leaderTimeout,
       // No timeout may end a fault before the memory does, however slowly this machine writes.
       syncLimit: 30,
       initLimit: 60,
-      leaderTimeout: 10_000,
     });
   }
 

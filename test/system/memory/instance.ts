@@ -1,24 +1,68 @@
 import { randomBytes } from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
 import { createInterface } from 'node:readline';
 import { setImmediate as turn } from 'node:timers/promises';
+import v8 from 'node:v8';
 import { createEnsembleNode, type FleetOptions, type Logger, type ZabError } from '../../../src/index.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
+import { countForcedCollections, fillHeap, serve } from '../../support/busy-application.mjs';
 
-/* An instance for main.ts, with the protocol of test/unit/operations/fleet/instance-program.ts. */
+/* An instance for the runs in this folder, with the protocol of test/unit/operations/fleet/instance-program.ts. */
 
 const VALUE = randomBytes(50_000).toString('hex');
 const WRITERS = 8;
 
+const flags: string[] = [];
+const { setFlagsFromString } = v8;
+v8.setFlagsFromString = (flag) => {
+  if (flag !== flags.at(-1)) flags.push(flag);
+  setFlagsFromString(flag);
+};
+syncBuiltinESMExports();
+
+/** `heap` is what the application keeps, in MiB. */
+const { heap = 0, ...options } = JSON.parse(process.argv[2]) as FleetOptions & { heap?: number };
+fillHeap(heap);
+const forced = countForcedCollections();
+
 const logger: Logger = (level, line) => console.error(`${new Date().toISOString()} ${level}: ${line}`);
-const node = await createEnsembleNode({ ...(JSON.parse(process.argv[2]) as FleetOptions), logger });
+const node = await createEnsembleNode({ ...options, logger });
 const map = await SharedMap.open(node, '/map', { codec: text });
 const queue = new Queue(node.session, '/jobs', { codec: text });
 
 const concurrently = (task: (i: number) => Promise<unknown>) =>
   Promise.all(Array.from({ length: WRITERS }, (_, i) => task(i)));
 
+async function outcomesOf(count: number, call: (i: number) => Promise<unknown>): Promise<Record<string, number>> {
+  const outcomes: Record<string, number> = {};
+  for (const result of await Promise.allSettled(Array.from({ length: count }, (_, i) => call(i)))) {
+    const outcome = result.status === 'fulfilled' ? 'done' : result.reason.code;
+    outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
+  }
+  return outcomes;
+}
+
 const commands = {
-  status: async () => ({ ...node.metrics(), role: node.role, pid: process.pid }),
+  serve,
+  collect: async () => globalThis.gc!(),
+  /** What has been done to the garbage collector of this thread. */
+  async collector() {
+    const young = v8.getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')!.space_size;
+    return { forced: forced(), flags, young };
+  },
+  smallWrites: (count: number) => outcomesOf(count, (i) => map.set(`small-${i}`, 'x')),
+  /** Runs jobs that each add a key. */
+  async storeResults(count: number) {
+    await queue.putAll(Array(count).fill('job'));
+    return outcomesOf(count, async () => {
+      const job = await queue.take();
+      await map.transaction((tx) => {
+        tx.set(job.id, 'result');
+        tx.done(job);
+      });
+    });
+  },
+  status: async () => ({ ...node.metrics(), role: node.role, epoch: node.epoch, pid: process.pid }),
   /** Fills the budget with the entries of a map and with jobs. */
   async fill(): Promise<void> {
     await concurrently((i) => map.set(`hot-${i}`, VALUE));

@@ -1,19 +1,23 @@
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { freePortRanges } from '../../../examples/support/ports.ts';
+import { sendRequests } from '../../support/busy-application.mjs';
 import { LimitedFleet } from './fleet.ts';
 
-const USAGE = `npm run limits -- [--instances 3,5] [--thread false,true] [--memory 256] [--parent] [--only PATTERN] [--node PATH] [--verbose]
+const USAGE = `npm run limits -- [--instances 3,5] [--thread false,true] [--memory 256] [--parent] [--leader-timeout 10000] [--heap MIB] [--only PATTERN] [--node PATH] [--verbose]
 
 Runs fleets whose instances each have a cgroup of --memory MiB, fills their budget with values of 100 KB, and causes faults under load.
 Prints the most memory that any instance has used during each fault, and fails if a process ends. Needs Linux and root.
-With --parent, the limit is on the parent of each instance's cgroup.`;
+With --parent, the limit is on the parent of each instance's cgroup.
+With --heap, each application keeps that much, and the leader must keep its role while it serves uploads and writes.`;
 
 const { values } = parseArgs({
   options: {
     instances: { type: 'string', default: '3,5' },
     thread: { type: 'string', default: 'false,true' },
     memory: { type: 'string', default: '256' },
+    'leader-timeout': { type: 'string', default: '10000' },
+    heap: { type: 'string', default: '0' },
     only: { type: 'string', default: '' },
     node: { type: 'string', default: process.execPath },
     parent: { type: 'boolean', default: false },
@@ -82,12 +86,33 @@ async function run(fleet: LimitedFleet): Promise<void> {
   }
 }
 
+async function serveUploads(fleet: LimitedFleet): Promise<void> {
+  const [before] = await fleet.settled();
+  const leader = fleet.instances[before.i];
+  const port = await leader.call('serve');
+  for (const megabytes of [0, 200]) {
+    await Promise.all([sendRequests(port, 'uploads', 3000), fleet.overwrite(before.i, megabytes)]);
+    const [[after], { forced }] = [await fleet.settled(), await leader.call('collector')];
+    const counts = `${forced} forced collections, ${after.epoch - before.epoch} elections`;
+    console.log(`  3,000 uploads and ${megabytes} MB of writes: ${inMib(fleet.peak)}, ${counts}`);
+    assert.deepEqual([after.i, after.epoch], [before.i, before.epoch], 'the leader has lost its role');
+  }
+}
+
+const [heap, leaderTimeout] = [Number(values.heap), Number(values['leader-timeout'])];
 for (const size of values.instances.split(',').map(Number))
   for (const thread of values.thread.split(',').map((word) => word === 'true')) {
     console.log(`${size} instances of ${values.memory} MiB, ${thread ? 'with' : 'without'} thread`);
     const ports = await freePortRanges(size, 3);
-    const fleet = new LimitedFleet({ ...values, ports, thread, memory: Number(values.memory) * MIB });
-    await run(fleet).catch((error) => {
+    const fleet = new LimitedFleet({
+      ...values,
+      ports,
+      thread,
+      heap,
+      leaderTimeout,
+      memory: Number(values.memory) * MIB,
+    });
+    await (heap > 0 ? serveUploads : run)(fleet).catch((error) => {
       console.log(`  FAILED at ${inMib(fleet.peak)}: ${error.message}`);
       process.exitCode = 1;
     });

@@ -1,63 +1,122 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { runInNewContext } from 'node:vm';
-import { expect, test } from 'vitest';
-import { garbageCollector } from '../../../src/nodejs/garbage.ts';
-import { ProcessMemory } from '../../../src/nodejs/host-memory.ts';
+import { expect, onTestFinished, test } from 'vitest';
+import { countTraffic } from '../../../src/base/util/traffic.ts';
+import { hostMemory, ProcessMemory } from '../../../src/nodejs/host-memory.ts';
+import { MEMORY_RUNTIME } from '../../../src/nodejs/memory-runtime.ts';
 
 const MIB = 1 << 20;
 
-/** A process whose use is set in MiB. The garbage is in the heap, and the buffers are garbage too. */
-function processOf(limit: number, heapLimit = limit) {
-  const state = { other: 30, live: 10, garbage: 0, buffers: 0, collections: 0, isBlind: false, isFrozen: false };
-  let now = 0;
-  const memory = new ProcessMemory({
-    limit: limit * MIB,
-    heapLimit: heapLimit * MIB,
-    now: () => (now += 100),
+/** A process with one node, whose use is set in MiB. The garbage is in the heap, and the buffers are garbage too. */
+function processOf(limit: number, heapLimit = limit, { live = 10, data = 0, objects = 0, maxPause = 500 } = {}) {
+  const state = { other: 30, live, garbage: 0, buffers: 0, collections: 0, isBlind: false, young: Infinity, now: 0 };
+  let collected: () => void;
+  const memory = new ProcessMemory(limit * MIB, {
+    heapLimit: () => heapLimit * MIB,
+    now: () => (state.now += 20),
     collect: () => void Object.assign(state, { garbage: 0, buffers: 0, collections: state.collections + 1 }),
-    freezeYoungGeneration: () => (state.isFrozen = true),
+    capYoungGeneration: (bytes) => (state.young = bytes / MIB),
+    observeCollections(listener) {
+      collected = listener;
+      return () => {};
+    },
     read() {
       const { other, live, garbage, buffers, isBlind } = state;
       if (isBlind) throw new Error('EMFILE');
       return {
         process: (other + live + garbage + buffers) * MIB,
         heap: (live + garbage) * MIB,
-        external: buffers * MIB,
+        buffers: buffers * MIB,
       };
     },
   });
-  return { memory, state };
+  const user = {
+    account: { treeBytes: () => data * MIB, maps: { data: 0, objects: objects * MIB } },
+    maxPause,
+    collected() {},
+  };
+  onTestFinished(memory.watch(user));
+  return { memory, state, user, collected };
 }
 
-test('lends up to half of the process and of the heap, whoever uses the rest', () => {
-  const { memory, state } = processOf(256);
-  expect(memory.spare()).toBe(88 * MIB);
-  state.other = 150;
-  expect(memory.spare()).toBe(0);
-  expect(processOf(4096, 64).memory.spare()).toBe(22 * MIB);
+const move = (mebibytes: number) => countTraffic(mebibytes * MIB);
+
+test('a thread has one sampler', () => {
+  expect(hostMemory()).toBe(hostMemory());
+});
+
+test('what is free in both the process and the heap is spare', () => {
+  expect(processOf(256).memory.spare()).toBe(184 * MIB);
+  expect(processOf(4096, 64).memory.spare()).toBe(54 * MIB);
 });
 
 test.each([
-  [256, { garbage: 140 }, 0],
-  [256, { garbage: 160 }, 1],
-  [256, { other: 60, buffers: 10 }, 0],
-  [256, { other: 60, buffers: 20 }, 1],
-  [4096, { garbage: 3500, buffers: 64 }, 0],
-  [4096, { garbage: 3900 }, 1],
+  [256, { garbage: 140 }, 100, 0],
+  [256, { garbage: 160 }, 100, 1],
+  [256, { buffers: 160 }, 100, 1],
+  [256, { buffers: 210 }, 0.5, 0],
+  [4096, { garbage: 3500, buffers: 64 }, 2000, 0],
+  [4096, { garbage: 3900 }, 2000, 1],
   // A second collection would free nothing.
-  [256, { live: 200 }, 1],
-])('with a limit of %d MiB and %j, it collects %d times', (limit, use, collections) => {
-  const { memory, state } = processOf(limit);
-  Object.assign(state, use);
-  for (let i = 0; i < 3; i++) memory.relieve();
+  [256, { live: 160 }, 100, 1],
+])('with a limit of %d MiB, %j and traffic of %d MiB, it collects %d times', (limit, use, traffic, collections) => {
+  const { state } = processOf(limit);
+  Object.assign(state, use, { other: 40 });
+  for (let i = 0; i < 3; i++) move(traffic);
   expect(state.collections).toBe(collections);
 });
 
-test('looks more often as the memory fills', () => {
-  const { memory, state } = processOf(256);
-  expect([processOf(4096).memory.relieve(), memory.relieve()]).toEqual([1000, 184]);
-  state.live = 200;
-  expect(memory.relieve()).toBe(10);
+test("light traffic does not add up across V8's own collections", () => {
+  const { state, collected } = processOf(256);
+  for (let i = 0; i < 100; i++) {
+    state.buffers = 200;
+    move(1);
+    state.buffers = 0;
+    collected();
+  }
+  expect(state.collections).toBe(0);
+});
+
+test.each([
+  ['objects of the application', {}, 0],
+  ['objects of maps', { data: 550, objects: 300 }, 0],
+  ['large values', { data: 550 }, 1],
+  ['objects, and a long timeout', { maxPause: 5000 }, 1],
+])('a heap of 600 MiB with %s', (_, kept, collections) => {
+  const { memory, state } = processOf(1024, 1024, { live: 600, ...kept });
+  state.garbage = 300;
+  move(300);
+  memory.isExhausted();
+  memory.collect();
+  expect(state.collections).toBe(collections);
+});
+
+test.each([
+  [{ objects: 500 }, 200, 0],
+  [{ objects: 500 }, 300, 1],
+  [{ objects: 100 }, 300, 0],
+  [{ objects: 500, maxPause: 0 }, 300, 0],
+])('under a limit that V8 does not see, with %j and garbage of %d, it risks %d long pauses', (kept, garbage, count) => {
+  const { state } = processOf(1024, 4096, { live: 600, ...kept });
+  state.garbage = garbage;
+  move(garbage);
+  expect(state.collections).toBe(count);
+});
+
+test('one node that forbids it keeps its whole thread from collections and flags while it runs', () => {
+  const { memory, state, user } = processOf(256, 4096);
+  const stop = memory.watch({ ...user, maxPause: 0 });
+  state.buffers = 200;
+  for (let i = 0; i < 2; i++) move(100);
+  expect(state).toMatchObject({ collections: 0, young: Infinity });
+  stop();
+  move(1);
+  expect(state).toMatchObject({ collections: 1, young: 8 });
+});
+
+test('a heap that cannot be collected is exhausted only at a level which garbage does not reach', () => {
+  const { memory, state } = processOf(4096, 1000, { live: 700 });
+  expect([150, 210].map((garbage) => Object.assign(state, { garbage }) && memory.isExhausted())).toEqual([false, true]);
 });
 
 test.each([
@@ -66,8 +125,10 @@ test.each([
 ])('garbage exhausts neither a process of %d MiB nor a heap of %d', (limit, heapLimit, amount) => {
   const { memory, state } = processOf(limit, heapLimit);
   state.garbage = amount;
+  move(amount);
   expect(memory.isExhausted()).toBe(false);
   state.live = amount;
+  move(amount);
   expect(memory.isExhausted()).toBe(true);
   state.isBlind = true;
   expect(memory.isExhausted()).toBe(true);
@@ -77,18 +138,22 @@ test('a collection frees garbage, and leaves no trace in later contexts', async 
   const before = runInNewContext('typeof gc');
   const garbage = new WeakRef({});
   await turn();
-  garbageCollector()();
+  MEMORY_RUNTIME.collect();
   expect([garbage.deref(), runInNewContext('typeof gc')]).toEqual([undefined, before]);
 });
 
 test.each([
-  [256, 4096, true],
-  [256, 256, false],
-  [2048, 4096, false],
-])('with a limit of %d MiB and a heap of %d, the young generation is frozen: %s', (limit, heapLimit, isFrozen) => {
-  const { memory, state } = processOf(limit, heapLimit);
-  memory.watch()();
-  expect(state.isFrozen).toBe(isFrozen);
+  [256, 4096, 100, 8],
+  [256, 4096, 5000, Infinity],
+  [256, 256, 100, Infinity],
+  [2048, 4096, 100, Infinity],
+])('with %d MiB, a heap of %d and traffic every %d ms, the young generation gets %d', (limit, heap, period, young) => {
+  const { state } = processOf(limit, heap);
+  for (let i = 0; i < 3; i++) {
+    state.now += period;
+    move(2);
+  }
+  expect(state.young).toBe(young);
 });
 
 test('pages that the heap has freed and the process still has are room', () => {

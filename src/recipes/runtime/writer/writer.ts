@@ -2,6 +2,7 @@ import { ZabError } from '../../../base/model/errors.ts';
 import { Chain } from '../../../base/util/chain.ts';
 import { detached } from '../../../base/util/detached.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { countTraffic } from '../../../base/util/traffic.ts';
 import { TransientMap } from '../../../base/util/transient-map.ts';
 import { runtimeOf } from '../runtime.ts';
 import { acceptWrite } from '../shutdown.ts';
@@ -87,6 +88,7 @@ export class Writer<Call extends WriteCall, Plans extends Planner<Call> = Planne
 
   /** Returns the call's result. Throws OVERLOADED, or NODE_STOPPED. */
   submit<Result>(call: Call): Promise<Result> {
+    countTraffic(call.bytes);
     if (this.#pending >= MAX_CALLS) throw this.#overloaded(`${MAX_CALLS} writes`);
     if (this.#pending > 0 && this.#bytes + call.bytes > MAX_BYTES)
       throw this.#overloaded(`${MAX_BYTES} bytes of writes`);

@@ -2,10 +2,10 @@ import { Perms } from '../../../base/model/codes.ts';
 import type { Id } from '../../../base/model/records.ts';
 import { LogThrottle } from '../../../base/util/log-throttle.ts';
 import type { Access } from '../../../client/session/access.ts';
-import type { MemoryMeter } from '../../../seams/memory-meter.ts';
 import { queuedElements } from '../../../tree/budget/queued-elements.ts';
 import { footprintOf, largestSubtrees, type Subtree } from '../../../tree/footprint.ts';
 import { outer, parentOf } from '../../../tree/paths.ts';
+import { FORMS } from '../../options/forms.ts';
 import type { ResolvedOptions } from '../../options/resolve.ts';
 import { type Budget, NO_BUDGET } from '../../replica/budget.ts';
 import type { ReplicaControl } from '../../replica/hooks.ts';
@@ -21,8 +21,8 @@ const CACHE_TIME = 1000;
 export interface BudgetHost {
   readonly control: ReplicaControl;
   readonly access: Access;
-  /** Without a meter, only the option `memoryBudget` sets a budget. */
-  readonly meter: MemoryMeter | undefined;
+  /** Whether the replica is in another thread. */
+  readonly hasThread: boolean;
   warn(text: string): void;
 }
 
@@ -32,6 +32,7 @@ export class BudgetWatch {
   readonly #host: BudgetHost;
   readonly #throttle = new LogThrottle();
   #probe: CapacityProbe | undefined;
+  #unwatch: (() => void) | undefined;
   /** How many of the warnings have been given. */
   #warned = 0;
   #largest: { readonly at: number; readonly subtrees: readonly Subtree[] } | undefined;
@@ -42,13 +43,19 @@ export class BudgetWatch {
   }
 
   start(): void {
-    const { control, meter } = this.#host;
-    const { memoryBudget, clock, account } = this.#options;
-    if (meter === undefined || memoryBudget !== undefined) return;
-    account.retained = () => this.#probe?.retained();
-    this.#probe = new CapacityProbe(meter, clock, {
+    const { control, hasThread } = this.#host;
+    const { memoryBudget, clock, account, form, manageGc, leaderTimeout, syncTime } = this.#options;
+    if (account.memory === undefined) return;
+    // A pause of the application does not silence a replica in another thread.
+    const timeout = hasThread || leaderTimeout === 0 ? syncTime / 2 : Math.min(leaderTimeout, syncTime);
+    const collected = (): void => this.#probe?.measure(true);
+    account.treeBytes = () => footprintOf(control.tree);
+    this.#unwatch = account.memory.watch({ account, maxPause: manageGc ? timeout / 2 : 0, collected });
+    if (!FORMS[form].hasBudget || memoryBudget !== undefined) return;
+    this.#probe = new CapacityProbe(account.memory, clock, hasThread, {
       size: () => (control.serving ? footprintOf(control.tree) : undefined),
       elements: () => queuedElements(control.tree),
+      maps: account.maps,
       measured: (capacity, isOverfull) => {
         account.isOverfull = isOverfull;
         control.canHold?.(capacity, 'node');
@@ -59,6 +66,7 @@ export class BudgetWatch {
 
   stop(): void {
     this.#probe?.stop();
+    this.#unwatch?.();
   }
 
   /** Must be called when the tree has changed. */

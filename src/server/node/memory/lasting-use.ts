@@ -1,5 +1,4 @@
-import type { MemoryUse } from '../../../seams/memory-meter.ts';
-import { COST } from './capacity.ts';
+import type { MemoryUse } from './capacity.ts';
 
 /** Memory has stayed in use after this many ms. */
 const WINDOW = 60_000;
@@ -7,33 +6,27 @@ const WINDOW = 60_000;
 interface Sample {
   readonly at: number;
   readonly use: MemoryUse;
-  /** The smallest size of the tree since then. What has replaced deleted data might cost more than that did. */
-  size: number;
+  /** The least `explained` since then. What has replaced deleted data might cost more than that did. */
+  explained: number;
 }
 
 /**
  * Separates the memory that stays in use from what an application needs for a moment. An increase counts at once as far
- * as the growth of the tree could explain it, and otherwise only when it has lasted.
+ * as the growth of the tree and its maps could explain it, and otherwise only when it has lasted.
  */
 export class LastingUse {
   #samples: Sample[] = [];
 
-  /** All that is in use now counts. */
-  reset(): void {
-    this.#samples = [];
-  }
-
-  /** Takes a measurement with a tree of `size` bytes, and returns the part of it that counts. */
-  add(at: number, size: number, use: MemoryUse): MemoryUse {
+  /** Returns the part of a measurement that counts. `explained` is the most that the tree and its maps could take. */
+  add(at: number, explained: number, use: MemoryUse): MemoryUse {
     this.#samples = this.#samples.filter((sample) => at - sample.at < WINDOW);
     let { heap, buffers } = use;
     for (const sample of this.#samples) {
-      sample.size = Math.min(sample.size, size);
-      const explained = COST.max * (size - sample.size);
-      heap = Math.min(heap, sample.use.heap + explained);
-      buffers = Math.min(buffers, sample.use.buffers + explained);
+      sample.explained = Math.min(sample.explained, explained);
+      heap = Math.min(heap, sample.use.heap + explained - sample.explained);
+      buffers = Math.min(buffers, sample.use.buffers + explained - sample.explained);
     }
-    this.#samples.push({ at, use, size });
+    this.#samples.push({ at, use, explained });
     return { heap, buffers };
   }
 }

@@ -1,6 +1,7 @@
 import { ZabError } from '../../../base/model/errors.ts';
 import { Fifo } from '../../../base/util/fifo.ts';
 import { Admission } from '../../../base/util/memory-account.ts';
+import { countTraffic } from '../../../base/util/traffic.ts';
 import { type Call, outOfMemory, overloaded } from '../../../client/session/calls.ts';
 import type { ResolvedOptions } from '../../options/resolve.ts';
 
@@ -32,6 +33,7 @@ export class OutstandingCalls {
   /** The error for a call that exceeds a limit; null if it is admitted. */
   refusal(bytes: number, hasReserve: boolean, path: string | undefined): ZabError | null {
     const { maxOutstanding, maxOutstandingBytes, maxRequestBytes } = this.#limits;
+    countTraffic(bytes);
     if (this.count >= (hasReserve ? 2 * maxOutstanding : maxOutstanding)) return overloaded(path);
     if (!this.#hasMemory(bytes, hasReserve)) return outOfMemory(`${this.count} calls`, path);
     if (bytes === 0 || this.#bytes === 0 || this.#bytes + bytes <= maxOutstandingBytes) return null;

@@ -22,8 +22,19 @@ test('the manual lists the shares', () => {
   );
 });
 
+test('half of the free memory is lent, apart from the room for a second tree', () => {
+  const account = accountOf(256, 256, () => 40 * MIB);
+  const loanWith = (tree: number) => Object.assign(account, { treeBytes: () => tree * MIB }).limit('calls') / MIB - 6;
+  expect([0, 30, 50].map(loanWith)).toEqual([20, 5, 0]);
+});
+
+test("beside a small tree, the application's own calls can borrow however full the memory is", () => {
+  const account = accountOf(256, 256, () => -MIB);
+  expect(['calls', 'recipes', 'clientReplies'].map((kind) => account.limit(kind) / MIB)).toEqual([10, 10, 2]);
+});
+
 test('callers borrow spare memory, and have their reserve even when the loan has shrunk', () => {
-  let spare = 50 * MIB;
+  let spare = 100 * MIB;
   const admission = new Admission(
     accountOf(256, 256, () => spare),
     'calls',

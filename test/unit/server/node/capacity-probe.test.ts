@@ -5,18 +5,16 @@ const MIB = 1 << 20;
 
 /** A heap of 256 MiB with a tree of 16. Sizes are in MiB. */
 function probed() {
-  const state = { size: 0, live: 10, garbage: 0, capacity: 0, forced: 0 };
-  let [now, tick, collected] = [0, () => {}, () => {}];
+  const state = { size: 0, live: 10, garbage: 0, capacity: 0, forced: 0, maps: { data: 0, objects: 0 } };
+  let [now, tick] = [0, () => {}];
   const collect = () => {
     state.garbage = 0;
-    collected();
+    probe.measure(true);
   };
-  const meter = {
-    start(listener) {
-      collected = listener;
-      return { heap: 256 * MIB, process: Infinity, overhead: 0, trees: 1 };
-    },
-    use: () => ({ heap: (state.live + state.garbage) * MIB, buffers: 0 }),
+  const memory = {
+    limit: Infinity,
+    heapLimit: 256 * MIB,
+    read: () => ({ resident: 0, heap: (state.live + state.garbage) * MIB, buffers: 0 }),
     collect() {
       state.forced++;
       now += 50;
@@ -24,9 +22,10 @@ function probed() {
     },
   };
   const clock = { now: () => now, setTimer: (_ms, task) => (tick = task), clearTimer() {} };
-  const probe = new CapacityProbe(meter, clock, {
+  const probe = new CapacityProbe(memory, clock, false, {
     size: () => state.size * MIB,
     elements: () => 0,
+    maps: state.maps,
     measured: (capacity) => (state.capacity = Math.round(capacity / MIB)),
   });
   const pass = (seconds: number) => {
@@ -42,7 +41,7 @@ function probed() {
     collect();
   };
   grow(16, 1);
-  return { probe, state, pass, grow, collect };
+  return { state, pass, grow, collect };
 }
 
 test('memory that the application uses for less than a minute does not move the capacity', () => {
@@ -60,7 +59,7 @@ test('memory that the application uses for less than a minute does not move the 
     }
 });
 
-test('memory that stays in use lowers it, and its release is noticed without waiting for V8', () => {
+test('memory that stays in use lowers it, and its release is looked for with collections', () => {
   const { state, pass, collect } = probed();
   const { capacity } = state;
   state.live += 165;
@@ -83,9 +82,10 @@ test.each([0, 16])('costly data counts at once, also in the place of %d MiB of c
   expect(state.forced).toBe(0);
 });
 
-test('a map that has been opened counts at once', () => {
-  const { probe, state } = probed();
+test('a map that has been opened counts at once, even if it takes more than estimated', () => {
+  const { state, collect } = probed();
   state.live += 165;
-  probe.retained();
+  state.maps.objects = 90 * MIB;
+  collect();
   expect(state.capacity).toBeLessThan(16);
 });

@@ -46,6 +46,7 @@ test('defaults are filled in', () => {
     initLimit: 10,
     syncLimit: 5,
     leaderTimeout: 0,
+    manageGc: true,
     initTime: 20_000,
     syncTime: 10_000,
     election: 'fast',
