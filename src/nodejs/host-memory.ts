@@ -25,6 +25,8 @@ export class ProcessMemory implements HostMemory {
   readonly #runtime: typeof MEMORY_RUNTIME;
   readonly #users = new Set<MemoryUser>();
   readonly #margin: number;
+  /** With fewer free bytes, V8 cannot be expected to collect before the process is killed. */
+  readonly #lastRoom: number;
   readonly #leastGarbage: number;
   #reading: MemoryReading = { resident: 0, process: 0, heap: 0, buffers: 0 };
   #readAt = Number.NEGATIVE_INFINITY;
@@ -44,6 +46,7 @@ export class ProcessMemory implements HostMemory {
     const isUnseen = limit <= LEVELS.young.limit && this.heapLimit > 1.5 * limit;
     this.youngLimit = isUnseen ? LEVELS.young.part * limit : Number.POSITIVE_INFINITY;
     this.#margin = Math.min(LEVELS.margin.part * limit, LEVELS.margin.bytes);
+    this.#lastRoom = this.#margin / (this.heapLimit > limit ? 2 : 4);
     this.#leastGarbage = LEVELS.garbage * Math.min(limit, this.heapLimit);
     this.read();
   }
@@ -86,12 +89,16 @@ export class ProcessMemory implements HostMemory {
   /** Every forced collection must pass this rule. */
   collect(bytes = 0): void {
     const garbage = GARBAGE_PER_BYTE * (traffic.bytes - this.#base.traffic);
-    if (garbage < Math.max(bytes, this.#leastGarbage) || !this.#isPauseBearable(garbage)) return;
+    if (garbage < Math.max(bytes, this.#leastGarbage) || this.#maxPause === 0) return;
+    // A kill would cost an election too, and more than any pause.
+    const isDoomed = this.limit - this.#reading.process < Math.min(garbage, this.#lastRoom);
+    if (!isDoomed && this.#pause(garbage) >= this.#maxPause) return;
     this.#runtime.collect();
     this.#rebase(true);
   }
 
-  #isPauseBearable(garbage: number): boolean {
+  /** Estimates how long a full collection takes, in ms. */
+  #pause(garbage: number): number {
     const own = { data: 0, objects: 0 };
     for (const { account } of this.#users) {
       own.data += account.treeBytes() + account.maps.data;
@@ -99,10 +106,7 @@ export class ProcessMemory implements HostMemory {
     }
     const live = Math.max(this.#base.heap, this.#reading.heap - garbage);
     // A collection spends its time on live objects, and hardly any on garbage or on the characters of strings.
-    const objects = Math.max(own.objects, live - Math.max(0, own.data - this.#base.buffers));
-    // If V8 would let the library's own heap outgrow the limit, the kill would cost more than any pause.
-    const isDoomed = this.heapLimit > this.limit && this.spare() < 0 && own.data + own.objects > live / 2;
-    return PAUSE_PER_BYTE * objects < this.#maxPause || (isDoomed && this.#maxPause > 0);
+    return PAUSE_PER_BYTE * Math.max(own.objects, live - Math.max(0, own.data - this.#base.buffers));
   }
 
   get #maxPause(): number {

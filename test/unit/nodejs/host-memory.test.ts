@@ -92,14 +92,16 @@ test.each([
 });
 
 test.each([
-  [{ objects: 500 }, 200, 0],
-  [{ objects: 500 }, 300, 1],
-  [{ objects: 100 }, 300, 0],
-  [{ objects: 500, maxPause: 0 }, 300, 0],
-])('under a limit that V8 does not see, with %j and garbage of %d, it risks %d long pauses', (kept, garbage, count) => {
-  const { state } = processOf(1024, 4096, { live: 600, ...kept });
-  state.garbage = garbage;
-  move(garbage);
+  [{ heapLimit: 4096, free: 140, traffic: 250 }, 0],
+  [{ heapLimit: 4096, free: 100, traffic: 250 }, 1],
+  [{ heapLimit: 4096, free: 100, traffic: 250, maxPause: 0 }, 0],
+  [{ heapLimit: 1024, free: 100, traffic: 250 }, 0],
+  [{ heapLimit: 1024, free: 50, traffic: 250 }, 1],
+  [{ heapLimit: 1024, free: 50, traffic: 20 }, 0],
+])('only a kill by its own garbage justifies a long pause: %j', ({ heapLimit, free, traffic, maxPause }, count) => {
+  const { state } = processOf(1024, heapLimit, { live: 600, maxPause });
+  state.garbage = 1024 - state.other - state.live - free;
+  move(traffic);
   expect(state.collections).toBe(count);
 });
 
