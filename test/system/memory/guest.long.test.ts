@@ -22,7 +22,6 @@ function start(container: number, heapLimit: number, options: object = {}, flags
 test.each([
   [{}, true],
   [{ manageGc: false }, false],
-  [{ leaderTimeout: 200 }, false],
 ])('with %j, uploads force no collection, and large writes do: %s', SLOW, async (options, collects) => {
   const instance = start(128, 128, { heap: 60, ...options });
   const port = await instance.call('serve');

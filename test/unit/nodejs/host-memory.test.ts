@@ -1,7 +1,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { runInNewContext } from 'node:vm';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { countTraffic } from '../../../src/base/util/traffic.ts';
+import { createEnsembleNode, memoryStorage } from '../../../src/index.ts';
 import { hostMemory, ProcessMemory } from '../../../src/nodejs/host-memory.ts';
 import { MEMORY_RUNTIME } from '../../../src/nodejs/memory-runtime.ts';
 
@@ -43,6 +44,16 @@ const move = (mebibytes: number) => countTraffic(mebibytes * MIB);
 
 test('a thread has one sampler', () => {
   expect(hostMemory()).toBe(hostMemory());
+});
+
+test.each([
+  [{}, 2500],
+  [{ leaderTimeout: 1000 }, 500],
+  [{ manageGc: false }, 0],
+])('a node with %j bears a pause of %d ms', async (options, maxPause) => {
+  using watch = vi.spyOn(hostMemory(), 'watch');
+  await using _node = await createEnsembleNode({ storage: memoryStorage(), ...options });
+  expect(watch).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ maxPause }));
 });
 
 test('what is free in both the process and the heap is spare', () => {
