@@ -4,8 +4,10 @@
  */
 
 exports.forge = () => {
+  const forge = require('node-forge/lib/forge.js');
+  // Each of these modules adds itself to that object.
   require('node-forge/lib/asn1.js');
   require('node-forge/lib/des.js');
   require('node-forge/lib/rc2.js');
-  return require('node-forge/lib/forge.js');
+  return forge;
 };

@@ -1,5 +1,4 @@
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
-import { createRequire } from 'node:module';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { pipeline, Readable } from 'node:stream';
 import { ZabError } from '../../base/model/errors.ts';
@@ -84,7 +83,7 @@ export class HttpService implements Service {
 
   #createServer(host: ServiceHost): Server {
     const { idleTimeout } = this.#address;
-    const server = loadHttp().createServer(
+    const server = createServer(
       {
         maxHeaderSize: MAX_HEADERS,
         // A large body can take any time, as long as data keeps arriving.
@@ -214,10 +213,3 @@ function send(
   // If the client disconnects, the rest of the body is not generated.
   else pipeline(Readable.from(bytes), response, () => {});
 }
-
-/**
- * An `import` of this module makes Node.js 24 load its whole WebSocket client too. Bundlers warn of a direct call of
- * `createRequire` with a computed path.
- */
-const loadHttp = (): typeof import('node:http') =>
-  Reflect.apply(createRequire, undefined, [process.execPath])('node:http');
