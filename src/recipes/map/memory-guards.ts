@@ -47,7 +47,7 @@ export class MapMemory {
  */
 export function checkRoomForResult(source: object, path: string): void {
   const { account } = internalsOf(source);
-  if (!account?.isOverfull || account.memory === undefined || !account.isLarge(account.maps)) return;
+  if (!account?.isOverfull || !account.isLarge(account.maps)) return;
   const why = 'nothing was written, because this process has no memory for the decoded value of another key';
   const use = `Its open maps take about ${Math.ceil((account.maps.data + account.maps.objects) / (1 << 20))} MiB`;
   const remedy = 'Delete keys, or give every instance more memory';
