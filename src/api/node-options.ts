@@ -235,7 +235,7 @@ export interface PortableNodeOptions {
    */
   readonly memoryBudget?: number | undefined;
   /**
-   * Lets a replica under heavy traffic force garbage collections and limit V8's young generation when memory is short.
+   * Lets a replica under load force garbage collections and limit V8's young generation when memory is short.
    * Without that, its garbage can exhaust a small container.
    *
    * @default true
