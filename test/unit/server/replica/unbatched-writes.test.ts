@@ -19,7 +19,10 @@ test('a write is expected to be unbatched when several before it were, and no ot
   expect(writes.areExpected(0)).toBe(false);
 });
 
-/** Reports the type of each message and whether it was urgent, or followed at once by an urgent one such as a PING. */
+/**
+ * Reports the type of each message and whether it was urgent, or followed at once by an urgent one. Messages that a
+ * PING flushes are left out, because real time decides when a PING is due.
+ */
 function recording(transport: Transport, sent: (type: number, isUrgent: boolean) => void): Transport {
   const record = (link: QuorumLink): QuorumLink => {
     const send = link.send.bind(link);
@@ -29,7 +32,8 @@ function recording(transport: Transport, sent: (type: number, isUrgent: boolean)
     };
     link.send = (message, isUrgent = false) => {
       buffered.push(message.type);
-      if (isUrgent) flush(true);
+      if (isUrgent && message.type === Packet.PING) buffered.length = 0;
+      else if (isUrgent) flush(true);
       else queueMicrotask(() => flush(false));
       send(message);
     };
