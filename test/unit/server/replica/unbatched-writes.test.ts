@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { UnbatchedWrites } from '../../../../src/base/util/unbatched-writes.ts';
 import type { QuorumLink, Transport } from '../../../../src/index.ts';
 import { Packet } from '../../../../src/zab/messages.ts';
@@ -19,10 +19,7 @@ test('a write is expected to be unbatched when several before it were, and no ot
   expect(writes.areExpected(0)).toBe(false);
 });
 
-/**
- * Reports the type of each message and whether it was urgent, or followed at once by an urgent one. Messages that a
- * PING flushes are left out, because real time decides when a PING is due.
- */
+/** Reports the type of each message and whether it was urgent, or followed at once by an urgent one. */
 function recording(transport: Transport, sent: (type: number, isUrgent: boolean) => void): Transport {
   const record = (link: QuorumLink): QuorumLink => {
     const send = link.send.bind(link);
@@ -32,8 +29,7 @@ function recording(transport: Transport, sent: (type: number, isUrgent: boolean)
     };
     link.send = (message, isUrgent = false) => {
       buffered.push(message.type);
-      if (isUrgent && message.type === Packet.PING) buffered.length = 0;
-      else if (isUrgent) flush(true);
+      if (isUrgent) flush(true);
       else queueMicrotask(() => flush(false));
       send(message);
     };
@@ -59,14 +55,22 @@ function recording(transport: Transport, sent: (type: number, isUrgent: boolean)
   };
 }
 
-test('messages of an unbatched write are sent immediately, and those of concurrent writes at the end of the turn', async () => {
+/** Starts three servers, and then stops their time so that no PING becomes due and flushes the messages under test. */
+async function startRecorded(sent: (type: number, isUrgent: boolean) => void) {
   const rig = new Rig({ voters: 3 });
+  const now = vi.spyOn(rig.clock, 'now');
+  for (const { id } of rig.servers) rig.make(id, { transport: recording(rig.network.transport(), sent) });
+  await Promise.all([...rig.nodes.values()].map((node) => node.start()));
+  const roles = await rig.roles();
+  now.mockReturnValue(rig.clock.now());
+  return { rig, ...roles };
+}
+
+test('messages of an unbatched write are sent immediately, and those of concurrent writes at the end of the turn', async () => {
   const steps = [Packet.REQUEST, Packet.PROPOSAL, Packet.ACK, Packet.COMMIT];
   let seen = new Map<number, boolean[]>();
   const sent = (type: number, isUrgent: boolean): void => void seen.set(type, [...(seen.get(type) ?? []), isUrgent]);
-  for (const { id } of rig.servers) rig.make(id, { transport: recording(rig.network.transport(), sent) });
-  await Promise.all([...rig.nodes.values()].map((node) => node.start()));
-  const { others } = await rig.roles();
+  const { rig, others } = await startRecorded(sent);
   const session = await others[0].openSession();
   for (let i = 0; i < 10; i++) await session.create(`/before${i}`);
   await rig.converge();
@@ -82,12 +86,9 @@ test('messages of an unbatched write are sent immediately, and those of concurre
 });
 
 test("the COMMIT of a write at the leader leaves with the proposal of that caller's next write", async () => {
-  const rig = new Rig({ voters: 3 });
   const seen: [type: number, isUrgent: boolean][] = [];
-  for (const { id } of rig.servers)
-    rig.make(id, { transport: recording(rig.network.transport(), (...message) => seen.push(message)) });
-  await Promise.all([...rig.nodes.values()].map((node) => node.start()));
-  const session = await (await rig.roles()).leader.openSession();
+  const { rig, leader } = await startRecorded((...message) => seen.push(message));
+  const session = await leader.openSession();
   for (let i = 0; i < 20; i++) await session.create(`/before${i}`);
   seen.length = 0;
   for (let i = 0; i < 10; i++) await session.create(`/after${i}`);
