@@ -33,8 +33,11 @@ test('a busy event loop is not sampled in every turn', async () => {
 test.each([0, 100])('a stall after %d turns is reported once, with its whole length', async (turns) => {
   const { stalls } = started();
   for (let i = 0; i < turns; i++) await turn();
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000);
-  await eventually('the report', () => stalls.length > 0);
-  await sleep(1100);
+  // The short stall causes a further report, which would repeat the long one if that counted twice.
+  for (const ms of [2000, 100]) {
+    const reports = stalls.length;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+    await eventually('the report', () => stalls.length > reports);
+  }
   expect(stalls.filter((ms) => ms > 800)).toEqual([expect.toSatisfy((ms) => ms > 1900)]);
 });
