@@ -58,6 +58,8 @@ export const THRESHOLDS = {
   logWriteBytes: 0x800000,
   /** A small write fills this much of the preallocated hole with zeros. */
   logZeroBytes: 0x20000,
+  /** The distance between the bookmarks that are set while the log is written. */
+  logBookmarkBytes: 4 << 20,
   /** The longest read of a file. */
   fileReadBytes: 0x10000,
   /** From this length on a checksum is faster through a DataView. */
@@ -75,6 +77,11 @@ export const THRESHOLDS = {
   commitLogBytes: 8 << 20,
   /** A learner that misses more of the log gets a snapshot. */
   logSyncBytes: 64 << 20,
+  /**
+   * A learner gets this much of the log even if the tree is smaller. A snapshot would end the history from which its
+   * change streams can resume.
+   */
+  cheapLogBytes: 8 << 20,
   /** The leader holds this much of the log at a time for one learner. */
   logPieceBytes: 1 << 20,
   /** Znodes in a slice of a snapshot for a learner. */
@@ -125,7 +132,7 @@ export const THRESHOLDS = {
   /** A learner, or an application whose replica has its own thread, keeps this much of writes in flight. */
   requestWindowBytes: 8 << 20,
   /**
-   * The request window as a number of writes. More would add little throughput, and every other write would wait for
+   * The request window as a number of writes, also for one network client. More would add little throughput, and every other write would wait for
    * them.
    */
   requestWindowWrites: 1500,
@@ -173,10 +180,9 @@ export const THRESHOLDS = {
    * With more bytes than this to send, the port accepts no more requests from a client until the client has read some.
    */
   portHighWater: 1 << 20,
-  /**
-   * With more bytes than this to send, the connection is closed. Events, and replies to reads queued after a write, can
-   * exceed `portHighWater`.
-   */
+  /** A longer output is written in pieces of this size, which show whether the client is reading. */
+  portPieceBytes: 256 * 1024,
+  /** A connection is closed when more bytes of events than this wait for its client. Backpressure limits only replies. */
   portBacklog: 64 << 20,
   /**
    * The limit for all clients together, in bytes. Beyond it the port accepts requests only from clients that have read
@@ -185,10 +191,16 @@ export const THRESHOLDS = {
   portTotalBacklog: 256 << 20,
   /** The port applies backpressure while the requests in flight are this large. */
   portRequestBytes: 128 << 20,
-  /** After this many ms of one client's requests the port lets the event loop run. */
+  /** The ms that all clients together get in one turn of the event loop. A single request can take longer. */
   portTurnMs: 10,
   /** The most connections that get their output right after a batch of commits, instead of at the end of the turn. */
   portBatchFlushes: 64,
+  /** A read of more weight waits while the output of all clients is at its limit. See `ClientReads.weightOf`. */
+  largeReadWeight: 32 * 1024,
+  /** A read of more weight takes about a millisecond, so it goes behind the small requests that wait for their turn. */
+  heavyReadWeight: 512 * 1024,
+  /** The weight of all reads that are answered as soon as the writes before them are applied: a few ms of work. */
+  queuedReadWeight: 4 << 20,
   /** Listings of one client that can be queued after its writes. They are all answered in one turn. */
   queuedListings: 32,
   /** The encoded list of children is cached from this many children on. */
