@@ -99,6 +99,7 @@ export class DataDirectory implements Store {
     this.#watermark = new WatermarkWriter(this.#disk, options.clock, (error) => this.#fatal(error));
     this.#log = new LogWriter(this.#disk, () => this.#dirs, options.clock, settings, {
       progress: () => {
+        this.#bookmarks.logged(this.#log);
         this.space.logged();
         this.calls.pump();
       },
@@ -381,8 +382,8 @@ export class DataDirectory implements Store {
   }
 
   /**
-   * A failure before the rename is not fatal, because nothing depends on the file yet. After the rename a purge might
-   * rely on the snapshot, so a failure is fatal for the store.
+   * A failure up to and including the rename is not fatal, because the log has all the data, and a purge syncs the
+   * directory before it relies on a snapshot. A failed sync of the directory is, because the next one proves nothing.
    */
   *saveSnapshot(source: SnapshotSource, logged: Steps<void>): Steps<void> {
     const temporary = yield* this.#write(source);
@@ -391,11 +392,11 @@ export class DataDirectory implements Store {
       if (yield* this.space.lacksRoomForBacklog(source.zxid))
         isInstalled = yield* this.space.alone(this.#skipBacklog(temporary, source));
       yield* logged;
+      if (!isInstalled) yield* this.space.alone(this.#publish(temporary, source));
     } catch (error) {
       if (this.calls.ended === null) yield* discard(this.#disk, temporary);
       throw error;
     }
-    if (!isInstalled) yield* this.space.alone(this.#publish(temporary, source));
   }
 
   /**
@@ -416,8 +417,8 @@ export class DataDirectory implements Store {
   }
 
   *#publish(temporary: string, source: SnapshotSource): Steps<void> {
+    yield* this.#disk.rename(temporary, snapshotPath(this.#dirs, source.zxid));
     try {
-      yield* this.#disk.rename(temporary, snapshotPath(this.#dirs, source.zxid));
       yield* this.#disk.syncDir(this.#dirs.snapshots);
     } catch (error) {
       if (error instanceof DiskError) this.#fatal(error);

@@ -1,21 +1,35 @@
 import type Long from 'long';
 import { compareZxid, followsInHistory, formatZxid, nextZxid, zxidEquals } from '../../base/model/zxid.ts';
+import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { LogEntry } from '../../zab/entry.ts';
 import type { RecordSink } from '../wire/txnlog.ts';
 import type { Disk } from './disk.ts';
 import { firstLogFor, type LogFile, listLogs, listSnapshots, type StoreDirs } from './layout.ts';
 import { corruptionError, gap, readLogFile } from './log-files.ts';
+import type { LogWriter } from './log-writer.ts';
 import type { WantedRange } from './openable-storage.ts';
 import type { Steps } from './steps.ts';
 
 const MAX_BOOKMARKS = 256;
 
-/** Where recent reads of the log have ended, so that the next one need not search its file from the start. */
+/**
+ * Known positions in the log, so that a read need not search its file from the start. They are where recent reads have
+ * ended, and at intervals in what was recently written.
+ */
 export class Bookmarks {
   readonly #marks: { readonly zxid: Long; readonly path: string; readonly offset: number }[] = [];
+  #nextAt = THRESHOLDS.logBookmarkBytes;
 
-  add(zxid: Long, { path }: LogFile, offset: number): void {
+  /** No record before `offset` has `zxid` or a later one. */
+  add(zxid: Long, path: string, offset: number): void {
     if (this.#marks.push({ zxid, path, offset }) > MAX_BOOKMARKS) this.#marks.shift();
+  }
+
+  /** Must be called after each batch of the log. */
+  logged({ bytesWritten, durable, path, position }: LogWriter): void {
+    if (bytesWritten < this.#nextAt || path === null) return;
+    this.#nextAt = bytesWritten + THRESHOLDS.logBookmarkBytes;
+    this.add(nextZxid(durable), path, position);
   }
 
   /** The offset of the last known record in the file that is not after `zxid`, or 0. */
@@ -81,7 +95,7 @@ export function* readRange(
       if (error !== undefined) return false;
       last = zxid;
       isEnough = !sink(new LogEntry(zxid, payload)) || zxidEquals(zxid, upTo);
-      if (isEnough) bookmarks.add(zxid, file, offset);
+      if (isEnough) bookmarks.add(zxid, file.path, offset);
       return !isEnough;
     };
     const { end } = yield* readLogFile(disk, file, limit, take, bookmarks.find(after, file));

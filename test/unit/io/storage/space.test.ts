@@ -1,8 +1,10 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
+import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import { Disk } from '../../../../src/io/storage/disk.ts';
 import { run } from '../../../../src/io/storage/steps.ts';
 import { VolumeGauge } from '../../../../src/io/storage/volume-gauge.ts';
+import { LogReader } from '../../../../src/io/wire/txnlog.ts';
 import type { FileSystem } from '../../../../src/seams/file-system.ts';
 import type { StorageCalls } from '../../../../src/testing/conformance/storage/calls.ts';
 import { SampleSource, sampleEntries } from '../../../../src/testing/conformance/storage/samples.ts';
@@ -137,6 +139,36 @@ it('a received snapshot that does not fit displaces old files', async () => {
   await calls.installSnapshot(new SampleSource(makeZxid(6, 1)));
   expect(disk.list(`${V2}/quarantine/replaced-1`).filter((path) => path.includes('/snapshot.'))).toHaveLength(1);
   expect((await calls.recover()).lastZxid).toEqual(makeZxid(6, 1));
+});
+
+it('a snapshot whose rename fails leaves the store working, and one whose name cannot be synced does not', async () => {
+  const disk = new Volume(1);
+  const calls = await disk.start();
+  disk.failOn(/^rename .*snapshot\./, 'ENOSPC', 1);
+  await expect(grow(calls, 0)).rejects.toMatchObject({ code: 'ENOSPC' });
+  expect(disk.list(V2).filter((path) => path.includes('/tmp.'))).toEqual([]);
+  await grow(calls, 1);
+  expect(disk.snapshots).toBe(1);
+  disk.onStep((line) => /^rename .*snapshot\./.test(line) && disk.failOn(/^syncDir/, 'EIO', 1));
+  await expect(grow(calls, 2)).rejects.toMatchObject({ code: 'EIO' });
+  await expect(calls.append(...sampleEntries(5, 31, 31))).rejects.toThrow();
+});
+
+it('a read of the log starts near its first entry, not at the start of the file', async () => {
+  const usual = THRESHOLDS.logBookmarkBytes;
+  onTestFinished(() => void (THRESHOLDS.logBookmarkBytes = usual));
+  THRESHOLDS.logBookmarkBytes = 1;
+  const calls = await new Volume(1).start();
+  for (let i = 1; i < 100; i += 10) await calls.append(...sampleEntries(5, i, i + 9));
+  const pushed = vi.spyOn(LogReader.prototype, 'push');
+  onTestFinished(() => pushed.mockRestore());
+  const read = async (after: number) => {
+    pushed.mockClear();
+    expect(await calls.readLog(makeZxid(5, after), makeZxid(5, 100))).toHaveLength(100 - after);
+    return pushed.mock.calls.reduce((sum, [chunk]) => sum + chunk.length, 0);
+  };
+  const whole = await read(1);
+  for (const after of [90, 91, 95]) expect(await read(after)).toBeLessThan(whole / 3);
 });
 
 it('a snapshot replaces a backlog that does not fit, and a crash at any step loses nothing acknowledged', async () => {
