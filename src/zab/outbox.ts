@@ -27,6 +27,16 @@ export interface LinkToken {
   readonly bytesReceived?: number;
 }
 
+/** Asks for the part of the log that a learner lacks. */
+export interface ReadLog {
+  readonly kind: 'readLog';
+  readonly link: LinkToken;
+  readonly after: Long;
+  readonly upTo: Long;
+  /** How the last transfer to this learner was attempted, if it did not complete. */
+  readonly failed: 'log' | 'snapshot' | undefined;
+}
+
 export type PersistOp =
   | { readonly kind: 'append'; readonly entries: LogEntry[]; seq: number }
   | { readonly kind: 'truncate'; readonly zxid: Long; readonly reload: boolean; readonly seq: number }
@@ -47,7 +57,7 @@ export type Action =
   | { readonly kind: 'nextSlice'; readonly link: LinkToken }
   /** A learner is synchronised from the log. Used only for metrics. */
   | { readonly kind: 'sentDiff' }
-  | { readonly kind: 'readLog'; readonly link: LinkToken; readonly after: Long; readonly upTo: Long }
+  | ReadLog
   | { readonly kind: 'synced'; readonly request: Request }
   | { readonly kind: 'revalidated'; readonly sessionId: Long; readonly valid: boolean }
   /** This server's configuration text has changed (see EnsembleConfig). */

@@ -14,6 +14,7 @@ export class LogStream implements LogRange {
   last: Long;
   readonly #storage: Pick<Storage, 'readLog'>;
   readonly #progressed: () => void;
+  #isAbandoned = false;
   /** The entries that have been read and not yet taken; null if there are none. */
   #piece: PackedEntries | null = null;
   /** The last entry of the pieces that have been taken. */
@@ -34,6 +35,7 @@ export class LogStream implements LogRange {
     let memory = 0;
     this.#piece = new PackedEntries(this.last);
     const take = (entry: LogEntry): boolean => {
+      if (this.#isAbandoned) return false;
       this.#progressed();
       memory += memoryOf(entry);
       if (memory > most.memory || !followsInHistory(this.last, entry.zxid)) return false;
@@ -43,7 +45,12 @@ export class LogStream implements LogRange {
       if (this.#piece?.add(entry) && isFull(this.#piece)) this.#piece = null;
       return true;
     };
-    this.#storage.readLog(this.last, upTo, most.bytes, take, done);
+    this.#storage.readLog(this.last, upTo, most.bytes, take, (error) => this.#isAbandoned || done(error));
+  }
+
+  /** Ends a scan at its next entry, without calling its `done`. */
+  abandon(): void {
+    this.#isAbandoned = true;
   }
 
   /** Whether all entries have been taken. */

@@ -37,7 +37,7 @@ import { LinkHandler, type LinkOwner } from './link-handler.ts';
 import { LinkPacer, type Slicing } from './link-pacer.ts';
 import { Links } from './links.ts';
 import { type LogBatchDone, type LogQuery, readBatch } from './log-batches.ts';
-import { LogStream } from './log-stream.ts';
+import { LogTransfers } from './log-transfers.ts';
 import { Persistence } from './persistence.ts';
 import { Pings } from './pings.ts';
 import { ProtocolTime } from './protocol-time.ts';
@@ -103,7 +103,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #peer: Peer;
   readonly #backpressure: Backpressure;
   readonly #limits: ReplicationLimits;
-  readonly #logStreams = new Map<QuorumLink, LogStream>();
+  readonly #logTransfers: LogTransfers;
   readonly #pacer: LinkPacer;
   readonly #streams: SnapshotStreams;
   readonly #schedule: SnapshotSchedule;
@@ -139,7 +139,6 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   /** The bytes of commits since the backlogs were checked. */
   #unchecked = 0;
   readonly #budget: ReplicaBudget;
-  readonly #learnerSpace: LearnerSpace;
   /** See {@link ExtensionHost.setNew}. */
   #isNew = false;
   readonly #counts = { committed: 0, elections: 0, snapshotsSent: 0, linksClosed: 0 };
@@ -169,8 +168,9 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#peer = wiring.peer({ ensemble, history: this.#history, out: this.#out, machine: this.#state });
     const host = this.#extensionHost();
     this.#pings = new Pings(host);
-    this.#learnerSpace = new LearnerSpace(host, options.storage);
-    this.#extensions = [this.#pings, this.#learnerSpace, ...wiring.extensions.map((create) => create(host))];
+    const learnerSpace = new LearnerSpace(host, options.storage);
+    this.#logTransfers = new LogTransfers(options, host, learnerSpace);
+    this.#extensions = [this.#pings, learnerSpace, ...wiring.extensions.map((create) => create(host))];
     this.#learnerMetrics = new LearnerMetrics(options, {
       learners: () => this.#peer.learners,
       memberIds: () => ensemble.servers.map(({ id }) => id),
@@ -622,6 +622,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #dropOverdrawn(): void {
     this.#unchecked = 0;
     if (this.#peer.learners.size === 0) return;
+    this.#logTransfers.abandonOutrun();
     for (const { link, queued, requests } of this.#limits.overdrawn(this.#backlogs, footprintOf(this.tree))) {
       const reason = `it lags by ${queued + requests} bytes, and this server has no more memory for backlogs`;
       if (this.#warnings.admits('overdrawn', this.#peer.now))
@@ -779,14 +780,14 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       case 'closeLink':
         return this.#closeLink(action.link as QuorumLink, action.reason, action.level);
       case 'streamSnapshot':
-        this.#logStreams.delete(action.link as QuorumLink);
+        this.#logTransfers.end(action.link as QuorumLink);
         return this.#streams.start(action.link as QuorumLink, () => this.#state.openSnapshot());
       case 'nextSlice':
         return this.#pacer.pace(action.link as QuorumLink, () => this.#nextSlice(action.link as QuorumLink));
       case 'sentDiff':
         return this.#options.metrics.diffs.add();
       case 'readLog':
-        return this.#readLog(action.link as QuorumLink, action.after, action.upTo);
+        return this.#logTransfers.start(action.link as QuorumLink, action);
       case 'synced':
         return this.#hooks.synced(action.request);
       case 'revalidated':
@@ -851,34 +852,18 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     for (const extension of this.#extensions) extension.closed(link, closedBy);
     this.#backpressure.forget(link);
     this.#streams.cancel(link);
-    this.#logStreams.delete(link);
+    this.#logTransfers.end(link);
     this.#pacer.wake(link);
     this.#learnerMetrics.closed(link);
   }
 
-  #readLog(link: QuorumLink, after: Long, upTo: Long): void {
-    const { storage, account } = this.#options;
-    const entries = new LogStream(storage, after, () => this.#peer.streamProgress(link));
-    if (this.#links.has(link)) this.#logStreams.set(link, entries);
-    // The learner is taken to have as much memory as this server, and needs half of it for the entries that follow.
-    const most = { memory: account.limit('learners') / 2, bytes: this.#learnerSpace.maxLogBytes(link) };
-    entries.scan(upTo, most, (error) => {
-      if (error !== null)
-        this.#log('info', `cannot read the log for ${link.remote}, sending a snapshot instead: ${error.message}`);
-      this.#step((peer) => peer.logRead(link, error === null ? entries : null));
-    });
-  }
-
   #nextSlice(link: QuorumLink): void {
-    const send: Done = (error) =>
+    this.#logTransfers.refill(link, (error) =>
       this.#step((peer) => {
         if (error === null) peer.nextSlice(link);
         else if (this.#links.has(link)) this.#drop(link, `cannot read the rest of its DIFF: ${error.message}`);
-      });
-    const entries = this.#logStreams.get(link);
-    if (entries === undefined) return send(null);
-    if (entries.isOver) this.#logStreams.delete(link);
-    entries.refill(send);
+      }),
+    );
   }
 
   // ---- externally visible state ----

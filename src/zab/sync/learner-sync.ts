@@ -54,6 +54,8 @@ export class LearnerSync {
   readonly #ctx: ZabContext;
   readonly #leader: LeaderState;
   readonly #host: LearnerSyncHost;
+  /** By server id, how the last transfer was attempted, until one has reached UPTODATE. */
+  readonly #unfinished = new Map<number | null, 'log' | 'snapshot'>();
 
   constructor(ctx: ZabContext, leader: LeaderState, host: LearnerSyncHost) {
     this.#ctx = ctx;
@@ -77,7 +79,9 @@ export class LearnerSync {
     if (plan.kind === 'disk') {
       handle.logSync = { upTo, memoryFrom: plan.memoryFrom, memory: history.entriesAfter(plan.memoryFrom, upTo) };
       const after = parseZxidHex(handle.extension?.previous ?? '') ?? handle.lastZxid;
-      out.act({ kind: 'readLog', link: handle.link, after, upTo: plan.memoryFrom });
+      const failed = this.#unfinished.get(handle.serverId);
+      this.#unfinished.set(handle.serverId, 'log');
+      out.act({ kind: 'readLog', link: handle.link, after, upTo: plan.memoryFrom, failed });
       handle.hold();
       this.#forwardOutstanding(handle);
       return;
@@ -151,6 +155,7 @@ export class LearnerSync {
    */
   #snap(handle: LearnerHandle): void {
     const { history, out, app } = this.#ctx;
+    this.#unfinished.set(handle.serverId, 'snapshot');
     const fingerprint = history.fingerprintAt(history.lastCommitted);
     const { pending, isAgreed, version } = this.#ctx.config.ensemble;
     const configVersion = pending !== null && isAgreed && !this.#leader.serving ? zxidHex(version) : undefined;
@@ -189,6 +194,7 @@ export class LearnerSync {
       ...this.#host.extend(handle),
     });
     handle.activate();
+    this.#unfinished.delete(handle.serverId);
     // Restart the learner's timeout, because it had nothing to send while it waited for the other voters.
     handle.lastHeard = this.#ctx.now;
     this.sendSlice(handle);

@@ -32,7 +32,7 @@ export function planSync(history: History, upTo: Long, peer: Long): SyncPlan {
   }
   if (history.knows(peer)) return { kind: 'diff', upTo };
   const oldest = history.oldestKnown;
-  // An empty learner gets a snapshot, because the entire log is larger.
-  if (zxidEquals(peer, ZXID_NONE) || compareZxid(peer, oldest) > 0) return { kind: 'snap', upTo };
+  // No log has the start of an epoch, with which a learner asks for a snapshot. For an empty one the log is larger.
+  if (counterOf(peer) === 0 || compareZxid(peer, oldest) > 0) return { kind: 'snap', upTo };
   return { kind: 'disk', upTo, memoryFrom: oldest };
 }

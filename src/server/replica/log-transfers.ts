@@ -1,0 +1,88 @@
+import { THRESHOLDS } from '../../base/util/thresholds.ts';
+import type { Done } from '../../seams/storage.ts';
+import type { QuorumLink } from '../../seams/transport.ts';
+import { footprintOf } from '../../tree/footprint.ts';
+import type { ReadLog } from '../../zab/outbox.ts';
+import type { ResolvedOptions } from '../options/resolve.ts';
+import type { LearnerSpace } from './learner-space.ts';
+import type { ExtensionHost } from './link-extension.ts';
+import { LogStream } from './log-stream.ts';
+
+/**
+ * Reads the log for the learners that have missed more than is in memory, as long as that is cheaper than a snapshot
+ * (docs/internals/protocol/quorum-port.md#choosing-the-synchronisation).
+ */
+export class LogTransfers {
+  readonly #options: ResolvedOptions;
+  readonly #host: ExtensionHost;
+  readonly #space: LearnerSpace;
+  readonly #streams = new Map<QuorumLink, LogStream>();
+  /** The links whose scan is running, each with the bytes that can be held for it until then. */
+  readonly #scans = new Map<QuorumLink, number>();
+
+  constructor(options: ResolvedOptions, host: ExtensionHost, space: LearnerSpace) {
+    this.#options = options;
+    this.#host = host;
+    this.#space = space;
+  }
+
+  /**
+   * Scans the range, and gives the protocol its entries, or null if the learner is to get a snapshot. Whatever has
+   * ended the last attempt would probably end it again, so the other way is tried then, even if it costs more.
+   */
+  start(link: QuorumLink, { after, upTo, failed }: ReadLog): void {
+    const { storage, account } = this.#options;
+    const { peer, links, published } = this.#host;
+    if (!links.has(link)) return;
+    // The learner is taken to have as much memory as this server, and needs half of it for the entries that follow.
+    const most = { memory: account.limit('learners') / 2, bytes: this.#space.maxLogBytes(link) };
+    if (failed === 'log') return this.#giveUpLater(link, 'the last transfer of the log has failed');
+    const cheap = Math.max(THRESHOLDS.cheapLogBytes, footprintOf(published.tree));
+    if (failed !== 'snapshot') most.bytes = Math.min(most.bytes, cheap);
+    this.#scans.set(link, Math.min(most.memory, cheap));
+    const entries = new LogStream(storage, after, () => peer.streamProgress(link));
+    this.#streams.set(link, entries);
+    entries.scan(upTo, most, (error) => {
+      this.#scans.delete(link);
+      this.#host.step(() => (error === null ? peer.logRead(link, entries) : this.#giveUp(link, error.message)));
+    });
+  }
+
+  /**
+   * Gives up the scans that new writes outrun. Those are held for the learner in the meantime, and a snapshot makes
+   * them unnecessary. Must be called inside a step.
+   */
+  abandonOutrun(): void {
+    for (const [link, limit] of this.#scans) {
+      const held = this.#host.peer.waitingBytes(link);
+      if (held > limit) this.#giveUp(link, `${held} bytes were written while the log was read`);
+    }
+  }
+
+  /** Calls `done` when the link's next slice can be sent. */
+  refill(link: QuorumLink, done: Done): void {
+    const entries = this.#streams.get(link);
+    if (entries === undefined) return done(null);
+    if (entries.isOver) this.#streams.delete(link);
+    entries.refill(done);
+  }
+
+  /** The link has closed, or gets a snapshot. */
+  end(link: QuorumLink): void {
+    this.#streams.get(link)?.abandon();
+    this.#streams.delete(link);
+    this.#scans.delete(link);
+  }
+
+  /** Inside an action, the stream of the snapshot would start before its SNAP was sent. */
+  #giveUpLater(link: QuorumLink, reason: string): void {
+    this.#host.clock.defer(() => this.#host.step(() => this.#giveUp(link, reason)));
+  }
+
+  #giveUp(link: QuorumLink, reason: string): void {
+    const { logger, id: server } = this.#options;
+    logger('info', `cannot read the log for ${link.remote}, sending a snapshot instead: ${reason}`, { server });
+    this.end(link);
+    this.#host.peer.logRead(link, null);
+  }
+}
