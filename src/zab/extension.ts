@@ -94,7 +94,7 @@ export interface Extension {
   readonly stalled?: boolean;
   /** Its failure domains. */
   readonly place?: { readonly zone?: string; readonly machine: string };
-  /** The size of the tree that it can hold, in bytes. From the leader: the least among the voters. */
+  /** The size of the tree that it can hold, in bytes. From the leader: the fleet's budget. */
   readonly budget?: number;
   /** What sets `budget`. */
   readonly limiter?: {
@@ -124,7 +124,15 @@ export interface Extension {
 export type Limiter = NonNullable<Extension['limiter']>;
 
 /** Why an instance is unhealthy (docs/operations/admin-page.md#a-fleet). */
-export type Problem = 'down' | 'synchronising' | 'hung disk' | 'lagging' | 'flapping' | 'cut off' | 'shutting down';
+export type Problem =
+  | 'down'
+  | 'synchronising'
+  | 'hung disk'
+  | 'short of space'
+  | 'lagging'
+  | 'flapping'
+  | 'cut off'
+  | 'shutting down';
 
 export interface InstanceDiagnosis {
   readonly id: number;

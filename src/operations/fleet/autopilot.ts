@@ -72,6 +72,7 @@ export class Autopilot {
   /** The verdict, the shutdowns and the connections that were last pinged with it. */
   #announced: unknown;
   #isOversized = false;
+  #shortOfSpace: readonly number[] = [];
   #riskySince: number | undefined;
   #completedChanges = 0;
 
@@ -96,6 +97,7 @@ export class Autopilot {
       const { voters, replaceAfter, stableAfter } = guidance.autopilot;
       const view: FleetView = { voters, replaceAfter, stableAfter, leaderId: node.id, members, instances };
       this.#checkSize(survey.progress.length);
+      this.#checkSpace(instances.flatMap(({ id, isShortOfSpace }) => (isShortOfSpace ? id : [])));
       const assessment = this.#assess(coarsened(view));
       // The exact durations rank the spares, and appear in the reason.
       const change = assessment.needsChange && clock.now() >= this.#changeAt ? nextChange(view) : null;
@@ -123,6 +125,17 @@ export class Autopilot {
     if (wasOversized || !this.#isOversized) return;
     const text = `the fleet has ${size} instances, but at most ${LARGEST_FLEET} are supported: let the others connect as clients`;
     logger('warn', `autopilot: ${text}`, { server: node.id });
+  }
+
+  /** The budget does not protect such an instance, so it can run out of space. */
+  #checkSpace(short: readonly number[]): void {
+    const { node, clock, logger } = this.#host;
+    for (const id of short) {
+      if (this.#shortOfSpace.includes(id) || !this.#throttle.admits(`space ${id}`, clock.now())) continue;
+      const text = `server ${id} is short of disk space, and stops if its volume fills up`;
+      logger('warn', `autopilot: ${text}. Enlarge the volume or remove other files from it`, { server: node.id });
+    }
+    this.#shortOfSpace = short;
   }
 
   /** A fleet that is all in one place is meant to be, so it gets no warning. */

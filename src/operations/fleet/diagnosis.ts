@@ -32,6 +32,7 @@ function* problemsOf(id: number, health: InstanceHealth | undefined, survey: Sur
   if (progress === undefined) yield survey.synchronising.includes(id) ? 'synchronising' : 'down';
   else if (!progress.isTimely) yield progress.lateBecause;
   if (health === undefined) return;
+  if (health.isShortOfSpace) yield 'short of space';
   if (health.isFlapping) yield 'flapping';
   if (health.strangers.length > 0) yield 'cut off';
   if (health.isLeaving && health.isUp) yield 'shutting down';

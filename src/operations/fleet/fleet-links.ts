@@ -9,7 +9,7 @@ import {
   NO_VERDICT,
   type Verdict,
 } from '../../server/node/guidance.ts';
-import { lesserBudget, NO_BUDGET } from '../../server/replica/budget.ts';
+import { type Budget, lesserBudget, NO_BUDGET } from '../../server/replica/budget.ts';
 import type { ExtensionMetrics } from '../../server/replica/hooks.ts';
 import type { Carrier, ExtensionHost, LinkEnd, LinkExtension } from '../../server/replica/link-extension.ts';
 import type { LinkRecord } from '../../server/replica/links.ts';
@@ -21,6 +21,7 @@ import { type ElectionMessage, Packet, type PingMessage } from '../../zab/messag
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Peer } from '../../zab/peer.ts';
 import type { LearnerHandle } from '../../zab/roles/learner-handle.ts';
+import { type Capacity, diskBudget, memoryBudget, shortOfSpace } from './capacities.ts';
 import { FleetReports } from './fleet-reports.ts';
 import {
   FAILURE_MEMORY,
@@ -43,8 +44,8 @@ class FleetLink {
   zxid: Long = ZXID_NONE;
   report?: LinkReport;
   joined?: Mark;
-  /** At a leader: what the learner can hold. At a learner: the leader's budget. */
-  budget = NO_BUDGET;
+  /** At a leader: what the learner can hold. At a learner: the leader's budget. Undefined until it is reported. */
+  budget?: Budget;
 }
 
 /**
@@ -61,7 +62,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
   verdictChanged = (): void => {};
   /** See {@link Guided.verdict}. */
   verdict: Verdict | null = NO_VERDICT;
-  /** The memory budget that the other voters impose. */
+  /** The budget that the disks and the other voters impose. */
   #budget = NO_BUDGET;
   readonly #contacts: VoterContacts;
   readonly reports = new FleetReports();
@@ -131,7 +132,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     const { link } = record;
     const state = record.part(FleetLink);
     const isReply = ping.touches !== null;
-    const { bytes: budget, limiter } = lesserBudget(this.#host.capacity(), isReply ? NO_BUDGET : this.#budget);
+    const { bytes: budget, limiter } = isReply ? this.#host.capacity() : this.#host.budget();
     const news = isReply
       ? [this.guidance, this.#contacts.unreached, this.#pauses, this.#isStalled, budget, limiter?.by]
       : [this.verdict, budget, limiter?.id, limiter?.by];
@@ -160,11 +161,22 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
 
   /** An observer has no say, so that one small instance cannot hold back the fleet. */
   #reviewBudget(): void {
+    const { id, quorum } = this.#peer.config;
+    const voters = this.#capacities.filter((instance) => quorum.isVoter(instance.id));
+    const ofLeader = this.#isLeader ? undefined : this.#leader?.part(FleetLink).budget;
+    this.#budget =
+      ofLeader ?? lesserBudget(memoryBudget(voters.filter((voter) => voter.id !== id)), diskBudget(voters, quorum));
+    this.#host.limitBudget(this.#budget, quorum.isVoter(id));
+  }
+
+  /** Of this server, and of the learners that have reported theirs. */
+  get #capacities(): Capacity[] {
     const { learners, config } = this.#peer;
-    const voters = [...learners.values()].filter(({ serverId }) => config.quorum.isVoter(serverId as number));
-    const links = this.#isLeader ? voters : this.#leader === undefined ? [] : [this.#leader];
-    this.#budget = links.map(({ link }) => this.#stateOf(link)?.budget ?? NO_BUDGET).reduce(lesserBudget, NO_BUDGET);
-    this.#host.limitBudget(this.#budget, config.quorum.isVoter(config.id));
+    const reported = [...learners.values()].flatMap(({ link, serverId }) => {
+      const budget = this.#stateOf(link)?.budget;
+      return budget === undefined ? [] : [{ id: serverId as number, budget }];
+    });
+    return [{ id: config.id, budget: this.#host.capacity() }, ...reported];
   }
 
   /** A voter's estimate of its capacity rises as the tree grows. Under a bulk load the last ones would be too old. */
@@ -350,7 +362,14 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     const synchronising = [...learners.values()].flatMap(({ phase, link, serverId }) =>
       phase === 'active' && this.#host.links.get(link)?.pingedAt !== undefined ? [] : (serverId ?? []),
     );
-    return { now, leaderId: config.id, progress: [own, ...others], departed: this.#departed, synchronising };
+    return {
+      now,
+      leaderId: config.id,
+      progress: [own, ...others],
+      departed: this.#departed,
+      synchronising,
+      shortOfSpace: shortOfSpace(this.#capacities, footprintOf(this.#host.published.tree)),
+    };
   }
 
   #progressOf(learner: LearnerHandle, mark: Mark, horizon: number): Progress | undefined {

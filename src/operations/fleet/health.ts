@@ -5,6 +5,8 @@ import { FAILURE_MEMORY, type Progress, type Survey } from './survey.ts';
 
 /** How long an instance must stay up for each failure but the first, and at most, to be trusted again, in ms. */
 const PROBATION = { step: 10_000, longest: 30_000 };
+/** The instances on one volume notice a change some seconds apart, so a shortage counts only after this many ms. */
+const SHORTAGE_TIME = 4000;
 
 interface Course {
   /** The instance's progress while it is up; undefined while it is down. */
@@ -17,6 +19,8 @@ interface Course {
   hasHungDisk?: boolean;
   /** Since when it has had strangers; undefined if it has none. */
   estrangedAt?: number;
+  /** Since when it has been short of space; undefined if it is not. */
+  shortAt?: number;
   /** The last report on its connection. */
   report?: InstanceReport;
 }
@@ -49,6 +53,7 @@ export class HealthHistory {
         .filter((voter) => up !== undefined && areCutOff(up, voter))
         .map((voter) => voter.id);
       course.estrangedAt = strangers.length === 0 ? undefined : (course.estrangedAt ?? now);
+      course.shortAt = survey.shortOfSpace.includes(id) ? (course.shortAt ?? now) : undefined;
       result.push({
         id,
         isUp: up !== undefined,
@@ -60,6 +65,7 @@ export class HealthHistory {
         hasDeparted: departed.has(id),
         isSynchronising: survey.synchronising.includes(id),
         hasHungDisk: course.hasHungDisk === true,
+        isShortOfSpace: now - (course.shortAt ?? now) >= SHORTAGE_TIME,
         strangers,
         estrangedFor: now - (course.estrangedAt ?? now),
         spec: report?.spec ?? discovered?.spec ?? member,

@@ -46,6 +46,8 @@ export interface InstanceHealth {
   readonly isSynchronising: boolean;
   /** Whether the instance went down because of a late disk write. */
   readonly hasHungDisk: boolean;
+  /** Whether the instance's volume will soon be too small for the tree, while that of another one is not. */
+  readonly isShortOfSpace?: boolean;
   /** The voters that are up but cut off from the instance, and for how many ms there have been any. */
   readonly strangers: readonly number[];
   readonly estrangedFor: number;
@@ -175,7 +177,8 @@ function* spreadings(
   const before = domains.crowding(ids);
   if (before === 0 || voters.length > view.voters || voters.some(({ strangers }) => strangers.length > 0)) return;
   const proven = spares.filter(
-    ({ duration, hasRelapsed, strangers }) => duration >= CONTACT_TIME && !hasRelapsed && strangers.length === 0,
+    ({ duration, hasRelapsed, isShortOfSpace, strangers }) =>
+      duration >= CONTACT_TIME && !hasRelapsed && !isShortOfSpace && strangers.length === 0,
   );
   const moves = voters
     .filter(({ id }) => id !== view.leaderId)
@@ -199,13 +202,14 @@ function* voterChanges(
 ): Generator<Change> {
   const { members, leaderId } = view;
   const ids = voterIds(members);
-  const flaws = ({ isFlapping, strangers }: InstanceHealth): number => (isFlapping ? voters.length : strangers.length);
+  const flaws = ({ isFlapping, isShortOfSpace, strangers }: InstanceHealth): number =>
+    isFlapping || isShortOfSpace ? voters.length : strangers.length;
   const staying = voters.filter((voter) => !isGone(voter, view)).map(({ id }) => id);
   const ranked = (some: InstanceHealth[], beside: readonly number[]): InstanceHealth[] =>
     domains.ranked(some, beside).sort((a, b) => flaws(a) - flaws(b));
   // The leader is last, because replacing it interrupts the service and the other changes.
-  const rank = ({ id, isUp, isFlapping }: InstanceHealth): number =>
-    id === leaderId ? 3 : !isUp ? 0 : isFlapping ? 1 : 2;
+  const rank = ({ id, isUp, isFlapping, isShortOfSpace }: InstanceHealth): number =>
+    id === leaderId ? 3 : !isUp ? 0 : isFlapping || isShortOfSpace ? 1 : 2;
   const crowdingWithout = (voter: InstanceHealth): number => domains.crowding(othersThan(voter, ids));
   voters.sort((a, b) => rank(a) - rank(b) || crowdingWithout(a) - crowdingWithout(b));
   const gone = voters.filter((voter) => isGone(voter, view));
@@ -228,7 +232,7 @@ function* voterChanges(
   const isShort = voters.length < view.voters;
   for (const spare of isShort ? ranked(stable, staying) : [])
     yield { servers: withRole(members, spare, 'participant'), reason: `promoting server ${spare.id} to a voter` };
-  if (areAllUp) yield* reunions(view, voters, (voter) => ranked(stable, othersThan(voter, staying)));
+  if (areAllUp) yield* reliefs(view, voters, (voter) => ranked(stable, othersThan(voter, staying)));
   // With one voter, the next quorum depends on the spare, and an observer cannot acknowledge its own promotion. Once it
   // is not a member, it reconnects as a follower.
   const isReconnecting = view.instances.some(({ id, isLeaving }) => !has(members, id) && !isLeaving);
@@ -241,17 +245,24 @@ function* voterChanges(
   for (const voter of gone) if (!voter.isUp || areAllUp) yield removal(members, voter);
 }
 
-/** Replaces a voter that is cut off from another with a spare that reaches all that remain. */
-function* reunions(
+/**
+ * Replaces a voter that works, but is cut off from another or short of space. The spare must reach all that remain, and
+ * have the space unless it ends a partition.
+ */
+function* reliefs(
   view: FleetView,
   voters: InstanceHealth[],
   sparesFor: (voter: InstanceHealth) => InstanceHealth[],
 ): Generator<Change> {
   const patience = Math.max(view.replaceAfter, CONTACT_TIME);
-  for (const voter of voters.filter(({ estrangedFor }) => estrangedFor >= patience).sort(byStrangers)) {
+  const isCutOff = ({ estrangedFor }: InstanceHealth): boolean => estrangedFor >= patience;
+  for (const voter of voters.filter((one) => isCutOff(one) || one.isShortOfSpace).sort(byStrangers)) {
+    const cause = isCutOff(voter)
+      ? `is cut off from server ${voter.strangers.join(' and ')}`
+      : 'is short of disk space';
     for (const spare of sparesFor(voter)) {
       if (spare.duration < CONTACT_TIME || spare.strangers.some((id) => id !== voter.id)) continue;
-      const cause = `is cut off from server ${voter.strangers.join(' and ')}`;
+      if (spare.isShortOfSpace && !isCutOff(voter)) continue;
       const reason = `replacing voter ${voter.id}, which ${cause}, with server ${spare.id}`;
       yield { servers: withRole(without(view.members, voter), spare, 'participant'), reason };
     }

@@ -49,6 +49,8 @@ export interface Survey {
   readonly departed: ReadonlySet<number>;
   /** The learners that are connected, but have not yet synchronised and answered their first ping. */
   readonly synchronising: readonly number[];
+  /** The instances whose volumes have too little room, in the terms of capacities.ts. */
+  readonly shortOfSpace: readonly number[];
 }
 
 /** The calls from the autopilot and the HTTP ports into the replica, which is in the same thread. */

@@ -19,7 +19,7 @@ export const NO_BUDGET: Budget = { bytes: Number.POSITIVE_INFINITY };
 /** `a` wins a tie. */
 export const lesserBudget = (a: Budget, b: Budget): Budget => (b.bytes < a.bytes ? b : a);
 
-/** Combines what limits the tree at one server: its option, or else its memory and its disk, and the other voters. */
+/** Combines what limits the tree at one server: its option, or else its memory and its disk, and its fleet. */
 export class ReplicaBudget {
   readonly #options: ResolvedOptions;
   readonly #followsDisk: boolean;
@@ -28,7 +28,8 @@ export class ReplicaBudget {
   #maxTreeBytes: number | undefined;
   #hostName: string | undefined;
   #own = NO_BUDGET;
-  #others = NO_BUDGET;
+  /** Undefined outside a fleet. */
+  #ofFleet: Budget | undefined;
   #isVoter = true;
   #current = NO_BUDGET;
 
@@ -55,9 +56,9 @@ export class ReplicaBudget {
   }
 
   /** See ExtensionHost.limitBudget. */
-  limit(others: Budget, isVoter: boolean): void {
-    if (others === this.#others && isVoter === this.#isVoter) return;
-    this.#others = others;
+  limit(ofFleet: Budget, isVoter: boolean): void {
+    if (ofFleet === this.#ofFleet && isVoter === this.#isVoter) return;
+    this.#ofFleet = ofFleet;
     this.#isVoter = isVoter;
     this.#update();
   }
@@ -78,8 +79,11 @@ export class ReplicaBudget {
     if (!Number.isFinite(bytes)) this.#own = NO_BUDGET;
     else if (bytes !== this.#own.bytes || by !== this.#own.limiter?.by)
       this.#own = { bytes, limiter: { id, host: this.#host, by } };
-    const isIgnored = !this.#isVoter && bytes < this.#others.bytes;
-    this.#current = isIgnored ? { ...this.#own, ofVoters: this.#others } : lesserBudget(this.#own, this.#others);
+    const ofFleet = this.#ofFleet;
+    if (ofFleet === undefined) this.#current = this.#own;
+    else if (!this.#isVoter && bytes < ofFleet.bytes) this.#current = { ...this.#own, ofVoters: ofFleet };
+    else if (by !== 'disk') this.#current = lesserBudget(this.#own, ofFleet);
+    else this.#current = lesserBudget(ofFleet, { bytes: memory, limiter: { id, host: this.#host, by: 'memory' } });
   }
 
   /** A simulation must not depend on the machine that runs it. */

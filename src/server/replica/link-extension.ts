@@ -72,7 +72,12 @@ export interface ExtensionHost {
   writingSince(): number;
   /** The size of the tree that this server can hold. */
   capacity(): Budget;
-  /** Lowers the budget to what other servers can hold. `isVoter`: whether this server's own capacity counts for them. */
+  /** The size of the tree that this server accepts. */
+  budget(): Budget;
+  /**
+   * Lowers the budget to what the fleet can hold. From then on this server's own disk counts only through that value.
+   * `isVoter`: whether its memory counts for the fleet.
+   */
   limitBudget(budget: Budget, isVoter: boolean): void;
   /** States whether this server id has never served, so that an empty history cannot mean lost writes. */
   setNew(isNew: boolean): void;

@@ -231,6 +231,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       warn: (text) => this.#log('warn', text),
       writingSince: () => this.#writes.pendingSince,
       capacity: () => this.#budget.own,
+      budget: () => this.budget,
       limitBudget: (budget, isVoter) => this.#budget.limit(budget, isVoter),
       setNew: (isNew) => (this.#isNew = isNew),
       countForeign: (messages) => this.#options.metrics.foreignRefusals.add(messages),

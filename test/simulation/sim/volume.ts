@@ -7,6 +7,8 @@ const PAGE = 4096;
 export class SimVolume {
   /** The bytes that other programs take. */
   foreign = 0;
+  /** The bytes that can still be written when none is reported as free, as on a file system that compresses. */
+  reserved = 0;
 
   constructor(
     readonly disk: SimDisk,
@@ -14,11 +16,20 @@ export class SimVolume {
   ) {
     (disk as FileSystem).space = (path, done) =>
       disk.stat(path, () => done(null, { free: this.free, total: this.total }));
-    disk.onStep(() => void (disk.full = this.free === 0));
+    let wasFull = false;
+    disk.onStep(() => {
+      // A fault can make the disk full too.
+      const isFull = this.#unused + this.reserved <= 0;
+      if (isFull || wasFull) disk.full = wasFull = isFull;
+    });
   }
 
   get free(): number {
+    return Math.max(0, this.#unused);
+  }
+
+  get #unused(): number {
     const pages = [...this.disk.image('all').files.values()].reduce((sum, file) => sum + file.pages.size, 0);
-    return Math.max(0, this.total - this.foreign - PAGE * pages);
+    return this.total - this.foreign - PAGE * pages;
   }
 }

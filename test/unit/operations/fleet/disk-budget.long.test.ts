@@ -8,18 +8,21 @@ import { FleetRig, type RigOptions } from './fleet-rig.ts';
 const MIB = 2 ** 20;
 const VALUE = 'x'.repeat(100_000);
 
-/** Three voters, of which a follower has a volume of 32 MiB. */
+/** Three voters, of which the followers have volumes of 32 MiB, so that every quorum has one. */
 async function fleet(options: Partial<RigOptions> = {}) {
   const rig = new FleetRig({ seed: 1, voters: 3, ...options });
   onTestFinished(() => rig[Symbol.dispose]());
   for (let i = 0; i < 3; i++) rig.boot(rig.add());
   await rig.settle();
   const leader = rig.instances.find(({ node }) => node?.role === 'leading')!;
-  const small = rig.instances.find((instance) => instance !== leader)!;
-  rig.crash(small);
-  const volume = new SimVolume(small.disk, 32 * MIB);
-  rig.boot(small);
-  await rig.settle();
+  const [small, other] = rig.instances.filter((instance) => instance !== leader);
+  const volumes: SimVolume[] = [];
+  for (const instance of [small, other]) {
+    rig.crash(instance);
+    volumes.push(new SimVolume(instance.disk, 32 * MIB));
+    rig.boot(instance);
+    await rig.settle();
+  }
   await rig.kernel.sleep(3000);
   const set = (i: number, { node }: SimInstance = leader) =>
     rig.kernel.keepRunning(node!.session.set(`/values/${i}`, VALUE));
@@ -27,16 +30,18 @@ async function fleet(options: Partial<RigOptions> = {}) {
     for (let i = 0; i < count; i++) await set(i % keys);
   };
   const budgets = () => rig.instances.map(({ node }) => node!.metrics().memoryBudget / MIB);
-  return { rig, leader, small, volume, set, write, budgets };
+  return { rig, leader, small, other, volume: volumes[0], volumes, set, write, budgets };
 }
 
 const everywhere = (mib: number) => Array(3).fill(expect.closeTo(mib, 1));
 
-test.each(THREAD_FIRST)('the smallest volume sets the budget, and is named (thread: %s)', async (thread) => {
-  const { rig, small, volume, set, write, budgets } = await fleet({ thread });
+test.each(THREAD_FIRST)('the volumes of a quorum set the budget, and one is named (thread: %s)', async (thread) => {
+  const { rig, small, other, volume, set, write, budgets } = await fleet({ thread });
   expect(budgets()).toEqual(everywhere(32 / 5 - 1));
   await write(56);
-  const message = expect.stringMatching(`the disk of .* \\(server ${small.node!.id}\\).* enlarge its volume`);
+  const message = expect.stringMatching(
+    `the disk of .* \\(server (${small.node!.id}|${other.node!.id})\\).* enlarge its volume`,
+  );
   for (const instance of rig.instances)
     await expect(set(56, instance)).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED', outcome: 'not-done', message });
 
@@ -56,14 +61,76 @@ test.each([20 * MIB, Number.POSITIVE_INFINITY])('a memoryBudget of %d is not low
 });
 
 test('an observer with a small volume has no say, and does not blame itself', async () => {
-  const { rig, small, set, write } = await fleet();
+  const { rig, small, other, set, write } = await fleet();
   const observer = rig.add();
   new SimVolume(observer.disk, 24 * MIB);
   rig.boot(observer);
   await rig.settle();
   await write(56);
   expect(observer.node!.metrics().memoryBudget).toBeLessThan(4 * MIB);
-  await expect(set(56, observer)).rejects.toThrow(`(server ${small.node!.id})`);
+  await expect(set(56, observer)).rejects.toThrow(new RegExp(`server (${small.node!.id}|${other.node!.id})\\)`));
+});
+
+/** Instances on equal volumes of 256 MiB, and a tree of 8 MB. */
+async function roomy(size: number) {
+  const rig = new FleetRig({ seed: 1, voters: 3 });
+  onTestFinished(() => rig[Symbol.dispose]());
+  const instances = Array.from({ length: size }, () => rig.add());
+  const volumes = instances.map(({ disk }) => new SimVolume(disk, 256 * MIB));
+  for (const instance of instances) rig.boot(instance);
+  await rig.settle();
+  const withRole = (role: string) => instances.filter(({ node }) => node!.role === role);
+  const set = (path: string) => rig.kernel.keepRunning(instances[0].node!.session.set(path, VALUE));
+  for (let i = 0; i < 80; i++) await set(`/orders/${i}`);
+  const leave = (instance: SimInstance, mib: number) => {
+    volumes[instances.indexOf(instance)].foreign = (256 - mib) * MIB;
+  };
+  const warnings = () => rig.sim.story(Infinity).match(/warn: autopilot: server \d+ is short of disk space/g) ?? [];
+  return { rig, withRole, set, leave, warnings };
+}
+
+const CROWDINGS = some<[role: string, size: number]>(
+  [
+    ['following', 4],
+    ['leading', 3],
+  ],
+  [
+    ['leading', 5],
+    ['following', 3],
+  ],
+);
+
+test.each(CROWDINGS)('a crowded volume at a %s voter of %d instances refuses nothing', async (role, size) => {
+  const { rig, withRole, set, leave, warnings } = await roomy(size);
+  const [crowded] = withRole(role);
+  leave(crowded, 36);
+  for (let i = 0; i < 15; i++) {
+    await rig.kernel.sleep(1000);
+    await set(`/orders/new-${i}`);
+  }
+  expect(crowded.node!.role).toBe(size === 3 ? role : 'observing');
+  expect(warnings()[0]).toContain(`server ${crowded.node!.id} is`);
+  const changes = rig.proposals.length;
+  await rig.kernel.sleep(30_000);
+  expect(rig.proposals).toHaveLength(changes);
+});
+
+test('spares take the votes of a crowded majority, and writes resume', async () => {
+  const { rig, withRole, set, leave } = await roomy(5);
+  const crowded = withRole('following');
+  for (const instance of crowded) leave(instance, 36);
+  await rig.kernel.sleep(15_000);
+  await set('/orders/new');
+  expect(crowded.map(({ node }) => node!.role)).toEqual(['observing', 'observing']);
+});
+
+test('volumes that are all small and similar refuse growth, and move no vote', async () => {
+  const { rig, set, leave, warnings } = await roomy(4);
+  const changes = rig.proposals.length;
+  for (const [i, instance] of rig.instances.entries()) leave(instance, 36 + i);
+  await rig.kernel.sleep(30_000);
+  await expect(set('/orders/new')).rejects.toMatchObject({ code: 'QUOTA_EXCEEDED' });
+  expect([rig.proposals.length, warnings()]).toEqual([changes, []]);
 });
 
 test('overwrites at the budget neither move it nor fill the volume', async () => {

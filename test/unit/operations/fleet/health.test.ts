@@ -18,7 +18,7 @@ function isFlappingAfter(totals: number[], late: number[] = []) {
       isTimely: i !== 1 || !late.includes(id),
       report: { unreached: [], leaderRestarts: 0, pauses: id === 3 ? total : 0 },
     }));
-    const survey = { now: 1000 * i, leaderId: 1, progress, departed: new Set(), synchronising: [] };
+    const survey = { now: 1000 * i, leaderId: 1, progress, departed: new Set(), synchronising: [], shortOfSpace: [] };
     return history.update(survey, members, guidance).find(({ id }) => id === 3).isFlapping;
   });
   return verdicts.at(-1);

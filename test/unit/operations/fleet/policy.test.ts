@@ -21,6 +21,7 @@ const leaving: Row = { ...voter, isLeaving: true };
 const flapping = (row: Row): Row => ({ ...row, isFlapping: true, duration: 5000 });
 const departed = (duration: number): Row => ({ ...voter, isUp: false, hasDeparted: true, duration });
 const cutOff = (row: Row, from: number, estrangedFor = 5000): Row => ({ ...row, strangers: [from], estrangedFor });
+const short = (row: Row): Row => ({ ...row, isShortOfSpace: true });
 const down = (row: Row, duration = 5000): Row => ({ ...row, isUp: false, duration });
 
 /** Row i describes server i + 1. Server 1 leads. */
@@ -119,6 +120,11 @@ test.each<[string, Row[], string | undefined, number?]>([
     undefined,
   ],
   ['prefers a spare that reaches the voters', [voter, voter, down(voter), cutOff(observer, 2), observer], '1 2 4o 5'],
+  ['replaces a voter that is short of space', [voter, short(voter), voter, short(observer), observer], '1 3 4o 5'],
+  ['replaces a leader that is short of space', [short(voter), voter, voter, observer], '2 3 4'],
+  ['keeps such a voter if the spare is short too', [voter, short(voter), voter, short(observer)], undefined],
+  ['prefers a spare that has space', [voter, voter, down(voter), short(observer), observer], '1 2 4o 5'],
+  ['replaces a dead voter even with a spare that is short', [voter, voter, down(voter), short(observer)], '1 2 4'],
   ['replaces a leader whose disk hangs', [down(voter), voter, voter, observer], '2 3 4'],
   ['keeps a dead voter of three that has no replacement', [voter, voter, down(voter)], undefined],
   [
