@@ -138,6 +138,11 @@ export class WatchTable<W extends object> {
     for (const path of [...(this.#byWatcher.get(watcher) ?? [])]) this.remove(path, WatchKind.any, watcher);
   }
 
+  /** The paths on which a watcher has watches; undefined if there is none. The set follows later changes. */
+  pathsOf(watcher: W): ReadonlySet<string> | undefined {
+    return this.#byWatcher.get(watcher);
+  }
+
   /**
    * Delivers one event: a data change to data watches, a change of children to child watches, a
    * deletion to both, each to persistent watches as well. Recursive ones get all but changes of
@@ -210,10 +215,15 @@ export class WatchTable<W extends object> {
     for (const path of lists.persistentRecursive) this.addPersistent(path, watcher, true);
   }
 
-  /** For reports: each path with the watchers whose watches there match the kind. */
+  /**
+   * For reports: each path with the watchers whose watches there match the kind. The table can change between two
+   * steps. The paths are those of the first step, because one that is watched again after each event would keep coming.
+   */
   *entries(kind: WatchKindCode = WatchKind.any): Generator<[path: string, watchers: W[]]> {
-    for (const [path, watchers] of this.#byPath) {
-      const found = [...watchers].filter(([, modes]) => (modes & FOUND_BY[kind]) !== 0).map(([watcher]) => watcher);
+    for (const path of [...this.#byPath.keys()]) {
+      const found: W[] = [];
+      for (const [watcher, modes] of this.#byPath.get(path) ?? [])
+        if ((modes & FOUND_BY[kind]) !== 0) found.push(watcher);
       if (found.length > 0) yield [path, found];
     }
   }

@@ -1,4 +1,4 @@
-import { type Json, jsonText } from '../../operations/admin/json.ts';
+import { type Json, jsonPieces } from '../../operations/admin/json.ts';
 import type { HttpRejection } from '../../operations/admin/policy.ts';
 import type { HttpResponse } from './server.ts';
 
@@ -6,7 +6,7 @@ import type { HttpResponse } from './server.ts';
 export const commandResponse = (fields: Readonly<Record<string, Json>>, status = 200): HttpResponse => ({
   status,
   type: 'application/json',
-  body: jsonText(fields),
+  body: [...jsonPieces(fields)].join(''),
 });
 
 export const commandRefusal =

@@ -1,8 +1,10 @@
 import { formatZxid } from '../../base/model/zxid.ts';
 import { type AdminCommand, COMMANDS, NOT_SERVING, runCommand } from '../../operations/admin/commands.ts';
-import { Turns } from '../../operations/admin/pacing.ts';
+import { jsonPieces } from '../../operations/admin/json.ts';
+import { inSlices, Turns } from '../../operations/admin/pacing.ts';
 import { anyone, operators, readersOfAll } from '../../operations/admin/policy.ts';
 import { snapshotFile } from '../../operations/admin/snapshot-command.ts';
+import { joined } from '../../server/client-port/long-reports.ts';
 import type { ResolvedAdmin } from '../../server/options/http.ts';
 import { commandRefusal, commandResponse } from './command-response.ts';
 import { restoreRoute } from './restore.ts';
@@ -46,7 +48,10 @@ const reportRoute = (command: AdminCommand): Route => ({
   paths: command.names,
   policy: command.word === null ? anyone : operators(command.word),
   isCrossSite: command.isMonitoring,
-  answer: async ({ host, caller }) => commandResponse(await runCommand(command, host, caller)),
+  answer: async ({ host, caller }) => {
+    const fields = await runCommand(command, host, caller);
+    return { type: 'application/json', body: await inSlices(host.report, joined(jsonPieces(fields))) };
+  },
 });
 
 const SNAPSHOT_OFF = 'The snapshot command is disabled: enable it with admin.snapshot.enabled (option admin.snapshot)';

@@ -4,10 +4,12 @@ import { mntrValues } from '../../base/metrics/mntr.ts';
 import { counterOf, epochOf, formatZxid, zxidHex } from '../../base/model/zxid.ts';
 import type { DiskUsage } from '../../seams/storage.ts';
 import { fullVersion, stateTexts } from '../../server/client-port/four-letter.ts';
+import { countWatches, type Stepwise, watchesBySession } from '../../server/client-port/long-reports.ts';
 import type { ConnectionView, PortView } from '../../server/client-port/port-view.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import type { Caller } from './caller.ts';
 import type { Json } from './json.ts';
+import { inSlices } from './pacing.ts';
 import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
 
 /* The commands of ZooKeeper's admin server (docs/internals/protocol/configuration.md#admin-server). */
@@ -55,7 +57,7 @@ const MONITORING: readonly AdminCommand[] = [
     answer: async ({ report }) => ({ ...(await serverStats(report)), ...connections(report, briefConnection) }),
   },
   { names: ['voting_view'], word: 'conf', answer: votingView },
-  { names: ['watch_summary', 'wchs'], word: 'wchs', answer: ({ report }) => watchSummary(report) },
+  { names: ['watch_summary', 'wchs'], word: 'wchs', answer: sliced(watchSummary) },
   { names: ['zabstate'], word: 'mntr', always: true, answer: zabState },
 ];
 
@@ -63,29 +65,21 @@ export const COMMANDS: readonly AdminCommand[] = [
   ...MONITORING.map((command) => ({ ...command, isMonitoring: true })),
   { names: ['connection_stat_reset', 'crst'], word: 'crst', answer: reset(({ report }) => report.resetConnections()) },
   { names: ['connections', 'cons'], word: 'cons', answer: ({ report }) => connections(report, fullConnection) },
-  { names: ['dump'], word: 'dump', answer: ({ report }, caller) => dump(report, caller) },
+  { names: ['dump'], word: 'dump', answer: sliced(dump) },
   { names: ['observer_connection_stat_reset', 'orst'], word: 'crst', answer: reset(resetObservers) },
   { names: ['stat_reset', 'srst'], word: 'srst', answer: reset(({ report }) => report.resetServer()) },
-  {
-    names: ['watches', 'wchc'],
-    word: 'wchc',
-    answer: ({ report }, caller) => ({
-      session_id_to_watched_paths: bySession(visibleWatches(report, caller, 'wchc')),
-    }),
-  },
-  {
-    names: ['watches_by_path', 'wchp'],
-    word: 'wchp',
-    answer: ({ report }, caller) => ({
-      path_to_session_ids: Object.fromEntries(visibleWatches(report, caller, 'wchp')),
-    }),
-  },
+  { names: ['watches', 'wchc'], word: 'wchc', answer: sliced(pathsOfSessions) },
+  { names: ['watches_by_path', 'wchp'], word: 'wchp', answer: sliced(sessionsOfPaths) },
 ];
 
 export async function runCommand(command: AdminCommand, host: ServiceHost, caller: Caller): Promise<Fields> {
   const [shown] = command.names;
   if (command.always !== true && host.report.mode === null) return { command: shown, error: NOT_SERVING };
   return { ...(await command.answer(host, caller)), command: shown, error: null };
+}
+
+function sliced(steps: (report: PortView, caller: Caller) => Stepwise<Fields>): AdminCommand['answer'] {
+  return ({ report }, caller) => inSlices(report, steps(report, caller));
 }
 
 function reset(act: (host: ServiceHost) => void): AdminCommand['answer'] {
@@ -302,31 +296,28 @@ function connections(report: PortView, form: (connection: ConnectionView) => Fie
   };
 }
 
-const decimal = (id: Long): string => id.toSigned().toString();
+const bySession = (lists: readonly (readonly [Long, string[]])[]): Json =>
+  new Map(lists.map(([id, paths]) => [id.toSigned().toString(), paths]));
 
-function dump(report: PortView, caller: Caller): Fields {
+function* dump(report: PortView, caller: Caller): Stepwise<Fields> {
   const sessions = report.sessions();
   const buckets = sessions.kind === 'expiring' ? sessions.buckets : [];
   return {
     expiry_time_to_session_ids: Object.fromEntries(buckets.map(({ at, ids }) => [at, ids])),
-    session_id_to_ephemeral_paths: Object.fromEntries(
-      visibleEphemerals(report, caller).map(([id, paths]) => [decimal(id), paths]),
-    ),
+    session_id_to_ephemeral_paths: bySession(yield* visibleEphemerals(report, caller)),
   };
 }
 
-function bySession(watches: ReturnType<PortView['watches']>): Record<string, string[]> {
-  const paths: Record<string, string[]> = {};
-  for (const [path, sessions] of watches) for (const id of sessions) (paths[decimal(id)] ??= []).push(path);
-  return paths;
+function* pathsOfSessions(report: PortView, caller: Caller): Stepwise<Fields> {
+  const watches = yield* visibleWatches(report, caller, 'wchc');
+  return { session_id_to_watched_paths: bySession(yield* watchesBySession(watches)) };
 }
 
-function watchSummary(report: PortView): Fields {
-  const watches = report.watches();
-  const total = watches.reduce((sum, [, sessions]) => sum + sessions.length, 0);
-  return {
-    num_connections: Object.keys(bySession(watches)).length,
-    num_paths: watches.length,
-    num_total_watches: total,
-  };
+function* sessionsOfPaths(report: PortView, caller: Caller): Stepwise<Fields> {
+  return { path_to_session_ids: new Map(yield* visibleWatches(report, caller, 'wchp')) };
+}
+
+function* watchSummary(report: PortView): Stepwise<Fields> {
+  const { sessions, paths, total } = yield* countWatches(report.watches());
+  return { num_connections: sessions, num_paths: paths, num_total_watches: total };
 }

@@ -1,18 +1,35 @@
 import Long from 'long';
 
-/** JSON with 64-bit integers. */
-export type Json = string | number | boolean | null | Long | readonly Json[] | { readonly [name: string]: Json };
+/** JSON with 64-bit integers. A map stands for an object with many entries, which is slow to create and to list. */
+export type Json =
+  | string
+  | number
+  | boolean
+  | null
+  | Long
+  | readonly Json[]
+  | ReadonlyMap<string, Json>
+  | { readonly [name: string]: Json };
 
 /**
  * Formats JSON as ZooKeeper's admin server does, because health checks search the text: one entry per line, ` : ` after
  * a name, and arrays on one line.
  */
-export function jsonText(value: Json, margin = ''): string {
-  if (Long.isLong(value)) return value.toSigned().toString();
-  if (Array.isArray(value))
-    return value.length === 0 ? '[ ]' : `[ ${value.map((item) => jsonText(item, margin)).join(', ')} ]`;
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+export function* jsonPieces(value: Json, margin = ''): Generator<string, void> {
+  if (Long.isLong(value)) return yield value.toSigned().toString();
+  if (typeof value !== 'object' || value === null) return yield JSON.stringify(value);
   const inner = `${margin}  `;
-  const entries = Object.entries(value).map(([name, of]) => `${inner}${JSON.stringify(name)} : ${jsonText(of, inner)}`);
-  return entries.length === 0 ? '{ }' : `{\n${entries.join(',\n')}\n${margin}}`;
+  let count = 0;
+  if (Array.isArray(value)) {
+    for (const item of value) {
+      yield count++ === 0 ? '[ ' : ', ';
+      yield* jsonPieces(item, margin);
+    }
+    return yield count === 0 ? '[ ]' : ' ]';
+  }
+  for (const [name, of] of value instanceof Map ? value : Object.entries(value)) {
+    yield `${count++ === 0 ? '{' : ','}\n${inner}${JSON.stringify(name)} : `;
+    yield* jsonPieces(of, inner);
+  }
+  yield count === 0 ? '{ }' : `\n${margin}}`;
 }

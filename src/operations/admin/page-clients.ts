@@ -3,6 +3,7 @@ import { signerOf } from '../../recipes/locks/signature.ts';
 import { split } from '../../recipes/runtime/znodes/own-znode.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import type { Caller } from './caller.ts';
+import { inSlices } from './pacing.ts';
 import { checkHasTree } from './page-error.ts';
 import { operators } from './policy.ts';
 import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
@@ -12,13 +13,14 @@ import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
 /** The maximum number of sessions, of watches, and of ephemeral znodes per session in one response. */
 const MAX_ROWS = 1000;
 
-export function sessions(host: ServiceHost, caller: Caller): unknown {
+export async function sessions(host: ServiceHost, caller: Caller): Promise<unknown> {
   const { node, report } = host;
   checkHasTree(host);
+  const owners = await inSlices(report, visibleEphemerals(report, caller));
   const seesClients = operators('cons')(caller, host) === undefined;
   const connections = seesClients ? report.connections() : [];
   const clients = new Map(connections.map((connection) => [connection.sessionId.toString(), connection]));
-  const owned = new Map(visibleEphemerals(report, caller).map(([id, paths]) => [id.toString(), paths]));
+  const owned = new Map(owners.map(([id, paths]) => [id.toString(), paths]));
   const all = report.allSessions();
   // The id of a session is enough to take it over. A Stat reveals that of an ephemeral znode's owner anyway.
   const seesAll = operators('dump')(caller, host) === undefined;
@@ -50,8 +52,8 @@ export function sessions(host: ServiceHost, caller: Caller): unknown {
   };
 }
 
-export function watches(host: ServiceHost, caller: Caller): unknown {
-  const all = visibleWatches(host.report, caller, 'wchp');
+export async function watches(host: ServiceHost, caller: Caller): Promise<unknown> {
+  const all = await inSlices(host.report, visibleWatches(host.report, caller, 'wchp'));
   const idOf = operators('wchp')(caller, host) === undefined ? formatZxid : (): string => 'hidden';
   return {
     total: all.length,

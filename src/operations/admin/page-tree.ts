@@ -14,6 +14,7 @@ import { checkHasTree, PageError } from './page-error.ts';
 import { visibleHistory } from './page-history.ts';
 import { operators } from './policy.ts';
 import { currentRights, pastRights, type ReadRights, type Tree } from './read-rights.ts';
+import { sortedSlice } from './sorted-slice.ts';
 
 /** The limits for one response. */
 const LIMITS = { children: 1000, found: 200, bytes: 1 << 20 } as const;
@@ -148,10 +149,10 @@ export class PageTree {
     const may = this.#allowsChanges && tree === host.node.tree ? changeRights(path, caller) : undefined;
     // All reads come before the first await, so they belong to the ACL that is checked.
     const data = tree.getData(path)?.data ?? null;
-    const all = (tree.getChildren(path) ?? []).sort();
+    const all = tree.getChildren(path) ?? [];
     // After deletions, the requested page might no longer exist.
     const start = from < all.length ? from : Math.max(0, Math.ceil(all.length / LIMITS.children) - 1) * LIMITS.children;
-    const names = all.slice(start, start + LIMITS.children);
+    const names = sortedSlice(all, start, start + LIMITS.children);
     const children = names.map((name) => ({ name, znode: tree.getAcl(childOf(path, name))! }));
     const own = await rights(path, found);
     if (own === 0) return { path, exists: true, may, isHidden: true };

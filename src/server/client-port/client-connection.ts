@@ -2,7 +2,6 @@ import Long from 'long';
 import { Err } from '../../base/model/codes.ts';
 import type { Id, Request, Txn } from '../../base/model/records.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
-import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { sessionPassword } from '../../client/session/session-id.ts';
 import {
   type ConnectRequest,
@@ -24,6 +23,7 @@ import { parseWord } from './four-letter.ts';
 import { Output, type OutputOwner } from './output.ts';
 import { type RequestingClient, RequestQueue } from './request-queue.ts';
 import { ConnectionStats } from './stats.ts';
+import type { Work } from './turn-allowance.ts';
 
 /**
  * A request larger than `maxFrame` but within this many bytes is skipped and gets an error reply. A larger frame closes
@@ -32,6 +32,8 @@ import { ConnectionStats } from './stats.ts';
 const MAX_SKIPPED_FRAME = 64 << 20;
 /** A connection with at most this many bytes of input is never closed for lack of memory. */
 const MODEST_INPUT = 16 * 1024;
+/** So many small requests take a fraction of a millisecond. */
+const FEW_REQUESTS = 64;
 /** The state in every event of a server (docs/internals/protocol/encoding.md#events-and-states). */
 const SYNC_CONNECTED = 3;
 const NO_PASSWORD = new Uint8Array(16);
@@ -42,7 +44,7 @@ const MINUS_ONE = Long.MAX_UNSIGNED_VALUE;
  * One client's connection: its frames and its handshake (docs/internals/protocol/client-port.md#handshake).
  * {@link RequestQueue} has its requests.
  */
-export class ClientConnection implements SocketHandler, RequestingClient, OutputOwner {
+export class ClientConnection implements SocketHandler, RequestingClient, OutputOwner, Work {
   readonly remote: string;
   readonly stats: ConnectionStats;
   /** The position in `clientSecret` of the secret that the connection has proved. */
@@ -57,7 +59,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   #oldClient = false;
   /** This connection's part of the limiter's `unread`. */
   #countedInput = 0;
-  /** Reading pauses while the port is at capacity, the client is not reading, or its session is being opened. */
+  /** Reading pauses while the port has no capacity or time, the client is not reading, or its session is being opened. */
   #paused = false;
   /** Whether the client has sent anything since the last {@link takeActivity}. */
   #hasReceived = false;
@@ -78,7 +80,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.remote = socket.remote;
     this.secretIndex = secretIndexOf(socket);
     this.stats = new ConnectionStats(host.stats, host.clock.wall());
-    this.#out = new Output(host.pool, host.turn, socket, this.stats, this);
+    this.#out = new Output(host, socket, this.stats, this);
     const facts = { address, isSecure: socket.isSecure, peerCertificate: socket.peerCertificate };
     this.#requests = new RequestQueue(this, host, this.#out, facts);
   }
@@ -113,6 +115,20 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     return this.#socket.isSecure === true;
   }
 
+  get isHeavy(): boolean {
+    if (this.#requests.hasDeferredFirst) return true;
+    const input = this.#input;
+    let frames = 0;
+    for (let at = 0; at + 4 <= input.length && frames <= FEW_REQUESTS; at += 4 + Math.max(0, input.peekInt(at)))
+      frames++;
+    return frames > FEW_REQUESTS;
+  }
+
+  get isHeld(): boolean {
+    const { limiter, allowance, pool } = this.#host;
+    return limiter.isWaiting(this) || allowance.isWaiting(this) || pool.isHeld(this);
+  }
+
   // ---- the socket ----
 
   opened(): void {}
@@ -125,7 +141,9 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.#input.push(chunk);
     if (this.#input.length > MODEST_INPUT && this.#host.limiter.isOverwhelmed)
       return this.close('the server has no memory for more large requests');
-    this.#advance();
+    if (this.#host.allowance.request(this)) return;
+    this.#pause();
+    this.#keepInput();
   }
 
   ended(): void {
@@ -159,23 +177,41 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
 
   // ---- frames ----
 
-  /** Processes all complete frames that can be processed now. Their replies are sent together. */
-  #advance(): void {
+  /** Processes the complete frames that can be processed in one slice. Their replies are sent together. */
+  serve(): void {
+    if (this.#state === 'closed' || this.#state === 'ending') return;
+    const wasPaused = this.#paused;
+    this.#paused = false;
     const corked = this.#out.cork();
-    this.since = this.#host.clock.now();
+    this.since = this.#host.allowance.began;
     try {
-      while (this.#canRead() && this.#next() && this.#hasTime());
+      if (this.#isPastDeferred()) while (this.#canRead() && this.#next() && this.#hasTime());
     } catch (error) {
       // This client's input caused the error, so it closes this connection instead of crashing the process.
       this.close(`bad input: ${(error as Error).message}`);
     }
-    if (this.#state === 'closed') return;
-    this.#input.keep();
-    this.#countInput();
+    if (this.state === 'closed') return;
+    this.#keepInput();
     this.#out.uncork(corked);
+    if (wasPaused && !this.#paused) this.#socket.resume();
   }
 
-  #countInput(): void {
+  /** Replies to a deferred read whose turn has come. Returns false if nothing else can be processed in this slice. */
+  #isPastDeferred(): boolean {
+    if (!this.#requests.hasDeferredFirst) return true;
+    const { pool } = this.#host;
+    if (!this.#out.hasCapacity) return this.#pause();
+    if (pool.isCongested) {
+      pool.hold(this);
+      return this.#pause();
+    }
+    pool.forget(this);
+    this.#requests.replyToDeferred();
+    return this.#hasTime();
+  }
+
+  #keepInput(): void {
+    this.#input.keep();
     this.#host.limiter.unread += this.#input.length - this.#countedInput;
     this.#countedInput = this.#input.length;
   }
@@ -189,10 +225,14 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
 
   /** Whether this client's requests can use more of the current turn. If not, they continue in the next one. */
   #hasTime(): boolean {
-    const { clock } = this.#host;
-    if (this.#input.length === 0 || clock.now() - this.since < THRESHOLDS.portTurnMs) return true;
-    clock.defer(() => this.resume());
-    return this.#pause();
+    if (this.#input.length === 0 || this.#host.allowance.hasTime) return true;
+    this.serveLater();
+    return false;
+  }
+
+  serveLater(): void {
+    this.#pause();
+    this.#host.allowance.wait(this);
   }
 
   #pause(): false {
@@ -202,10 +242,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   }
 
   resume(): void {
-    if (!this.#paused || this.#state === 'closed') return;
-    this.#paused = false;
-    this.#advance();
-    if (!this.#paused) this.#socket.resume();
+    if (this.#paused) this.#host.allowance.request(this);
   }
 
   /**
@@ -369,7 +406,9 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     const w = this.#out.begin();
     writeReplyHeader(w, Xid.notification, zxid ?? MINUS_ONE, Err.ok);
     encodeWatcherEvent(w, type, SYNC_CONNECTED, path);
-    this.#host.stats.eventBytes += this.#out.end();
+    const bytes = this.#out.end();
+    this.#host.stats.eventBytes += bytes;
+    if (!this.#out.admitsEvent(bytes)) this.#dropSlow();
   }
 
   respondWithText(bytes: Uint8Array): void {
@@ -387,8 +426,18 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     else if (this.#state === 'open') this.resume();
   }
 
-  overflowed(): void {
-    this.close('the client is not reading its replies and events');
+  /** The pings of such a client are not read until its output is short. */
+  progressed(): void {
+    this.#markActive();
+  }
+
+  /** Must be called at each sweep. */
+  checkReading(): void {
+    if (!this.#out.survivesSweep()) this.#dropSlow();
+  }
+
+  #dropSlow(): void {
+    this.close(`the client is not reading its replies and events: ${this.#out.buffered} bytes are unsent`, 'warn');
   }
 
   finish(): void {
@@ -401,18 +450,18 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     if (this.#out.isEmpty) this.#socket.end();
   }
 
-  close(reason: string): void {
+  close(reason: string, level: 'info' | 'warn' = 'info'): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#drop();
     this.#out.close();
     this.#socket.destroy();
-    this.#host.connectionClosed(this, reason);
+    this.#host.connectionClosed(this, reason, level);
   }
 
   #drop(): void {
     this.#requests.clear();
     this.#input.clear();
-    this.#countInput();
+    this.#keepInput();
   }
 }

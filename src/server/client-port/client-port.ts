@@ -6,6 +6,7 @@ import type { TreeEvents } from '../../client/session/tree-events.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import type { LogLevel } from '../../seams/logger.ts';
 import type { ByteSocket, SocketHandler } from '../../seams/sockets.ts';
+import { WatchKind } from '../../tree/watches.ts';
 import type { PortAddress, ResolvedOptions, ResolvedPort } from '../options/resolve.ts';
 import type { HolderHost } from '../replica/hooks.ts';
 import type { ReleaseWait } from '../replica/release-wait.ts';
@@ -21,6 +22,7 @@ import { OutputPool } from './output.ts';
 import { PortReport, type ReportedPort } from './report.ts';
 import { RequestLimiter } from './request-limiter.ts';
 import { PortStats } from './stats.ts';
+import { TurnAllowance } from './turn-allowance.ts';
 
 /*
  * The client port serves ZooKeeper clients, in plaintext, over TLS or both. This file accepts connections within the
@@ -29,6 +31,7 @@ import { PortStats } from './stats.ts';
  * - `ClientSessions` opens and resumes sessions, and passes their writes to the replica.
  * - `ClientReads` answers reads from the local tree, and keeps the watches.
  * - `RequestLimiter` stops reading from connections while too many requests are outstanding.
+ * - `TurnAllowance` limits the time that all connections together take in one turn of the event loop.
  * - `LoopTurn` gathers the replies of one turn of the event loop into one write per connection.
  *
  * A connection is not a session. Closing a connection removes its watches, but the session and its ephemeral znodes
@@ -48,6 +51,7 @@ export type PortListener = (name: 'client' | 'secureClient', port: number) => vo
 export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly clock: Clock;
   readonly turn: LoopTurn;
+  readonly allowance: TurnAllowance;
   readonly pool: OutputPool;
   readonly limiter: RequestLimiter;
   readonly stats: PortStats;
@@ -96,6 +100,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.stats = new PortStats(options.metrics);
     this.maxFrame = options.maxRequestBytes;
     this.turn = new LoopTurn(options.clock, () => this.reads.update());
+    this.allowance = new TurnAllowance(options.clock);
     this.limiter = new RequestLimiter(options.clock, port.globalOutstandingLimit, options.account);
     this.pool = new OutputPool(options.account);
     this.reads = new ClientReads(replica.control, replica.access, events, options);
@@ -208,18 +213,26 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     if (this.#laterSecrets.admits(text, this.clock.now())) this.log('warn', text);
   }
 
-  connectionClosed(client: ClientConnection, reason: string): void {
+  connectionClosed(client: ClientConnection, reason: string, level: LogLevel): void {
     this.clients.delete(client);
-    this.limiter.forget(client);
+    for (const holder of [this.limiter, this.allowance, this.pool]) holder.forget(client);
     this.stats.dropped++;
     const address = addressOf(client.remote);
     const left = (this.#counts.get(address) ?? 1) - 1;
     if (left === 0) this.#counts.delete(address);
     else this.#counts.set(address, left);
-    this.reads.watches.removeAll(client);
-    this.turn.scheduleEnd();
+    const watched = this.reads.watches.pathsOf(client);
+    if (watched !== undefined) this.allowance.run(this.#removeWatches(client, watched), () => this.turn.scheduleEnd());
     this.sessions.connectionClosed(client);
-    this.closures.closed(client, reason);
+    this.closures.closed(client, reason, level);
+  }
+
+  /** When a network fails, all connections close at once, each with thousands of watches. */
+  *#removeWatches(client: Client, paths: Iterable<string>): Generator<void> {
+    for (const path of paths) {
+      this.reads.watches.remove(path, WatchKind.any, client);
+      yield;
+    }
   }
 
   #sweepLater(): void {
@@ -236,12 +249,13 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   #sweep(): void {
     for (const client of [...this.clients]) {
       this.#logLaterSecret(client);
-      // Nothing is read from a connection under backpressure, so its silence does not count.
-      if (!this.limiter.isWaiting(client)) client.silent += SWEEP_INTERVAL;
-      if (client.silent <= this.idleTimeout(client)) continue;
+      client.checkReading();
+      if (!client.isHeld) client.silent += SWEEP_INTERVAL;
+      if (client.state === 'closed' || client.silent <= this.idleTimeout(client)) continue;
       this.#options.metrics.silentConnections.add();
       client.close(`no data received for ${client.silent} ms`);
     }
+    this.pool.resumeHeld();
     this.sessions.waited(SWEEP_INTERVAL, this.#port.readOnlyMode);
   }
 

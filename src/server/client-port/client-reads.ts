@@ -1,18 +1,22 @@
 import type Long from 'long';
 import type { Summary } from '../../base/metrics/instruments.ts';
 import type { ServerMetrics } from '../../base/metrics/server-metrics.ts';
-import { EventType, type EventTypeCode, Perms } from '../../base/model/codes.ts';
+import { EventType, type EventTypeCode, Op, Perms } from '../../base/model/codes.ts';
 import type { Id } from '../../base/model/records.ts';
 import type { Access } from '../../client/session/access.ts';
 import type { TreeEvents, TreeWatcher } from '../../client/session/tree-events.ts';
 import type { ReadRequest, SetWatchesRequest } from '../../io/wire/client-requests.ts';
 import type { JuteWriter } from '../../io/wire/jute.ts';
 import { inner } from '../../tree/paths.ts';
+import { CHILDREN, FIRST_CHILD } from '../../tree/store/znode-table.ts';
 import { WatchTable } from '../../tree/watches.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
 import type { Client, ReadService } from './client.ts';
 import { Reads } from './reads.ts';
+
+/** The weight of a read is its bytes, and this much for each name or path, which takes far longer than a copy. */
+const NAME_WEIGHT = 100;
 
 /**
  * Serves client reads from the local tree, and sends clients their watch events (docs/internals/protocol/watches.md).
@@ -43,10 +47,31 @@ export class ClientReads implements ReadService, TreeWatcher {
     return err;
   }
 
-  dataLength(path: string): number {
+  weightOf(client: Client, record: ReadRequest, leastData: number): number {
+    switch (record.op) {
+      case Op.getData:
+      case Op.getChildren:
+      case Op.getChildren2:
+        return this.#weightAt(record, leastData);
+      case Op.multiRead:
+        return record.ops.reduce((sum, part) => sum + NAME_WEIGHT + this.#weightAt(part, leastData), 0);
+      case Op.getEphemerals:
+        return NAME_WEIGHT * (this.#control.tree.owners.of(client.sessionId)?.size ?? 0);
+      case Op.setWatches:
+      case Op.setWatches2:
+        return NAME_WEIGHT * Object.values(record.lists).reduce((sum, paths) => sum + paths.length, 0);
+      default:
+        return 0;
+    }
+  }
+
+  #weightAt({ op, path }: { readonly op: number; readonly path: string }, leastData: number): number {
     const { table } = this.#control.tree;
     const slot = table.find(inner(path));
-    return slot === 0 ? 0 : table.dataLength(slot);
+    if (op === Op.getData) return Math.max(leastData, slot === 0 ? 0 : table.dataLength(slot));
+    const children = slot === 0 ? 0 : table.get(slot, CHILDREN);
+    // The newest child stands for all.
+    return children === 0 ? 0 : children * (NAME_WEIGHT + table.path(table.get(slot, FIRST_CHILD)).length);
   }
 
   restoreWatches(client: Client, { since, lists }: SetWatchesRequest): void {

@@ -16,7 +16,6 @@ import type { Client, OfferedSession, SessionService } from './client.ts';
 import type { ClosureLog } from './closure-log.ts';
 import { HeldHandshakes } from './held-handshakes.ts';
 import type { LoopTurn } from './loop-turn.ts';
-import type { RequestLimiter } from './request-limiter.ts';
 import type { PortStats } from './stats.ts';
 
 /** The minimum time without a quorum before a server enters read-only mode, in ms, as in ZooKeeper. */
@@ -36,7 +35,6 @@ interface PendingResume {
 export interface SessionsHost {
   readonly turn: LoopTurn;
   readonly stats: PortStats;
-  readonly limiter: RequestLimiter;
   readonly clients: ReadonlySet<Client>;
   readonly closures: ClosureLog;
   readonly isStopping: boolean;
@@ -302,7 +300,7 @@ export class ClientSessions implements SessionHolder, SessionService {
   live(touches: SessionTouch[]): void {
     for (const client of this.#sessions.values()) {
       // Nothing is read from a client under backpressure, so it counts as alive.
-      if (client.takeActivity() || this.#port.limiter.isWaiting(client))
+      if (client.takeActivity() || client.isHeld)
         touches.push({ sessionId: client.sessionId, timeout: client.timeout });
     }
   }

@@ -11,6 +11,7 @@ import type { LoopTurn } from './loop-turn.ts';
 import type { OutputPool } from './output.ts';
 import type { RequestLimiter } from './request-limiter.ts';
 import type { ConnectionStats, PortStats } from './stats.ts';
+import type { TurnAllowance } from './turn-allowance.ts';
 
 /**
  * The interfaces between a client's connection and the rest of the port. The connection knows
@@ -49,6 +50,8 @@ export interface Client {
   readonly queued: number;
   /** Whether the server has a `clientSecret`, and the client has neither proved it nor authenticated otherwise. */
   readonly isStranger: boolean;
+  /** Whether the server has stopped reading from the client for a reason of its own, so that silence says nothing. */
+  readonly isHeld: boolean;
   /** Whether the client has sent anything since the last call. */
   takeActivity(): boolean;
   /** Completes the handshake: the session belongs to this connection. */
@@ -102,8 +105,8 @@ export interface SessionService {
 export interface ReadService {
   /** Writes the body of the reply. If it returns an error the caller discards what was written. */
   answer(client: Client, record: ReadRequest, auth: readonly Id[], w: JuteWriter): number;
-  /** The present size of a znode's data; 0 if there is no such znode. */
-  dataLength(path: string): number;
+  /** What the read would cost now, in time and memory. `leastData` is the least size to assume for a znode's data. */
+  weightOf(client: Client, record: ReadRequest, leastData: number): number;
   /** Registers watches again, and sends the events that they have missed. */
   restoreWatches(client: Client, record: SetWatchesRequest): void;
 }
@@ -112,6 +115,7 @@ export interface ReadService {
 export interface ConnectionHost {
   readonly clock: Clock;
   readonly turn: LoopTurn;
+  readonly allowance: TurnAllowance;
   readonly pool: OutputPool;
   readonly limiter: RequestLimiter;
   readonly stats: PortStats;
@@ -127,5 +131,5 @@ export interface ConnectionHost {
   readonly allowsFailedSasl: boolean;
   log(level: 'info' | 'warn', text: string): void;
   /** Called once, when the connection has ended. */
-  connectionClosed(client: Client, reason: string): void;
+  connectionClosed(client: Client, reason: string, level: 'info' | 'warn'): void;
 }

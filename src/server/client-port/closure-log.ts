@@ -31,13 +31,13 @@ export class ClosureLog {
   }
 
   /** An empty `reason` means an orderly end, which is not logged. */
-  closed(client: LoggedClient, reason: string): void {
+  closed(client: LoggedClient, reason: string, level: LogLevel = 'info'): void {
     if (reason === '') return;
     const session = client.sessionId.isZero()
       ? ' (no session established for client)'
       : ` which had sessionid ${formatZxid(client.sessionId)}`;
     const text = `Closed socket connection for client ${shownAddress(client.remote)}${session}: ${reason}`;
-    this.write('info', client, kindOf(reason), text);
+    this.write(level, client, kindOf(reason), text);
   }
 
   /** Logs a line with its own wording. `kind` must be one of a few constants. */

@@ -1,7 +1,8 @@
-import type Long from 'long';
 import { mntrValues } from '../../base/metrics/mntr.ts';
 import { formatZxid, zxidHex } from '../../base/model/zxid.ts';
+import { getOrAdd } from '../../base/util/get-or-add.ts';
 import type { DiskUsage } from '../../seams/storage.ts';
+import { countWatches, joined, type Pieces, watchesBySession } from './long-reports.ts';
 import type { ConnectionView, PortView, SettingsView } from './port-view.ts';
 
 /**
@@ -14,9 +15,10 @@ const PROTOCOL_RELEASE = '3.8.0';
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
-/** A response computed from memory, or one that needs the disk usage. */
+/** A response computed from memory, a long one, or one that needs the disk usage. */
 type WordHandler =
   | ((view: PortView) => string)
+  | { readonly inPieces: (view: PortView) => Pieces }
   | { readonly withUsage: (view: PortView, usage: DiskUsage | null) => string };
 
 /** Words that also work while the server is not serving. */
@@ -43,16 +45,15 @@ const WHILE_SERVING: Readonly<Record<string, WordHandler>> = {
     view.resetServer();
     return 'Server stats reset.\n';
   },
-  dump: (view) =>
-    `SessionTracker dump:\n${sessionsText(view)}ephemeral nodes dump:\n${ephemeralsText(view)}Connections dump:\n${expiryText(view)}`,
+  dump: { inPieces: dump },
   dirs: { withUsage: (_, usage) => `datadir_size: ${usage?.dataBytes ?? 0}\nlogdir_size: ${usage?.logBytes ?? 0}\n` },
   hash: (view) => {
     const digest = view.digest();
     return digest === null ? '' : `${zxidHex(digest.zxid)}: ${digest.value.toSigned()}\n`;
   },
-  wchs: (view) => `${watchSummary(view)}\n`,
-  wchc: (view) => `${listed(watchesBySession(view))}\n`,
-  wchp: (view) => `${listed(view.watches().map(([path, sessions]) => [path, sessions.map(formatZxid)]))}\n`,
+  wchs: { inPieces: watchSummary },
+  wchc: { inPieces: pathsOfSessions },
+  wchp: { inPieces: sessionsOfPaths },
 };
 
 const WORDS: ReadonlySet<string> = new Set([...Object.keys(ALWAYS), ...Object.keys(WHILE_SERVING)]);
@@ -85,7 +86,7 @@ export const strangerText = (word: string): string =>
 export const refusedText = (word: string): string => `${word} is not executed because it is not in the whitelist.\n`;
 
 /**
- * Passes the response to an allowed word to the callback, exactly once: synchronously, unless it needs the disk usage.
+ * Passes the response to an allowed word to the callback, exactly once: synchronously, unless it is long or needs the disk usage.
  */
 export function answerWord(word: string, view: PortView, respond: (text: string) => void): void {
   const always = ALWAYS[word];
@@ -94,6 +95,7 @@ export function answerWord(word: string, view: PortView, respond: (text: string)
   if (view.mode === null) return respond(word === 'hash' ? NOT_SERVING : `${NOT_SERVING}\n`);
   const answer = WHILE_SERVING[word];
   if (typeof answer === 'function') return respond(answer(view));
+  if ('inPieces' in answer) return view.inSlices(joined(answer.inPieces(view)), respond);
   view.usage((usage) => respond(view.mode === null ? `${NOT_SERVING}\n` : answer.withUsage(view, usage)));
 }
 
@@ -230,33 +232,40 @@ const FRACTIONS = /^avg_|_probability$/;
 
 // ---- dump ----
 
-function sessionsText(view: PortView): string {
-  const sessions = view.sessions();
-  if (sessions.kind === 'expiring')
-    return `Session ${buckets(sessions.buckets.map(({ at, ids }) => [at, ids.map(formatZxid)]))}`;
-  const known = [...sessions.sessions].sort((a, b) => a.id.toSigned().compare(b.id.toSigned()));
-  return `Global Sessions(${known.length}):\n${known.map(({ id, timeout }) => `${formatZxid(id)}\t${timeout}ms\n`).join('')}`;
-}
-
-function ephemeralsText(view: PortView): string {
-  const owners = view.ephemerals();
-  return `Sessions with Ephemerals (${owners.length}):\n${listed(owners.map(([owner, paths]) => [`${formatZxid(owner)}:`, paths]))}`;
-}
-
-function expiryText(view: PortView): string {
-  const byTime = new Map<number, string[]>();
-  for (const { expires, remote, sessionId } of view.connections()) {
-    const line = `ip: /${remote} sessionId: ${formatZxid(sessionId)}`;
-    byTime.set(expires, [...(byTime.get(expires) ?? []), line]);
+function* dump(view: PortView): Pieces {
+  yield 'SessionTracker dump:\n';
+  yield* sessionLines(view);
+  const owners = [];
+  for (const owner of view.ephemerals()) {
+    owners.push(owner);
+    yield;
   }
-  return `Connections ${buckets([...byTime])}`;
+  yield `ephemeral nodes dump:\nSessions with Ephemerals (${owners.length}):\n`;
+  for (const [owner, paths] of owners) yield* listed(`${formatZxid(owner)}:`, paths);
+  const byTime = new Map<number, string[]>();
+  for (const { expires, remote, sessionId } of view.connections())
+    getOrAdd(byTime, expires, () => []).push(`ip: /${remote} sessionId: ${formatZxid(sessionId)}`);
+  yield 'Connections dump:\nConnections ';
+  yield* buckets([...byTime]);
+}
+
+function* sessionLines(view: PortView): Pieces {
+  const sessions = view.sessions();
+  if (sessions.kind === 'expiring') {
+    yield 'Session ';
+    return yield* buckets(sessions.buckets.map(({ at, ids }) => [at, ids.map(formatZxid)]));
+  }
+  const known = [...sessions.sessions].sort((a, b) => a.id.toSigned().compare(b.id.toSigned()));
+  yield `Global Sessions(${known.length}):\n`;
+  for (const { id, timeout } of known) yield `${formatZxid(id)}\t${timeout}ms\n`;
 }
 
 /** Sets by the time at which they expire, the earliest first. */
-function buckets(sets: readonly (readonly [at: number, members: readonly string[]])[]): string {
-  const sorted = [...sets].sort(([a], [b]) => a - b);
+function* buckets(sets: readonly (readonly [at: number, members: readonly string[]])[]): Pieces {
   const total = sets.reduce((sum, [, members]) => sum + members.length, 0);
-  return `Sets (${sets.length})/(${total}):\n${listed(sorted.map(([at, members]) => [`${members.length} expire at ${dateText(at)}:`, members]))}`;
+  yield `Sets (${sets.length})/(${total}):\n`;
+  for (const [at, members] of [...sets].sort(([a], [b]) => a - b))
+    yield* listed(`${members.length} expire at ${dateText(at)}:`, members);
 }
 
 /** As in `Sun Nov 22 15:45:55 UTC 2026`. */
@@ -267,22 +276,19 @@ function dateText(ms: number): string {
 
 // ---- wchs, wchc, wchp ----
 
-function watchSummary(view: PortView): string {
-  const watches = view.watches();
-  const total = watches.reduce((sum, [, sessions]) => sum + sessions.length, 0);
-  return `${watchesBySession(view).length} connections watching ${watches.length} paths\nTotal watches:${total}`;
+function* watchSummary(view: PortView): Pieces {
+  const { sessions, paths, total } = yield* countWatches(view.watches());
+  yield `${sessions} connections watching ${paths} paths\nTotal watches:${total}\n`;
 }
 
-function watchesBySession(view: PortView): (readonly [string, readonly string[]])[] {
-  const bySession = new Map<string, string[]>();
-  const add = (session: Long, path: string): void => {
-    const id = formatZxid(session);
-    const paths = bySession.get(id);
-    if (paths === undefined) bySession.set(id, [path]);
-    else paths.push(path);
-  };
-  for (const [path, sessions] of view.watches()) for (const session of sessions) add(session, path);
-  return [...bySession];
+function* pathsOfSessions(view: PortView): Pieces {
+  for (const [session, paths] of yield* watchesBySession(view.watches())) yield* listed(formatZxid(session), paths);
+  yield '\n';
+}
+
+function* sessionsOfPaths(view: PortView): Pieces {
+  for (const [path, sessions] of view.watches()) yield* listed(path, sessions.map(formatZxid));
+  yield '\n';
 }
 
 // ---- formatting ----
@@ -290,6 +296,8 @@ function watchesBySession(view: PortView): (readonly [string, readonly string[]]
 const pairs = (entries: Iterable<readonly [string, string | number]>, between: string, before = ''): string =>
   [...entries].map(([name, value]) => `${before}${name}${between}${value}\n`).join('');
 
-/** Headings, each followed by its indented items. */
-const listed = (lists: readonly (readonly [head: string, members: readonly string[]])[]): string =>
-  lists.map(([head, members]) => `${head}\n${members.map((member) => `\t${member}\n`).join('')}`).join('');
+/** A heading, followed by its indented items. */
+function* listed(head: string, members: readonly string[]): Pieces {
+  yield `${head}\n`;
+  for (const member of members) yield `\t${member}\n`;
+}

@@ -13,12 +13,15 @@ interface Listing {
 /** The memory cost of an entry apart from its names, in bytes. */
 const ENTRY_OVERHEAD = 512;
 
+/** Room for the Stat and the small replies after a list. Without it they would double the buffer, and copy the list. */
+const TRAILER_BYTES = 1024;
+
 const hasSameChildren = (a: Stat, b: Stat): boolean =>
   a.pzxid.equals(b.pzxid) && a.czxid.equals(b.czxid) && a.numChildren === b.numChildren;
 
 /**
  * An LRU cache of the encoded child lists of one tree, because all watchers of a znode request the same list after each
- * change.
+ * change. The newest list stays, whatever its size.
  */
 export class ListingCache {
   /** By slot, the most recently used last. */
@@ -42,12 +45,13 @@ export class ListingCache {
     if (stat.numChildren < THRESHOLDS.cachedListingChildren) return writeNames(w, this.#tree.table.childNames(slot));
     const cached = this.#take(slot);
     if (cached !== undefined && hasSameChildren(cached.stat, stat)) {
+      w.reserve(cached.bytes.length + TRAILER_BYTES);
       w.raw(cached.bytes);
       return this.#put(slot, cached);
     }
     const from = w.pos;
     writeNames(w, this.#tree.table.childNames(slot));
-    if (w.pos - from <= this.#maxBytes) this.#put(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
+    this.#put(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
   }
 
   #take(slot: number): Listing | undefined {
@@ -62,7 +66,7 @@ export class ListingCache {
     this.#listings.set(slot, listing);
     this.#bytes += ENTRY_OVERHEAD + listing.bytes.length;
     for (const oldest of this.#listings.keys()) {
-      if (this.#bytes <= this.#maxBytes) return;
+      if (this.#bytes <= this.#maxBytes || oldest === slot) return;
       this.#take(oldest);
     }
   }

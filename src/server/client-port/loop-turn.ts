@@ -1,3 +1,4 @@
+import { Fifo } from '../../base/util/fifo.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { deferOnce } from '../../io/async/defer-once.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -7,7 +8,10 @@ export interface Flushable {
   flush(): void;
 }
 
-/** One turn of the event loop. All replies of a turn are sent together, in one write per connection. */
+/**
+ * One turn of the event loop. All replies of a turn are sent together, in one write per connection. The writes to a
+ * crowd of connections are spread over several turns.
+ */
 export class LoopTurn {
   readonly #clock: Clock;
   readonly #ended: () => void;
@@ -15,7 +19,7 @@ export class LoopTurn {
   #isInBatch = false;
   /** -1 until {@link now} is called in this turn. */
   #now = -1;
-  #due: Flushable[] = [];
+  readonly #due = new Fifo<Flushable>();
 
   /** `ended` is called at the end of each turn in which something happened. */
   constructor(clock: Clock, ended: () => void) {
@@ -63,8 +67,12 @@ export class LoopTurn {
   readonly #end = (): void => {
     this.#now = -1;
     const due = this.#due;
-    this.#due = [];
-    for (const output of due) output.flush();
+    const deadline = due.length > THRESHOLDS.portBatchFlushes ? this.#clock.now() + THRESHOLDS.portTurnMs / 2 : null;
+    for (let left = due.length; left > 0 && due.length > 0; left--) {
+      due.shift()!.flush();
+      if (deadline !== null && this.#clock.now() >= deadline) break;
+    }
+    if (due.length > 0) this.#endLater();
     this.#ended();
   };
 }

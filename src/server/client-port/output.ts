@@ -4,9 +4,12 @@ import { JuteWriter } from '../../io/wire/jute.ts';
 import type { ByteSocket } from '../../seams/sockets.ts';
 import type { Flushable, LoopTurn } from './loop-turn.ts';
 import type { ConnectionStats } from './stats.ts';
+import type { TurnAllowance, Work } from './turn-allowance.ts';
 
 /** The size of a new buffer, bytes. It is small because an event for thousands of watchers needs one for each. */
 const OUT_BYTES = 4 * 1024;
+/** A client has stopped reading when this many sweeps in a row find that it has not taken a piece of its output. */
+const STALLED_SWEEPS = 3;
 
 /**
  * The output buffers of all connections. Thousands of connections share a few, because most have
@@ -16,6 +19,8 @@ export class OutputPool {
   readonly #account: MemoryAccount;
   readonly #idle: JuteWriter[] = [];
   #idleBytes = 0;
+  /** The connections whose large read waits for the end of the congestion. */
+  readonly #held = new Set<{ resume(): void }>();
   /** The unsent bytes of all connections. */
   waiting = 0;
 
@@ -27,10 +32,36 @@ export class OutputPool {
     return this.waiting > THRESHOLDS.portTotalBacklog || !this.#account.fits('clientReplies', this.waiting);
   }
 
-  /** The most unsent bytes of one connection. Each client can ask for one reply, and there can be any number of them. */
+  /** The most unsent bytes for a client that does not read them. There can be any number of such clients. */
   get backlogLimit(): number {
     if (!this.isCongested) return THRESHOLDS.portBacklog;
     return this.#account.endangers('clientReplies', this.waiting) ? OUT_BYTES : THRESHOLDS.portHighWater;
+  }
+
+  get holdsReads(): boolean {
+    return this.#held.size > 0;
+  }
+
+  /** Calls the connection's `resume` when the congestion has ended. */
+  hold(connection: { resume(): void }): void {
+    this.#held.add(connection);
+  }
+
+  isHeld(connection: { resume(): void }): boolean {
+    return this.#held.has(connection);
+  }
+
+  /** Must be called when output has been sent or discarded, and regularly, because memory can become free. */
+  resumeHeld(): void {
+    for (const connection of this.#held) {
+      if (this.isCongested) return;
+      this.#held.delete(connection);
+      connection.resume();
+    }
+  }
+
+  forget(connection: { resume(): void }): void {
+    this.#held.delete(connection);
   }
 
   take(): JuteWriter {
@@ -49,26 +80,40 @@ export class OutputPool {
   }
 }
 
+/** What the outputs of a port share. */
+export interface OutputHost {
+  readonly pool: OutputPool;
+  readonly turn: LoopTurn;
+  readonly allowance: TurnAllowance;
+}
+
 /** The connection that an output belongs to. */
 export interface OutputOwner {
   /** All output has been sent. */
   drained(): void;
-  /** The client is not reading fast enough. */
-  overflowed(): void;
+  /** The client has taken a piece of a long output. */
+  progressed(): void;
 }
 
 /**
  * The output of one connection. Frames are written into a buffer, which is sent in one write at the end of the turn.
  * While that write is in flight, the next buffer fills up.
  */
-export class Output implements Flushable {
+export class Output implements Flushable, Work {
   readonly #pool: OutputPool;
   readonly #socket: ByteSocket;
   readonly #turn: LoopTurn;
+  readonly #allowance: TurnAllowance;
   readonly #stats: ConnectionStats;
   readonly #owner: OutputOwner;
   #writer: JuteWriter | null = null;
   #inFlight: JuteWriter | null = null;
+  /** The end of the piece of `#inFlight` that the network has not taken yet. */
+  #pieceEnd = 0;
+  /** The sweeps since that piece was written. */
+  #sweeps = 0;
+  /** The bytes of the events in `#writer` that were added while the client was behind. */
+  #lateEvents = 0;
   /** Where the current frame begins. */
   #frame = 0;
   /** This connection's share of the pool's `waiting`. */
@@ -76,10 +121,13 @@ export class Output implements Flushable {
   #closed = false;
   /** Whether the turn, or the caller of {@link cork}, will flush this output. */
   #flushScheduled = false;
+  /** Only a long output waits for the allowance. */
+  readonly isHeavy = true;
 
-  constructor(pool: OutputPool, turn: LoopTurn, socket: ByteSocket, stats: ConnectionStats, owner: OutputOwner) {
+  constructor({ pool, turn, allowance }: OutputHost, socket: ByteSocket, stats: ConnectionStats, owner: OutputOwner) {
     this.#pool = pool;
     this.#turn = turn;
+    this.#allowance = allowance;
     this.#socket = socket;
     this.#stats = stats;
     this.#owner = owner;
@@ -95,9 +143,20 @@ export class Output implements Flushable {
     return this.#pool.isCongested ? this.isEmpty : this.buffered < THRESHOLDS.portHighWater;
   }
 
-  /** Whether the backlog is so large that the connection must be closed. */
-  get isOverLimit(): boolean {
-    return this.buffered > this.#pool.backlogLimit;
+  /**
+   * Counts an event that has been written. Returns false if the client does not keep up with its events. Those that it
+   * has had no chance to read do not count, and it has time for a large reply.
+   */
+  admitsEvent(bytes: number): boolean {
+    if (this.#inFlight === null || this.#socket.pending === 0) return true;
+    this.#lateEvents += bytes;
+    return this.#lateEvents <= this.#inFlight.pos || this.#lateEvents <= this.#pool.backlogLimit;
+  }
+
+  /** Must be called at each sweep. Returns false if the client has stopped reading, and its memory is needed. */
+  survivesSweep(): boolean {
+    if (this.#inFlight === null || this.#allowance.isWaiting(this) || ++this.#sweeps < STALLED_SWEEPS) return true;
+    return this.buffered <= (this.#pool.holdsReads ? OUT_BYTES : this.#pool.backlogLimit);
   }
 
   get isEmpty(): boolean {
@@ -123,7 +182,6 @@ export class Output implements Flushable {
       this.#flushScheduled = true;
       this.#turn.flushLater(this);
     }
-    if (this.isOverLimit) this.#owner.overflowed();
     return length;
   }
 
@@ -171,16 +229,33 @@ export class Output implements Flushable {
     this.#writer = null;
     if (out.pos === 0) return this.#pool.release(out);
     this.#inFlight = out;
-    this.#socket.write(out.view(), this.#taken);
+    this.#lateEvents = 0;
+    this.#pieceEnd = 0;
+    this.serve();
+  }
+
+  /** Writes the next piece. The allowance pays for all but the first. */
+  serve(): void {
+    if (this.#inFlight === null) return;
+    const { buf, pos } = this.#inFlight;
+    const start = this.#pieceEnd;
+    this.#pieceEnd = Math.min(pos, start + THRESHOLDS.portPieceBytes);
+    this.#socket.write(buf.subarray(start, this.#pieceEnd), this.#taken);
   }
 
   readonly #taken = (): void => {
+    this.#sweeps = 0;
     if (this.#inFlight !== null) {
+      if (this.#pieceEnd < this.#inFlight.pos) {
+        this.#owner.progressed();
+        return void this.#allowance.request(this);
+      }
       this.#addPending(-this.#inFlight.pos);
       this.#pool.release(this.#inFlight);
     }
     this.#inFlight = null;
     if (this.#writer !== null) this.#send();
+    if (this.#pool.holdsReads) this.#pool.resumeHeld();
     if (this.isEmpty) this.#owner.drained();
   };
 

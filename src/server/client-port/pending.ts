@@ -17,8 +17,8 @@ export class PendingRequest {
   parts: readonly number[] = NO_PARTS;
   /** When the request arrived, in monotonic ms. */
   since = 0;
-  /** The expected size of the data in its reply, in bytes. */
-  replyBytes = 0;
+  /** The expected cost of a read that is answered as soon as it is first: see `ReadService.weightOf`. */
+  weight = 0;
 
   constructor(
     readonly kind: number,

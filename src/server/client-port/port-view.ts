@@ -50,6 +50,9 @@ export type SessionsView =
   | { readonly kind: 'expiring'; readonly buckets: readonly { readonly at: number; readonly ids: readonly Long[] }[] }
   | { readonly kind: 'known'; readonly sessions: readonly { readonly id: Long; readonly timeout: number }[] };
 
+/** A path with data watches (docs/internals/protocol/watches.md), and the sessions that watch it. */
+export type WatchedPath = readonly [path: string, sessions: readonly Long[]];
+
 /** The settings that `conf` shows; times in ms, limits in ticks. */
 export interface SettingsView {
   readonly id: number;
@@ -102,10 +105,12 @@ export interface PortView {
   connections(): readonly ConnectionView[];
   sessions(): SessionsView;
   allSessions(): readonly { readonly id: Long; readonly timeout: number }[];
-  /** Each session that has ephemeral znodes, with their paths. */
-  ephemerals(): readonly (readonly [owner: Long, paths: readonly string[]])[];
-  /** Each path with data watches (docs/internals/protocol/watches.md), with the sessions that watch it. */
-  watches(): readonly (readonly [path: string, sessions: readonly Long[]])[];
+  /** Each session that has ephemeral znodes, with their paths. It can be iterated over several turns. */
+  ephemerals(): Iterable<readonly [owner: Long, paths: readonly string[]]>;
+  /** It can be iterated over several turns. */
+  watches(): Iterable<WatchedPath>;
+  /** Runs the steps of a long report within the time that the port's clients share. `done` can be called at once. */
+  inSlices<T>(steps: Generator<void, T>, done: (result: T) => void): void;
   /** All metrics, under ZooKeeper's names. They must be consumed synchronously. */
   families(): Iterable<Family>;
   /** Memory, processor time and open files of the process. */

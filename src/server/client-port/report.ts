@@ -17,8 +17,17 @@ import { shownAddress } from './address.ts';
 import type { Client } from './client.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { answerWord, isAllowed, isPublic, refusedText, strangerText } from './four-letter.ts';
-import type { ConnectionView, LatencySummary, PortView, ServerMode, SessionsView, SettingsView } from './port-view.ts';
+import type {
+  ConnectionView,
+  LatencySummary,
+  PortView,
+  ServerMode,
+  SessionsView,
+  SettingsView,
+  WatchedPath,
+} from './port-view.ts';
 import type { PortStats } from './stats.ts';
+import type { TurnAllowance } from './turn-allowance.ts';
 import { VERSION, VERSION_DATE } from './version.ts';
 
 /** What the report needs from the port. */
@@ -29,6 +38,7 @@ export interface ReportedPort {
   readonly sessions: { readonly readOnly: boolean; readonly lastZxid: Long; readonly servingSince: number };
   readonly reads: { readonly watches: WatchTable<Client> };
   readonly limiter: { readonly requests: number };
+  readonly allowance: TurnAllowance;
   readonly stats: PortStats;
   /** How long the connection can be silent, in ms. */
   idleTimeout(client: Client): number;
@@ -206,21 +216,24 @@ export class PortReport implements PortView {
     return [...this.#control.tree.sessions.values()];
   }
 
-  ephemerals(): (readonly [Long, string[]])[] {
+  *ephemerals(): Generator<readonly [Long, string[]]> {
     const { tree } = this.#control;
-    const owned: (readonly [Long, string[]])[] = [];
-    for (const { id } of tree.sessions.values()) {
+    for (const { id } of [...tree.sessions.values()]) {
       const paths = tree.getEphemerals(id);
-      if (paths.length > 0) owned.push([id, paths]);
+      if (paths.length > 0) yield [id, paths];
     }
-    return owned;
   }
 
-  watches(): (readonly [string, Long[]])[] {
-    return [...this.#port.reads.watches.entries(WatchKind.data)].map(([path, watchers]) => [
-      path,
-      watchers.map(({ sessionId }) => sessionId),
-    ]);
+  /** The watches of a closed connection can take some turns to be removed. */
+  *watches(): Generator<WatchedPath> {
+    for (const [path, watchers] of this.#port.reads.watches.entries(WatchKind.data)) {
+      const sessions = watchers.filter(({ state }) => state !== 'closed').map(({ sessionId }) => sessionId);
+      if (sessions.length > 0) yield [path, sessions];
+    }
+  }
+
+  inSlices<T>(steps: Generator<void, T>, done: (result: T) => void): void {
+    this.#port.allowance.run(steps, done);
   }
 
   // ---- metrics ----

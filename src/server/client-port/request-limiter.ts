@@ -20,6 +20,8 @@ export class RequestLimiter {
   #bytes = 0;
   /** The bytes that all connections have received and not yet taken as requests. */
   unread = 0;
+  /** The weight of the queued reads that are answered outside the port's allowance. */
+  readWeight = 0;
   readonly #account: MemoryAccount;
   readonly #maxRequests: number;
   readonly #waiting = new Set<PausedConnection>();

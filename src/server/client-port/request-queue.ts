@@ -43,6 +43,8 @@ export interface RequestingClient extends Client {
    * A step of authentication has succeeded. Calls `confirm` to send its reply, after any session that it earns is open.
    */
   authenticated(confirm: () => void): void;
+  /** Makes the connection call {@link RequestQueue.replyToDeferred} in a later slice of the port's allowance. */
+  serveLater(): void;
   /** Stops accepting requests, and closes the connection once all output has been sent. */
   finish(): void;
 }
@@ -56,7 +58,12 @@ export class RequestQueue {
   auth: readonly Id[];
   /** How many of the pending requests are listings. */
   #listings = 0;
-  #replyBytes = 0;
+  #readWeight = 0;
+  /**
+   * A read that is too large to be answered as soon as it is first in the queue. It is the last request until it has its
+   * reply, because a later write would force that reply.
+   */
+  #deferred: PendingRequest | null = null;
   /** The size of the largest write since the queue was empty. A read after it might return its data. */
   #largestWrite = 0;
   readonly #client: RequestingClient;
@@ -80,9 +87,19 @@ export class RequestQueue {
     return this.#queue.length;
   }
 
-  /** Whether further requests must wait. The reads after a write are all answered at once, without backpressure. */
+  /** Whether further requests must wait. The reads between writes are all answered at once, without backpressure. */
   get isFull(): boolean {
-    return this.#listings >= THRESHOLDS.queuedListings || this.#replyBytes > THRESHOLDS.portHighWater;
+    if (this.#deferred !== null || this.#queue.length >= THRESHOLDS.requestWindowWrites) return true;
+    return this.#listings >= THRESHOLDS.queuedListings || this.#readWeight > THRESHOLDS.portHighWater;
+  }
+
+  /** Whether a deferred read has no request before it. */
+  get hasDeferredFirst(): boolean {
+    return this.#deferred !== null && this.#queue.length === 1;
+  }
+
+  replyToDeferred(): void {
+    this.#replyToFirst();
   }
 
   /** When the oldest pending request arrived, in monotonic ms. */
@@ -130,20 +147,29 @@ export class RequestQueue {
       if (error instanceof JuteError) return this.fixed(xid, Err.marshallingError);
       throw error;
     }
-    if (this.#queue.length === 0) {
+    if (this.#queue.length === 0 && !this.#mustWait(record)) {
       const { stats, since } = this.#client;
       stats.answered(op, xid, this.#host.sessions.lastZxid, since, since);
       return this.#replyToRead(xid, record, this.auth);
     }
     const pending = new PendingRequest(PendingKind.read, xid, op, r.pos - from, record, this.auth, null);
-    if (record.op === Op.getData) pending.replyBytes = this.#expectedData(record.path);
-    else if (record.op === Op.multiRead)
-      for (const { path } of record.ops) pending.replyBytes += this.#expectedData(path);
+    const { reads, limiter, pool } = this.#host;
+    const weight = reads.weightOf(this.#client, record, this.#largestWrite);
+    const isLarge = weight > THRESHOLDS.largeReadWeight;
+    const isExcess = isLarge && (pool.isCongested || limiter.readWeight + weight > THRESHOLDS.queuedReadWeight);
+    if (isExcess || this.#queue.length === 0) this.#deferred = pending;
+    else pending.weight = weight;
     this.#push(pending);
+    if (this.hasDeferredFirst) this.#client.serveLater();
   }
 
-  #expectedData(path: string): number {
-    return Math.max(this.#host.reads.dataLength(path), this.#largestWrite);
+  /** Whether a read must wait until other clients have read their replies, or have had their share of the time. */
+  #mustWait(record: ReadRequest): boolean {
+    const { pool, allowance, reads } = this.#host;
+    const { isCongested } = pool;
+    if (!isCongested && !allowance.hasBacklog) return false;
+    const limit = isCongested ? THRESHOLDS.largeReadWeight : THRESHOLDS.heavyReadWeight;
+    return reads.weightOf(this.#client, record, 0) > limit;
   }
 
   #write(xid: number, op: number, r: JuteReader, end: number): void {
@@ -275,14 +301,17 @@ export class RequestQueue {
     pending.since = this.#client.since;
     this.#queue.push(pending);
     if (isListing(pending)) this.#listings++;
-    this.#replyBytes += pending.replyBytes;
+    this.#readWeight += pending.weight;
+    this.#host.limiter.readWeight += pending.weight;
     this.#host.limiter.enter(pending.bytes);
   }
 
   #shift(): PendingRequest {
     const pending = this.#queue.shift()!;
     if (isListing(pending)) this.#listings--;
-    this.#replyBytes -= pending.replyBytes;
+    if (pending === this.#deferred) this.#deferred = null;
+    this.#readWeight -= pending.weight;
+    this.#host.limiter.readWeight -= pending.weight;
     this.#host.limiter.leave(pending.bytes);
     return pending;
   }
@@ -356,6 +385,7 @@ export class RequestQueue {
   #replyToReady(): void {
     for (let first = this.#queue.peek(); first !== undefined; first = this.#queue.peek()) {
       if (!first.done && (first.kind === PendingKind.write || first.kind === PendingKind.sync)) return;
+      if (first === this.#deferred) return this.#client.serveLater();
       this.#replyToFirst();
     }
   }

@@ -75,6 +75,11 @@ export class ZnodeTable {
   readonly #walks: Walk[] = [];
   /** The znodes with at least {@link MANY_CHILDREN}. */
   readonly #largeParents = new Set<number>();
+  /**
+   * The names of the children of the last of those that was listed, until they change. Many callers list one znode at
+   * the same moment, and a copy is far cheaper than a walk.
+   */
+  #listed: { readonly slot: number; readonly names: WeakRef<string[]> } | undefined;
   #end = 1;
   /** The head of the free list of slots, chained by NEXT. */
   #free = 0;
@@ -333,6 +338,7 @@ export class ZnodeTable {
     this.set(slot, NEXT, first);
     if (first !== 0) this.set(first, PREVIOUS, slot);
     page[at + FIRST_CHILD] = slot;
+    if (this.#listed?.slot === parent) this.#listed = undefined;
     if (++page[at + CHILDREN] === MANY_CHILDREN) this.#largeParents.add(parent);
     this.#countAbove(slot, 1, this.dataLength(slot));
   }
@@ -384,6 +390,7 @@ export class ZnodeTable {
     const page = this.stats.page(row);
     const at = this.stats.at(row);
     if (previous === 0) page[at + FIRST_CHILD] = next;
+    if (this.#listed?.slot === parent) this.#listed = undefined;
     if (page[at + CHILDREN]-- === MANY_CHILDREN) this.#largeParents.delete(parent);
   }
 
@@ -407,6 +414,15 @@ export class ZnodeTable {
 
   /** Names of the children, oldest first. */
   childNames(slot: number): string[] {
+    if (this.get(slot, CHILDREN) < MANY_CHILDREN) return this.#walkNames(slot);
+    const cached = this.#listed?.slot === slot ? this.#listed.names.deref() : undefined;
+    if (cached !== undefined) return cached.slice();
+    const names = this.#walkNames(slot);
+    this.#listed = { slot, names: new WeakRef(names) };
+    return names.slice();
+  }
+
+  #walkNames(slot: number): string[] {
     let left = this.get(slot, CHILDREN);
     const names = new Array<string>(left);
     const skip = this.path(slot).length + 1;

@@ -79,6 +79,12 @@ export function viewWith(mode: ServerMode | null, shown: Partial<PortView>): Por
     sessions: () => ({ kind: 'known', sessions: [] }),
     ephemerals: () => [],
     watches: () => [],
+    inSlices: (steps, done) => {
+      for (;;) {
+        const step = steps.next();
+        if (step.done) return done(step.value);
+      }
+    },
     families: () => [],
     digest: () => null,
     usage: (done) => done(null),

@@ -40,3 +40,14 @@ test('output is still sent after a batch has thrown', () => {
   deferred.pop()();
   expect(output.flush).toHaveBeenCalledOnce();
 });
+
+test('output for a crowd is spread over several turns, in order', () => {
+  const { deferred, clock, turn } = setUp();
+  const flushed = [];
+  clock.now.mockImplementation(() => flushed.length / 20);
+  for (let i = 0; i < 250; i++) turn.flushLater({ flush: () => flushed.push(i) });
+  const counts = [];
+  for (; deferred.length > 0; counts.push(flushed.length)) deferred.pop()();
+  expect(counts).toEqual([100, 200, 250]);
+  expect(flushed).toEqual(Array.from({ length: 250 }, (_, i) => i));
+});

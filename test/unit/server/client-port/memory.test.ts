@@ -12,10 +12,8 @@ afterEach(() => {
 
 const LARGE = Buffer.alloc(900_000);
 
-test.each([
-  ['request', (session) => session.setData('/large', LARGE)],
-  ['reply', (session) => session.getData('/large')],
-])('a %s beyond the share of all clients closes its connection only if memory runs out', async (_, call) => {
+test('a request beyond the share of all clients closes its connection only if memory runs out', async () => {
+  const call = (session) => session.setData('/large', LARGE);
   THRESHOLDS.accountBytes = 1 << 20;
   vi.spyOn(ProcessMemory.prototype, 'spare').mockReturnValue(0);
   const isExhausted = vi.spyOn(ProcessMemory.prototype, 'isExhausted').mockReturnValue(false);
@@ -28,6 +26,7 @@ test.each([
   await Promise.all(Array.from({ length: 10 }, () => call(greedy)));
 
   isExhausted.mockReturnValue(true);
+  expect((await greedy.getData('/large')).data).toHaveLength(LARGE.length);
   await expect(call(greedy)).rejects.toMatchObject({ code: 'CONNECTION_LOSS' });
   // The closed connection has returned what it held.
   await modest.create('/small', Buffer.alloc(20_000));

@@ -1,10 +1,12 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { MemoryAccount } from '../../../../src/base/util/memory-account.ts';
+import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
 import type { ByteSocket } from '../../../../src/seams/sockets.ts';
 import { LoopTurn } from '../../../../src/server/client-port/loop-turn.ts';
 import { Output, OutputPool } from '../../../../src/server/client-port/output.ts';
 import { ConnectionStats, PortStats } from '../../../../src/server/client-port/stats.ts';
+import { TurnAllowance } from '../../../../src/server/client-port/turn-allowance.ts';
 
 test.each([
   [true, [0, 8]],
@@ -17,11 +19,14 @@ test.each([
     sent += bytes.length;
     taken?.();
   };
-  const owner = { drained() {}, overflowed() {} };
+  const owner = { drained() {}, progressed() {} };
   const socket = { isSecure, write } as unknown as ByteSocket;
   const output = new Output(
-    new OutputPool(new MemoryAccount()),
-    new LoopTurn(clock, () => {}),
+    {
+      pool: new OutputPool(new MemoryAccount()),
+      turn: new LoopTurn(clock, () => {}),
+      allowance: new TurnAllowance(clock),
+    },
     socket,
     new ConnectionStats(new PortStats(), 0),
     owner,
@@ -37,4 +42,23 @@ test.each([
   reply();
   for (const fn of deferred) fn();
   expect([early, sent]).toEqual(expected);
+});
+
+test('a client that takes a long output slowly is active, and is reading until it stops', () => {
+  const clock = { now: () => 0, defer() {} } as unknown as Clock;
+  const pool = new OutputPool(new MemoryAccount());
+  pool.hold({ resume() {} });
+  const takes: (() => void)[] = [];
+  const socket = { write: (_bytes, taken) => takes.push(taken) } as unknown as ByteSocket;
+  const owner = { drained() {}, progressed: vi.fn() };
+  const host = { pool, turn: new LoopTurn(clock, () => {}), allowance: new TurnAllowance(clock) };
+  const output = new Output(host, socket, new ConnectionStats(new PortStats(), 0), owner);
+  output.raw(new Uint8Array(10 * THRESHOLDS.portPieceBytes));
+  output.flush();
+  for (let piece = 0; piece < 5; piece++) {
+    expect([output.survivesSweep(), output.survivesSweep()]).toEqual([true, true]);
+    takes[piece]();
+  }
+  expect(owner.progressed).toHaveBeenCalledTimes(5);
+  expect(Array.from({ length: 3 }, () => output.survivesSweep())).toEqual([true, true, false]);
 });

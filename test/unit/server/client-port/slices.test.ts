@@ -1,0 +1,103 @@
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { Op } from '../../../../src/base/model/codes.ts';
+import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
+import { connect } from '../../../../src/index.ts';
+import { ListingCache } from '../../../../src/server/client-port/listing-cache.ts';
+import { WatchTable } from '../../../../src/tree/watches.ts';
+import { ask } from '../../../compatibility/interop/apache.ts';
+import { resetThresholds } from '../../../simulation/sim/tiny-sizes.ts';
+import { eventually } from '../../../support/waiting.ts';
+import { PortRig } from './rig.ts';
+
+/* With an allowance of 0 ms every slice has one step, so these tests count steps instead of measuring time. */
+
+afterEach(() => {
+  resetThresholds();
+  vi.restoreAllMocks();
+});
+
+/** A server with 100 znodes below `/p`, and a count of the turns of the event loop. */
+async function setUp() {
+  const rig = await PortRig.start({ voters: 1, fourLetterWords: ['*'] });
+  const loop = { turn: 0 };
+  let next = setImmediate(function count() {
+    loop.turn++;
+    next = setImmediate(count);
+  });
+  onTestFinished(() => {
+    clearImmediate(next);
+    return rig.end();
+  });
+  const paths = Array.from({ length: 100 }, (_, i) => `/p/${i}`);
+  await Promise.all(['/p', ...paths].map((path) => rig.node(1).session.create(path)));
+  /** Returns a function that tells how often the method was called in its busiest turn. */
+  const busiestTurn = (prototype, method: string) => {
+    const [calls, original] = [[], prototype[method]];
+    vi.spyOn(prototype, method).mockImplementation(function (...args) {
+      calls[loop.turn] = (calls[loop.turn] ?? 0) + 1;
+      return original.apply(this, args);
+    });
+    return () => Math.max(...Object.values(calls));
+  };
+  return { rig, paths, loop, busiestTurn };
+}
+
+test.each([false, true])('the lists of 20 clients take many turns (after a write: %s)', async (writes) => {
+  const { rig, busiestTurn } = await setUp();
+  const sessions = await Promise.all(Array.from({ length: 20 }, () => connect(`127.0.0.1:${rig.port(1)}`)));
+  Object.assign(THRESHOLDS, { portTurnMs: 0, largeReadWeight: 1000, queuedReadWeight: 0 });
+  const mostLists = busiestTurn(ListingCache.prototype, 'write');
+  await Promise.all(
+    sessions.map(async (session, i) => {
+      const [, { children }] = await Promise.all([
+        writes && session.create(`/p/before-${i}`),
+        session.getChildren('/p'),
+        session.create(`/p/after-${i}`),
+      ]);
+      expect([children.includes(`before-${i}`), children.includes(`after-${i}`)]).toEqual([writes, false]);
+      await session.close();
+    }),
+  );
+  expect(mostLists()).toBeLessThanOrEqual(2);
+});
+
+test('the watches of a closed connection are removed in slices, and no report shows them meanwhile', async () => {
+  const { rig, paths, busiestTurn } = await setUp();
+  const [staying, leaving] = [await rig.client(), await rig.client()];
+  await Promise.all(paths.map((path) => leaving.call({ op: Op.exists, path, watch: true })));
+  await staying.call({ op: Op.exists, path: '/p', watch: true });
+  THRESHOLDS.portTurnMs = 0;
+  const mostRemovals = busiestTurn(WatchTable.prototype, 'remove');
+  await leaving.drop();
+  expect(await ask(rig.port(1), 'wchs')).toBe('1 connections watching 1 paths\nTotal watches:1\n');
+  await eventually('the watches are gone', () => rig.node(1).metrics().clientWatches === 1);
+  expect(mostRemovals()).toBeLessThan(paths.length / 2);
+});
+
+test.each(['wchs', 'wchc', 'wchp'])('%s is made in slices, with the same result', async (word) => {
+  const { rig, paths, loop } = await setUp();
+  const client = await rig.client();
+  await Promise.all(paths.map((path) => client.call({ op: Op.exists, path, watch: true })));
+  const whole = await ask(rig.port(1), word);
+  THRESHOLDS.portTurnMs = 0;
+  const turns = new Set();
+  const { entries } = WatchTable.prototype;
+  vi.spyOn(WatchTable.prototype, 'entries').mockImplementation(function* (kind) {
+    for (const entry of entries.call(this, kind)) {
+      turns.add(loop.turn);
+      yield entry;
+    }
+  });
+  expect(await ask(rig.port(1), word)).toBe(whole);
+  expect(turns.size).toBeGreaterThan(3);
+});
+
+test('one client has no more writes in flight than a request window', async () => {
+  const { rig } = await setUp();
+  await using session = await connect(`127.0.0.1:${rig.port(1)}`);
+  THRESHOLDS.requestWindowWrites = 10;
+  const pending = [];
+  rig.node(1).session.watch('/p', () => pending.push(rig.node(1).metrics().clientRequestsUnderWay));
+  await Promise.all(Array.from({ length: 100 }, () => session.setData('/p', 'x')));
+  expect(Math.max(...pending)).toBe(10);
+});
