@@ -7,6 +7,19 @@ const window = 'src/server/replica/request-window.ts';
 /** Faults in the queues in front of the leader. */
 export const backpressureMutants: readonly Mutant[] = [
   {
+    name: 'backpressure: a learner always gets the log',
+    why: 'the writes that pile up while the log is read must not end every attempt to catch up',
+    file: 'src/server/replica/log-transfers.ts',
+    find: `    if (failed === 'log') return this.#giveUpLater(link, 'the last transfer of the log has failed');
+    const cheap = Math.max(THRESHOLDS.cheapLogBytes, footprintOf(published.tree));
+    if (failed !== 'snapshot') most.bytes = Math.min(most.bytes, cheap);
+    this.#scans.set(link, Math.min(most.memory, cheap));
+`,
+    replace: '',
+    seeds: 30,
+    plan: 'liveness',
+  },
+  {
     name: 'backpressure: a DIFF ends with the first piece of the log',
     why: 'a learner gets every entry before NEWLEADER, also while the leader waits for its disk',
     file: 'src/zab/roles/sync-backlog.ts',

@@ -219,4 +219,15 @@ export const storageMutants: readonly Mutant[] = [
     seeds: 30,
     plan: 'disk-failures',
   },
+  {
+    name: 'a backlog is dropped without its snapshot',
+    why: 'entries that never reach the log must be durable in the snapshot that stands for them',
+    file: 'src/io/storage/data-directory.ts',
+    find: `    yield* this.#install(temporary, source);
+    // Unlike`,
+    replace: `    this.#log.reset(source.zxid, false, 0);
+    // Unlike`,
+    seeds: 60,
+    plan: 'sized-disks',
+  },
 ];

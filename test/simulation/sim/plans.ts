@@ -38,6 +38,7 @@ import {
   withdrawnAcks,
 } from './protocol-plans.ts';
 import { restores } from './restores.ts';
+import { sizedDisks, smallAccounts } from './scarce-plans.ts';
 import { bitRot, diskFailures, doubleCrashes, fuzzySnapshots, movingLogs, snapshotSyncs } from './storage-plans.ts';
 import { resetThresholds, tinySizes } from './tiny-sizes.ts';
 import { historyFetches, slowTransfers } from './transfer-plans.ts';
@@ -71,6 +72,8 @@ export const PLANS = {
   'truncated-changes': truncatedChanges,
   'absent-voters': absentVoters,
   'tiny-sizes': tinySizes,
+  'small-accounts': smallAccounts,
+  'sized-disks': sizedDisks,
   'longer-history': longerHistory,
   'lost-promises': lostPromises,
   'empty-epoch': emptyEpoch,
@@ -139,7 +142,9 @@ export function planNamed(name: string): PlanName {
 export function planOf(seed: number): PlanName {
   const chance = new Chance(seed, 'which plan');
   const percent = chance.below(100);
-  if (percent < 30) return 'random';
+  if (percent < 20) return 'random';
+  if (percent < 25) return 'small-accounts';
+  if (percent < 30) return 'sized-disks';
   if (percent < 50) return 'tiny-sizes';
   if (percent < 65) return 'members';
   return percent < 70 ? 'depositions' : chance.pick(MIXED);

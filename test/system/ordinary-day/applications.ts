@@ -1,5 +1,5 @@
 import type { Delivery, Hold } from '../../../src/recipes/index.ts';
-import type { Application, Instance } from './day.ts';
+import type { Application, Instance, Tally } from './day.ts';
 
 /* Every instance of a fleet runs the same application. */
 
@@ -100,4 +100,35 @@ async function cache({ library, node, server, chance, tally, every }: Instance):
   return every(100, request);
 }
 
-export const APPLICATIONS: Readonly<Record<string, Application>> = { pipeline, deduplication, accounts, cache };
+/** Each instance feeds an index from a change stream. After its deployment it resumes the stream without a new copy. */
+async function indexing({ node, server, tally, every }: Instance): Promise<unknown> {
+  const positions = POSITIONS.get(tally) ?? new Map<number, string>();
+  POSITIONS.set(tally, positions);
+  const index = async () => {
+    const since = positions.get(server);
+    for await (const { position, isCopy } of node.changes('/pages', { since, copyIfLost: true })) {
+      if (isCopy && since !== undefined) tally.wrongResults++;
+      positions.set(server, position);
+    }
+  };
+  // An instance misses more edits during its deployment than the leader keeps in memory.
+  const edit = () => {
+    const count = tally.sim.servers.every((id) => tally.sim.isUp(id)) ? 1 : 150;
+    return tally.call(
+      server,
+      Promise.all(Array.from({ length: count }, () => node.session.set(`/pages/${server}`, unique()))),
+    );
+  };
+  return Promise.all([index().catch((error) => tally.failed(error)), every(250, edit)]);
+}
+
+/** The indexes' databases, which outlive the processes of one day. */
+const POSITIONS = new WeakMap<Tally, Map<number, string>>();
+
+export const APPLICATIONS: Readonly<Record<string, Application>> = {
+  pipeline,
+  deduplication,
+  accounts,
+  cache,
+  indexing,
+};

@@ -5,7 +5,9 @@ import { Violation } from '../../../../src/testing/probes/probe.ts';
 import type { SharedOptions, Simulation } from '../../../../src/testing/simulation.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import type { Plan } from '../proof.ts';
+import { SCALED_REQUEST_BYTES } from '../scarce-plans.ts';
 import { LastingFaults } from './lasting-faults.ts';
+import { returnUnderWrites } from './return.ts';
 import { SITUATIONS, type Situation } from './situations.ts';
 import { Writers } from './writers.ts';
 
@@ -28,6 +30,7 @@ const KINDS = FAULT_KINDS.filter((kind) => kind !== 'lyingDisk' && kind !== 'bit
  * - WritesResume: a server of the core has a write acknowledged within the bound. After a full heal, every server has.
  * - LeaderStays, WritesContinue: once the bound has passed, no epoch begins and no write is slow. A server in a crash
  *   loop can be part of the leader's quorum, so then writes only have to resume within the bound each time.
+ * - MemberRejoins: after the faults, one member misses some writes and returns while they continue.
  */
 export const liveness: Plan = (seed) => {
   const situation = SITUATIONS[seed % SITUATIONS.length];
@@ -45,6 +48,7 @@ export const liveness: Plan = (seed) => {
       ensemble: {
         ...ensemble,
         election: 'fast',
+        maxRequestBytes: SCALED_REQUEST_BYTES,
         reconfigEnabled: chance.chance(0.5),
         snapCount: chance.pick([10, 1000]),
         commitLogCount: chance.pick([2, 500]),
@@ -142,8 +146,13 @@ async function run(
   faults.end();
   control.calm();
   await sim.until(() => together(sim), 200_000);
+  const attempts = await returnUnderWrites(sim, control, chance.fork('return'));
+  await sim.until(() => together(sim), 200_000);
   writers.checkAt(sim.leader!);
-  return new Map([[`${situation.name}: writes within ${Math.max(1, Math.ceil(took / 1000))} s`, 1]]);
+  return new Map([
+    [`${situation.name}: writes within ${Math.max(1, Math.ceil(took / 1000))} s`, 1],
+    [`a member rejoins under writes at attempt ${attempts}`, 1],
+  ]);
 }
 
 /** The servers whose processes have not read their disks yet. The set stays up to date. */
