@@ -50,6 +50,7 @@ const reportRoute = (command: AdminCommand): Route => ({
   isCrossSite: command.isMonitoring,
   answer: async ({ host, caller }) => {
     const fields = await runCommand(command, host, caller);
+    if (command.isLong !== true) return commandResponse(fields);
     return { type: 'application/json', body: await inSlices(host.report, joined(jsonPieces(fields))) };
   },
 });

@@ -25,6 +25,8 @@ export interface AdminCommand {
   readonly isMonitoring?: boolean;
   /** Whether the command also works while the server is not serving. */
   readonly always?: boolean;
+  /** Set for a command whose response grows with the watches or the ephemeral znodes. */
+  readonly isLong?: boolean;
   answer(host: ServiceHost, caller: Caller): Fields | Promise<Fields>;
 }
 
@@ -65,11 +67,11 @@ export const COMMANDS: readonly AdminCommand[] = [
   ...MONITORING.map((command) => ({ ...command, isMonitoring: true })),
   { names: ['connection_stat_reset', 'crst'], word: 'crst', answer: reset(({ report }) => report.resetConnections()) },
   { names: ['connections', 'cons'], word: 'cons', answer: ({ report }) => connections(report, fullConnection) },
-  { names: ['dump'], word: 'dump', answer: sliced(dump) },
+  { names: ['dump'], word: 'dump', isLong: true, answer: sliced(dump) },
   { names: ['observer_connection_stat_reset', 'orst'], word: 'crst', answer: reset(resetObservers) },
   { names: ['stat_reset', 'srst'], word: 'srst', answer: reset(({ report }) => report.resetServer()) },
-  { names: ['watches', 'wchc'], word: 'wchc', answer: sliced(pathsOfSessions) },
-  { names: ['watches_by_path', 'wchp'], word: 'wchp', answer: sliced(sessionsOfPaths) },
+  { names: ['watches', 'wchc'], word: 'wchc', isLong: true, answer: sliced(pathsOfSessions) },
+  { names: ['watches_by_path', 'wchp'], word: 'wchp', isLong: true, answer: sliced(sessionsOfPaths) },
 ];
 
 export async function runCommand(command: AdminCommand, host: ServiceHost, caller: Caller): Promise<Fields> {

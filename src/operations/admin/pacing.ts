@@ -10,7 +10,7 @@ export const nextTurn = (): Promise<void> => new Promise((resolve) => afterTurn(
 
 /** Makes a long report within the time that the clients of the port share. */
 export const inSlices = <T>(report: PortView, steps: Stepwise<T>): Promise<T> =>
-  new Promise((resolve) => report.inSlices(steps, resolve));
+  new Promise((resolve, reject) => report.inSlices(steps, resolve, reject));
 
 /** Gives each caller its own turn of the event loop, in order. */
 export class Turns {

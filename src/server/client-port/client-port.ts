@@ -222,7 +222,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     if (left === 0) this.#counts.delete(address);
     else this.#counts.set(address, left);
     const watched = this.reads.watches.pathsOf(client);
-    if (watched !== undefined) this.allowance.run(this.#removeWatches(client, watched), () => this.turn.scheduleEnd());
+    if (watched !== undefined) this.allowance.run(this.#removeWatches(client, watched));
     this.sessions.connectionClosed(client);
     this.closures.closed(client, reason, level);
   }
@@ -233,6 +233,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
       this.reads.watches.remove(path, WatchKind.any, client);
       yield;
     }
+    this.turn.scheduleEnd();
   }
 
   #sweepLater(): void {

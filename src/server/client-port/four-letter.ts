@@ -95,7 +95,10 @@ export function answerWord(word: string, view: PortView, respond: (text: string)
   if (view.mode === null) return respond(word === 'hash' ? NOT_SERVING : `${NOT_SERVING}\n`);
   const answer = WHILE_SERVING[word];
   if (typeof answer === 'function') return respond(answer(view));
-  if ('inPieces' in answer) return view.inSlices(joined(answer.inPieces(view)), respond);
+  if ('inPieces' in answer)
+    return view.inSlices(joined(answer.inPieces(view)), respond, ({ message }) =>
+      respond(`${word} has failed: ${message}\n`),
+    );
   view.usage((usage) => respond(view.mode === null ? `${NOT_SERVING}\n` : answer.withUsage(view, usage)));
 }
 

@@ -109,8 +109,8 @@ export interface PortView {
   ephemerals(): Iterable<readonly [owner: Long, paths: readonly string[]]>;
   /** It can be iterated over several turns. */
   watches(): Iterable<WatchedPath>;
-  /** Runs the steps of a long report within the time that the port's clients share. `done` can be called at once. */
-  inSlices<T>(steps: Generator<void, T>, done: (result: T) => void): void;
+  /** Makes a long report within the time that the port's clients share. A callback can be called at once. */
+  inSlices<T>(steps: Generator<void, T>, done: (result: T) => void, failed: (error: Error) => void): void;
   /** All metrics, under ZooKeeper's names. They must be consumed synchronously. */
   families(): Iterable<Family>;
   /** Memory, processor time and open files of the process. */

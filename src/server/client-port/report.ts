@@ -3,7 +3,9 @@ import { counter, type Family, gauge, keyedGauge } from '../../base/metrics/fami
 import { namespaceOf } from '../../base/metrics/server-metrics.ts';
 import { Op } from '../../base/model/codes.ts';
 import type { SnapshotSource } from '../../base/model/records.ts';
+import { asError } from '../../base/util/assert.ts';
 import { octetsFromText, octetsToBytes } from '../../base/util/bytes.ts';
+import { Fifo } from '../../base/util/fifo.ts';
 import type { DiskUsage } from '../../seams/storage.ts';
 import { ExactSnapshot } from '../../tree/exact-snapshot.ts';
 import { footprintOf } from '../../tree/footprint.ts';
@@ -55,6 +57,7 @@ export class PortReport implements PortView {
   readonly #settings: ResolvedPort;
   readonly #control: ReplicaControl;
   readonly #port: ReportedPort;
+  readonly #longReports = new Fifo<Generator<void>>();
 
   constructor(options: ResolvedOptions, control: ReplicaControl, port: ReportedPort) {
     this.#options = options;
@@ -232,8 +235,21 @@ export class PortReport implements PortView {
     }
   }
 
-  inSlices<T>(steps: Generator<void, T>, done: (result: T) => void): void {
-    this.#port.allowance.run(steps, done);
+  /** Long reports are made one after the other, because each can take as much memory as the watches do. */
+  inSlices<T>(steps: Generator<void, T>, done: (result: T) => void, failed: (error: Error) => void): void {
+    const report = function* (): Generator<void> {
+      try {
+        done(yield* steps);
+      } catch (error) {
+        failed(asError(error));
+      }
+    };
+    this.#longReports.push(report());
+    if (this.#longReports.length === 1) this.#port.allowance.run(this.#makeLongReports());
+  }
+
+  *#makeLongReports(): Generator<void> {
+    for (const reports = this.#longReports; reports.length > 0; reports.shift()) yield* reports.at(0);
   }
 
   // ---- metrics ----

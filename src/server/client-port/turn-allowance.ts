@@ -77,14 +77,11 @@ export class TurnAllowance {
   }
 
   /** Runs the small steps of a generator in slices, starting now if there is time. */
-  run<T>(steps: Iterator<void, T>, done: (result: T) => void): void {
+  run(steps: Iterator<void>): void {
     const work = {
       isHeavy: false,
       serve: (): void => {
-        for (let count = 1; count % STEPS_PER_CHECK !== 0 || this.hasTime; count++) {
-          const step = steps.next();
-          if (step.done) return done(step.value);
-        }
+        for (let count = 1; count % STEPS_PER_CHECK !== 0 || this.hasTime; count++) if (steps.next().done) return;
         work.isHeavy = true;
         this.wait(work);
       },

@@ -92,6 +92,27 @@ test.each(['wchs', 'wchc', 'wchp'])('%s is made in slices, with the same result'
   expect(turns.size).toBeGreaterThan(3);
 });
 
+test('long reports are made one after the other, and one that fails says so', async () => {
+  const { rig } = await setUp();
+  THRESHOLDS.portTurnMs = 0;
+  let order = '';
+  const names = [...'ab'];
+  vi.spyOn(WatchTable.prototype, 'entries').mockImplementation(function* () {
+    const name = names.shift();
+    for (let i = 0; i < 2000; i++) {
+      if (!order.endsWith(name)) order += name;
+      yield ['/p', [{ sessionId: rig.node(1).session.id }]];
+    }
+    if (name === 'a') throw new Error('too long');
+  });
+  const responses = await Promise.all([ask(rig.port(1), 'wchs'), ask(rig.port(1), 'wchs')]);
+  expect([order, ...responses.sort()]).toEqual([
+    'ab',
+    '1 connections watching 2000 paths\nTotal watches:2000\n',
+    'wchs has failed: too long\n',
+  ]);
+});
+
 test('one client has no more writes in flight than a request window', async () => {
   const { rig } = await setUp();
   await using session = await connect(`127.0.0.1:${rig.port(1)}`);

@@ -69,9 +69,9 @@ test('a generator is continued in later turns, and forgotten work is not', () =>
   const results = [];
   function* steps() {
     for (let i = 0; i < 100; i++) yield void (clock.time += 0.25);
-    return 'done';
+    results.push('done');
   }
-  allowance.run(steps(), (result) => results.push(result));
+  allowance.run(steps());
   const closed = work('c', 1, 0);
   allowance.request(closed);
   allowance.forget(closed);
