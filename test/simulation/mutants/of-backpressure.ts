@@ -16,7 +16,7 @@ export const backpressureMutants: readonly Mutant[] = [
     this.#scans.set(link, Math.min(most.memory, cheap));
 `,
     replace: '',
-    seeds: 30,
+    seeds: 40,
     plan: 'liveness',
   },
   {

@@ -38,8 +38,8 @@ const inPort: readonly Mutant[] = [
     name: 'port: a read overtakes the writes before it',
     why: 'replies come in request order (docs/internals/protocol/client-port.md#requests-and-replies)',
     file: requests,
-    find: '    if (this.#queue.length === 0) {\n',
-    replace: '    if (this.#queue.length >= 0) {\n',
+    find: '    if (this.#queue.length === 0 && !this.#mustWait(record)) {\n',
+    replace: '    if (!this.#mustWait(record)) {\n',
     seeds: 10,
   },
   {

@@ -227,7 +227,7 @@ export const storageMutants: readonly Mutant[] = [
     // Unlike`,
     replace: `    this.#log.reset(source.zxid, false, 0);
     // Unlike`,
-    seeds: 60,
+    seeds: 100,
     plan: 'sized-disks',
   },
 ];
