@@ -84,11 +84,11 @@ export function coarsened(view: FleetView): FleetView {
   return { ...view, instances };
 }
 
-/** How many more voters can fail before the quorum is lost. Only sound voters that all reach each other count. */
+/** How many more voters can fail before the quorum is lost. Only sound voters count that have disk space, and all reach each other. */
 export function failuresTolerated(view: FleetView): number {
   const instances: InstanceHealth[] = [];
   for (const voter of votersOf(view).filter(isSound).sort(byStrangers).reverse())
-    if (!instances.some(({ id }) => voter.strangers.includes(id))) instances.push(voter);
+    if (!voter.isShortOfSpace && !instances.some(({ id }) => voter.strangers.includes(id))) instances.push(voter);
   return Math.max(0, marginOf(view.members, { ...view, instances }));
 }
 

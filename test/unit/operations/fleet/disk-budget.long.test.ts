@@ -109,6 +109,7 @@ test.each(CROWDINGS)('a crowded volume at a %s voter of %d instances refuses not
     await set(`/orders/new-${i}`);
   }
   expect(crowded.node!.role).toBe(size === 3 ? role : 'observing');
+  expect(crowded.node!.metrics().failuresTolerated).toBe(size === 3 ? 0 : 1);
   expect(warnings()[0]).toContain(`server ${crowded.node!.id} is`);
   const changes = rig.proposals.length;
   await rig.kernel.sleep(30_000);
