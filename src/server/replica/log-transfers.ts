@@ -1,4 +1,3 @@
-import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { Done } from '../../seams/storage.ts';
 import type { QuorumLink } from '../../seams/transport.ts';
 import { footprintOf } from '../../tree/footprint.ts';
@@ -8,8 +7,12 @@ import type { LearnerSpace } from './learner-space.ts';
 import type { ExtensionHost } from './link-extension.ts';
 import { LogStream } from './log-stream.ts';
 
+/** The part of a learner's possible backlog that can pile up during a scan. The transfer then reads the log again. */
+const HELD_DURING_SCAN = 1 / 4;
+
 /**
- * Reads the log for the learners that have missed more than is in memory, as long as that is cheaper than a snapshot
+ * Reads the log for the learners that have missed more than is in memory. The log is preferred, because a snapshot ends
+ * the history from which a learner's change streams resume. It is given up when it costs the leader too much memory
  * (docs/internals/protocol/quorum-port.md#choosing-the-synchronisation).
  */
 export class LogTransfers {
@@ -28,18 +31,17 @@ export class LogTransfers {
 
   /**
    * Scans the range, and gives the protocol its entries, or null if the learner is to get a snapshot. Whatever has
-   * ended the last attempt would probably end it again, so the other way is tried then, even if it costs more.
+   * ended the last attempt would probably end it again, so the other way is tried then.
    */
   start(link: QuorumLink, { after, upTo, failed }: ReadLog): void {
-    const { storage, account } = this.#options;
+    const { storage, account, maxLearnerBacklog } = this.#options;
     const { peer, links, published } = this.#host;
     if (!links.has(link)) return;
     // The learner is taken to have as much memory as this server, and needs half of it for the entries that follow.
     const most = { memory: account.limit('learners') / 2, bytes: this.#space.maxLogBytes(link) };
     if (failed === 'log') return this.#giveUpLater(link, 'the last transfer of the log has failed');
-    const cheap = Math.max(THRESHOLDS.cheapLogBytes, footprintOf(published.tree));
-    if (failed !== 'snapshot') most.bytes = Math.min(most.bytes, cheap);
-    this.#scans.set(link, Math.min(most.memory, cheap));
+    const bearable = Math.min(account.limit('learners') + footprintOf(published.tree), maxLearnerBacklog);
+    if (failed !== 'snapshot') this.#scans.set(link, HELD_DURING_SCAN * bearable);
     const entries = new LogStream(storage, after, () => peer.streamProgress(link));
     this.#streams.set(link, entries);
     entries.scan(upTo, most, (error) => {

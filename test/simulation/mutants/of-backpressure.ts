@@ -11,9 +11,8 @@ export const backpressureMutants: readonly Mutant[] = [
     why: 'the writes that pile up while the log is read must not end every attempt to catch up',
     file: 'src/server/replica/log-transfers.ts',
     find: `    if (failed === 'log') return this.#giveUpLater(link, 'the last transfer of the log has failed');
-    const cheap = Math.max(THRESHOLDS.cheapLogBytes, footprintOf(published.tree));
-    if (failed !== 'snapshot') most.bytes = Math.min(most.bytes, cheap);
-    this.#scans.set(link, Math.min(most.memory, cheap));
+    const bearable = Math.min(account.limit('learners') + footprintOf(published.tree), maxLearnerBacklog);
+    if (failed !== 'snapshot') this.#scans.set(link, HELD_DURING_SCAN * bearable);
 `,
     replace: '',
     seeds: 40,

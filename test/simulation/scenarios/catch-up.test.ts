@@ -5,7 +5,7 @@ import { createSimulation } from '../../../src/testing/index.ts';
 import { Packet } from '../../../src/zab/messages.ts';
 import { resetThresholds } from '../sim/tiny-sizes.ts';
 
-/* How a follower that has missed more than is in memory catches up. The log is always cheap up to ten values. */
+/* How a follower that has missed more than is in memory catches up. The leader can hold 120 values for it. */
 
 const VALUE = 'x'.repeat(1000);
 afterEach(() => {
@@ -15,8 +15,11 @@ afterEach(() => {
 
 /** A tree of `keys` values, and a stopped follower that has missed `missed` writes. */
 async function behind(keys: number, missed: number) {
-  Object.assign(THRESHOLDS, { cheapLogBytes: 10_000, backlogCheckBytes: 1000, fileReadBytes: 500 });
-  const sim = createSimulation({ seed: 1, ensemble: { commitLogCount: 1 } });
+  Object.assign(THRESHOLDS, { accountBytes: 640_000, backlogCheckBytes: 1000, fileReadBytes: 500 });
+  const sim = createSimulation({
+    seed: 1,
+    ensemble: { commitLogCount: 1, maxOutstanding: 100, maxOutstandingBytes: 1e6 },
+  });
   onTestFinished(() => sim.close());
   await sim.start();
   const leader = sim.leader!;
@@ -50,18 +53,18 @@ async function behind(keys: number, missed: number) {
 }
 
 test.each([
-  [1, 8, 'log'],
-  [1, 30, 'snapshot'],
-  [40, 30, 'log'],
+  [1, 30, 'log'],
+  [1, 80, 'snapshot'],
 ])('with %d values and %d missed writes it gets the %s', async (keys, missed, way) => {
   expect(await (await behind(keys, missed)).rejoin()).toEqual([way]);
 });
 
-test.each([
-  [8, ['log', 'snapshot', 'log']],
-  [30, ['snapshot', 'log', 'snapshot']],
-])('after %d missed writes, a way that has just failed is not repeated: %j', async (missed, ways) => {
-  expect(await (await behind(1, missed)).rejoin(2)).toEqual(ways);
+test('a way that has just failed is not repeated', async () => {
+  expect(await (await behind(1, 8)).rejoin(2)).toEqual(['log', 'snapshot', 'log']);
+});
+
+test('a snapshot follows a failed log without any wait', async () => {
+  expect(await (await behind(1, 8)).rejoin(1)).toEqual(['log', 'snapshot']);
 });
 
 test('a transfer that has succeeded does not change the next choice', async () => {
@@ -73,14 +76,23 @@ test('a transfer that has succeeded does not change the next choice', async () =
   expect(await rejoin()).toEqual(['log', 'log']);
 });
 
-test('a read of the log that new writes outrun gives way to a snapshot', async () => {
-  const { sim, write, rejoin, slowReads } = await behind(1, 8);
-  slowReads();
-  const ways = rejoin();
-  await sim.until(() => sim.story().includes('by DISK'));
-  await Promise.all(Array.from({ length: 12 }, write));
-  expect(await ways).toEqual(['snapshot']);
-});
+test.each([
+  [20, 0, ['log']],
+  [32, 0, ['snapshot']],
+  [32, 1, ['snapshot', 'log']],
+])(
+  'with %d writes during each read of the log, and %d broken transfers, it gets %j',
+  async (writes, broken, expected) => {
+    const { sim, write, rejoin, slowReads } = await behind(1, 8);
+    slowReads();
+    const ways = rejoin(broken);
+    for (let reads = 1; reads <= expected.length; reads++) {
+      await sim.until(() => sim.story(2000).split('by DISK').length > reads);
+      await Promise.all(Array.from({ length: writes }, write));
+    }
+    expect(await ways).toEqual(expected);
+  },
+);
 
 test('the read ends when its learner has gone', async () => {
   const { sim, follower, slowReads } = await behind(40, 30);

@@ -16,7 +16,6 @@ export const SCALED = {
   linkHighWater: 2000,
   backlogCheckBytes: 1000,
   logPieceBytes: 2000,
-  cheapLogBytes: 10_000,
 } as const;
 export const SCALED_REQUEST_BYTES = 8192;
 

@@ -38,7 +38,6 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   lastCounter: [5, 40, 150],
   commitLogBytes: [1, 1000],
   logSyncBytes: [1, 2000],
-  cheapLogBytes: [1, 2000],
   logPieceBytes: [1, 500],
   syncSliceZnodes: [1, 3],
   syncSliceBytes: [1, 500],
