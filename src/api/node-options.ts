@@ -310,7 +310,7 @@ export interface PortableNodeOptions {
    */
   readonly globalOutstandingLimit?: number | undefined;
   /**
-   * The four-letter words to enable on the client port, or '*' for all: ruok srvr stat mntr conf cons crst srst dump
+   * The four-letter words to enable on the client port, or ['*'] for all: ruok srvr stat mntr conf cons crst srst dump
    * envi isro wchs wchc wchp dirs hash. The response to any other word says that it is not in the whitelist. As in
    * ZooKeeper, `srvr` is always enabled, and so is `isro` with `readOnlyMode`.
    *

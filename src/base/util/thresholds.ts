@@ -77,11 +77,6 @@ export const THRESHOLDS = {
   commitLogBytes: 8 << 20,
   /** A learner that misses more of the log gets a snapshot. */
   logSyncBytes: 64 << 20,
-  /**
-   * A learner gets this much of the log even if the tree is smaller. A snapshot would end the history from which its
-   * change streams can resume.
-   */
-  cheapLogBytes: 8 << 20,
   /** The leader holds this much of the log at a time for one learner. */
   logPieceBytes: 1 << 20,
   /** Znodes in a slice of a snapshot for a learner. */
@@ -132,7 +127,7 @@ export const THRESHOLDS = {
   /** A learner, or an application whose replica has its own thread, keeps this much of writes in flight. */
   requestWindowBytes: 8 << 20,
   /**
-   * The request window as a number of writes, also for one network client. More would add little throughput, and every other write would wait for
+   * The request window as a number of writes, also for a network client beside others. More would add little throughput, and every other write would wait for
    * them.
    */
   requestWindowWrites: 1500,
@@ -186,7 +181,7 @@ export const THRESHOLDS = {
   portBacklog: 64 << 20,
   /**
    * The limit for all clients together, in bytes. Beyond it the port accepts requests only from clients that have read
-   * everything, and `portHighWater` replaces `portBacklog`.
+   * everything, reads of more than `portHighWater` wait, and that also replaces `portBacklog`.
    */
   portTotalBacklog: 256 << 20,
   /** The port applies backpressure while the requests in flight are this large. */
@@ -195,7 +190,7 @@ export const THRESHOLDS = {
   portTurnMs: 10,
   /** The most connections that get their output right after a batch of commits, instead of at the end of the turn. */
   portBatchFlushes: 64,
-  /** A read of more weight waits while the output of all clients is at its limit. See `ClientReads.weightOf`. */
+  /** A read of more weight waits while there is no memory for more output. See `ClientReads.weightOf`. */
   largeReadWeight: 32 * 1024,
   /** A read of more weight takes about a millisecond, so it goes behind the small requests that wait for their turn. */
   heavyReadWeight: 512 * 1024,

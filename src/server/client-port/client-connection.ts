@@ -126,6 +126,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
 
   get isHeld(): boolean {
     const { limiter, allowance, pool } = this.#host;
+    if (this.#out.isStalled) return false;
     return limiter.isWaiting(this) || allowance.isWaiting(this) || pool.isHeld(this);
   }
 
@@ -199,13 +200,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   /** Replies to a deferred read whose turn has come. Returns false if nothing else can be processed in this slice. */
   #isPastDeferred(): boolean {
     if (!this.#requests.hasDeferredFirst) return true;
-    const { pool } = this.#host;
-    if (!this.#out.hasCapacity) return this.#pause();
-    if (pool.isCongested) {
-      pool.hold(this);
-      return this.#pause();
-    }
-    pool.forget(this);
+    if (!this.#out.hasCapacity || this.#host.pool.holds(this, this.#requests.readWeight)) return this.#pause();
     this.#requests.replyToDeferred();
     return this.#hasTime();
   }
@@ -408,7 +403,9 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     encodeWatcherEvent(w, type, SYNC_CONNECTED, path);
     const bytes = this.#out.end();
     this.#host.stats.eventBytes += bytes;
-    if (!this.#out.admitsEvent(bytes)) this.#dropSlow();
+    const excess = this.#out.countEvent(bytes);
+    if (excess === 'slow') this.#dropSlow();
+    else if (excess !== undefined) this.close('the server has no memory for the events of its clients', 'warn');
   }
 
   respondWithText(bytes: Uint8Array): void {
@@ -434,6 +431,12 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   /** Must be called at each sweep. */
   checkReading(): void {
     if (!this.#out.survivesSweep()) this.#dropSlow();
+  }
+
+  /** Nothing is read from a client that does not read, so that can be the cause of its silence. */
+  closeSilent(): void {
+    if (this.#out.isStalled) this.#dropSlow();
+    else this.close(`no data received for ${this.silent} ms`);
   }
 
   #dropSlow(): void {

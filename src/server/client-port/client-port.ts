@@ -254,7 +254,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
       if (!client.isHeld) client.silent += SWEEP_INTERVAL;
       if (client.state === 'closed' || client.silent <= this.idleTimeout(client)) continue;
       this.#options.metrics.silentConnections.add();
-      client.close(`no data received for ${client.silent} ms`);
+      client.closeSilent();
     }
     this.pool.resumeHeld();
     this.sessions.waited(SWEEP_INTERVAL, this.#port.readOnlyMode);

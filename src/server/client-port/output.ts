@@ -8,8 +8,18 @@ import type { TurnAllowance, Work } from './turn-allowance.ts';
 
 /** The size of a new buffer, bytes. It is small because an event for thousands of watchers needs one for each. */
 const OUT_BYTES = 4 * 1024;
-/** A client has stopped reading when this many sweeps in a row find that it has not taken a piece of its output. */
-const STALLED_SWEEPS = 3;
+/**
+ * A client that has taken no piece of its output for this many sweeps is dropped if memory runs out. The kernel accepts
+ * more only after about a megabyte has been read, so fewer sweeps would drop clients on slow links.
+ */
+const STALLED_SWEEPS = 10;
+/** When memory runs out, the events of all clients can still take this many times the share of replies. */
+const EVENT_SHARES = 4;
+
+/** A connection whose read can wait for memory. */
+interface Held {
+  resume(): void;
+}
 
 /**
  * The output buffers of all connections. Thousands of connections share a few, because most have
@@ -19,10 +29,12 @@ export class OutputPool {
   readonly #account: MemoryAccount;
   readonly #idle: JuteWriter[] = [];
   #idleBytes = 0;
-  /** The connections whose large read waits for the end of the congestion. */
-  readonly #held = new Set<{ resume(): void }>();
+  /** The connections whose large read waits for memory, oldest first, with its weight. */
+  readonly #held = new Map<Held, number>();
   /** The unsent bytes of all connections. */
   waiting = 0;
+  /** The part of those that is events, and not in flight yet. */
+  events = 0;
 
   constructor(account: MemoryAccount) {
     this.#account = account;
@@ -32,35 +44,40 @@ export class OutputPool {
     return this.waiting > THRESHOLDS.portTotalBacklog || !this.#account.fits('clientReplies', this.waiting);
   }
 
-  /** The most unsent bytes for a client that does not read them. There can be any number of such clients. */
-  get backlogLimit(): number {
-    if (!this.isCongested) return THRESHOLDS.portBacklog;
-    return this.#account.endangers('clientReplies', this.waiting) ? OUT_BYTES : THRESHOLDS.portHighWater;
+  /** The weight of the largest read that can be answered before other clients have read their replies. */
+  get maxReadWeight(): number {
+    if (this.#account.endangers('clientReplies', this.waiting)) return THRESHOLDS.largeReadWeight;
+    return this.waiting > THRESHOLDS.portTotalBacklog ? THRESHOLDS.portHighWater : Number.POSITIVE_INFINITY;
   }
 
-  get holdsReads(): boolean {
-    return this.#held.size > 0;
+  /** No backpressure bounds events, and one transaction can cause millions. */
+  get lacksMemoryForEvents(): boolean {
+    return this.#account.endangers('clientReplies', this.events / EVENT_SHARES);
   }
 
-  /** Calls the connection's `resume` when the congestion has ended. */
-  hold(connection: { resume(): void }): void {
-    this.#held.add(connection);
+  /** Returns true if a read must wait. The connection's `resume` is then called when it need not. */
+  holds(connection: Held, weight: number): boolean {
+    const mustWait = weight > this.maxReadWeight;
+    if (mustWait) this.#held.set(connection, weight);
+    else this.#held.delete(connection);
+    return mustWait;
   }
 
-  isHeld(connection: { resume(): void }): boolean {
+  isHeld(connection: Held): boolean {
     return this.#held.has(connection);
   }
 
   /** Must be called when output has been sent or discarded, and regularly, because memory can become free. */
   resumeHeld(): void {
-    for (const connection of this.#held) {
-      if (this.isCongested) return;
+    if (this.#held.size === 0) return;
+    for (const [connection, weight] of this.#held) {
+      if (weight > this.maxReadWeight) return;
       this.#held.delete(connection);
       connection.resume();
     }
   }
 
-  forget(connection: { resume(): void }): void {
+  forget(connection: Held): void {
     this.#held.delete(connection);
   }
 
@@ -112,8 +129,8 @@ export class Output implements Flushable, Work {
   #pieceEnd = 0;
   /** The sweeps since that piece was written. */
   #sweeps = 0;
-  /** The bytes of the events in `#writer` that were added while the client was behind. */
-  #lateEvents = 0;
+  /** The bytes of the events in `#writer`. */
+  #events = 0;
   /** Where the current frame begins. */
   #frame = 0;
   /** This connection's share of the pool's `waiting`. */
@@ -143,20 +160,27 @@ export class Output implements Flushable, Work {
     return this.#pool.isCongested ? this.isEmpty : this.buffered < THRESHOLDS.portHighWater;
   }
 
+  /** Whether the client has taken no piece of its output since the sweep before the last. */
+  get isStalled(): boolean {
+    return this.#sweeps > 1;
+  }
+
   /**
-   * Counts an event that has been written. Returns false if the client does not keep up with its events. Those that it
-   * has had no chance to read do not count, and it has time for a large reply.
+   * Counts an event that has been written, and returns why the connection must be closed, if it must. A client is slow
+   * only if it has left earlier output unread, and it has time for a large reply.
    */
-  admitsEvent(bytes: number): boolean {
-    if (this.#inFlight === null || this.#socket.pending === 0) return true;
-    this.#lateEvents += bytes;
-    return this.#lateEvents <= this.#inFlight.pos || this.#lateEvents <= this.#pool.backlogLimit;
+  countEvent(bytes: number): 'slow' | 'no memory' | undefined {
+    this.#addEvents(bytes);
+    const events = this.#events;
+    if (events > OUT_BYTES && this.#pool.lacksMemoryForEvents) return 'no memory';
+    if (this.#inFlight === null || events <= this.#inFlight.pos || this.#socket.pending === 0) return undefined;
+    return events > (this.#pool.isCongested ? THRESHOLDS.portHighWater : THRESHOLDS.portBacklog) ? 'slow' : undefined;
   }
 
   /** Must be called at each sweep. Returns false if the client has stopped reading, and its memory is needed. */
   survivesSweep(): boolean {
     if (this.#inFlight === null || this.#allowance.isWaiting(this) || ++this.#sweeps < STALLED_SWEEPS) return true;
-    return this.buffered <= (this.#pool.holdsReads ? OUT_BYTES : this.#pool.backlogLimit);
+    return this.#pool.maxReadWeight === Number.POSITIVE_INFINITY;
   }
 
   get isEmpty(): boolean {
@@ -203,6 +227,11 @@ export class Output implements Flushable, Work {
     this.#pool.waiting += bytes;
   }
 
+  #addEvents(bytes: number): void {
+    this.#events += bytes;
+    this.#pool.events += bytes;
+  }
+
   /** Buffers frames until {@link uncork}, which takes the return value. */
   cork(): boolean {
     const wasScheduled = this.#flushScheduled;
@@ -229,7 +258,7 @@ export class Output implements Flushable, Work {
     this.#writer = null;
     if (out.pos === 0) return this.#pool.release(out);
     this.#inFlight = out;
-    this.#lateEvents = 0;
+    this.#addEvents(-this.#events);
     this.#pieceEnd = 0;
     this.serve();
   }
@@ -255,7 +284,7 @@ export class Output implements Flushable, Work {
     }
     this.#inFlight = null;
     if (this.#writer !== null) this.#send();
-    if (this.#pool.holdsReads) this.#pool.resumeHeld();
+    this.#pool.resumeHeld();
     if (this.isEmpty) this.#owner.drained();
   };
 
@@ -263,6 +292,7 @@ export class Output implements Flushable, Work {
   close(): void {
     if (this.#closed) return;
     this.#addPending(-this.#waiting);
+    this.#addEvents(-this.#events);
     this.#closed = true;
     if (this.#writer !== null) this.#pool.release(this.#writer);
     this.#writer = null;

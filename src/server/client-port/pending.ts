@@ -17,7 +17,7 @@ export class PendingRequest {
   parts: readonly number[] = NO_PARTS;
   /** When the request arrived, in monotonic ms. */
   since = 0;
-  /** The expected cost of a read that is answered as soon as it is first: see `ReadService.weightOf`. */
+  /** The expected cost of a read: see `ReadService.weightOf`. */
   weight = 0;
 
   constructor(

@@ -29,6 +29,8 @@ import { isWriteOp, writeResult } from './results.ts';
 const MINUS_ONE = Long.MAX_UNSIGNED_VALUE;
 /** The length of a frame and the header of a reply, bytes. */
 const REPLY_HEADER = 20;
+/** How long a flood keeps its window after it has met a request of another client, in ms. */
+const YIELD_TIME = 1000;
 
 /** Reads whose work grows with the tree. */
 const isListing = ({ kind, op }: PendingRequest): boolean =>
@@ -58,7 +60,10 @@ export class RequestQueue {
   auth: readonly Id[];
   /** How many of the pending requests are listings. */
   #listings = 0;
-  #readWeight = 0;
+  /** The weight of the pending reads. */
+  readWeight = 0;
+  /** Until when the client has a window of requests, in monotonic ms. */
+  #yieldsUntil = Number.NEGATIVE_INFINITY;
   /**
    * A read that is too large to be answered as soon as it is first in the queue. It is the last request until it has its
    * reply, because a later write would force that reply.
@@ -89,8 +94,16 @@ export class RequestQueue {
 
   /** Whether further requests must wait. The reads between writes are all answered at once, without backpressure. */
   get isFull(): boolean {
-    if (this.#deferred !== null || this.#queue.length >= THRESHOLDS.requestWindowWrites) return true;
-    return this.#listings >= THRESHOLDS.queuedListings || this.#readWeight > THRESHOLDS.portHighWater;
+    if (this.#deferred !== null || this.#crowdsOthers) return true;
+    return this.#listings >= THRESHOLDS.queuedListings || this.readWeight > THRESHOLDS.portHighWater;
+  }
+
+  /** The writes of other clients wait behind all of this one's, so it gets a window while there are any. */
+  get #crowdsOthers(): boolean {
+    const { length } = this.#queue;
+    if (length < THRESHOLDS.requestWindowWrites) return false;
+    if (this.#host.limiter.requests > length) this.#yieldsUntil = this.#client.since + YIELD_TIME;
+    return this.#client.since < this.#yieldsUntil;
   }
 
   /** Whether a deferred read has no request before it. */
@@ -158,7 +171,7 @@ export class RequestQueue {
     const isLarge = weight > THRESHOLDS.largeReadWeight;
     const isExcess = isLarge && (pool.isCongested || limiter.readWeight + weight > THRESHOLDS.queuedReadWeight);
     if (isExcess || this.#queue.length === 0) this.#deferred = pending;
-    else pending.weight = weight;
+    pending.weight = weight;
     this.#push(pending);
     if (this.hasDeferredFirst) this.#client.serveLater();
   }
@@ -166,10 +179,8 @@ export class RequestQueue {
   /** Whether a read must wait until other clients have read their replies, or have had their share of the time. */
   #mustWait(record: ReadRequest): boolean {
     const { pool, allowance, reads } = this.#host;
-    const { isCongested } = pool;
-    if (!isCongested && !allowance.hasBacklog) return false;
-    const limit = isCongested ? THRESHOLDS.largeReadWeight : THRESHOLDS.heavyReadWeight;
-    return reads.weightOf(this.#client, record, 0) > limit;
+    const limit = Math.min(pool.maxReadWeight, allowance.hasBacklog ? THRESHOLDS.heavyReadWeight : Infinity);
+    return limit !== Infinity && reads.weightOf(this.#client, record, 0) > limit;
   }
 
   #write(xid: number, op: number, r: JuteReader, end: number): void {
@@ -301,17 +312,17 @@ export class RequestQueue {
     pending.since = this.#client.since;
     this.#queue.push(pending);
     if (isListing(pending)) this.#listings++;
-    this.#readWeight += pending.weight;
-    this.#host.limiter.readWeight += pending.weight;
+    this.readWeight += pending.weight;
+    if (pending !== this.#deferred) this.#host.limiter.readWeight += pending.weight;
     this.#host.limiter.enter(pending.bytes);
   }
 
   #shift(): PendingRequest {
     const pending = this.#queue.shift()!;
     if (isListing(pending)) this.#listings--;
+    this.readWeight -= pending.weight;
     if (pending === this.#deferred) this.#deferred = null;
-    this.#readWeight -= pending.weight;
-    this.#host.limiter.readWeight -= pending.weight;
+    else this.#host.limiter.readWeight -= pending.weight;
     this.#host.limiter.leave(pending.bytes);
     return pending;
   }

@@ -15,7 +15,7 @@ export interface Work {
 
 /**
  * The time that all clients together get in one turn of the event loop, so that the other servers and the application
- * are served in between. One half is for the work that arrives in the turn, and the other for the work that has had to
+ * are served in between. Work that arrives in the turn gets up to half, and the rest is for the work that has had to
  * wait. That is served round-robin, and light work first, so that a quiet client does not queue behind greedy ones.
  */
 export class TurnAllowance {
@@ -23,8 +23,10 @@ export class TurnAllowance {
   readonly #light = new Set<Work>();
   readonly #heavy = new Set<Work>();
   readonly #continueLater: () => void;
-  /** What the current half has used, in ms. */
+  /** What this turn has used, in ms. */
   #spent = 0;
+  /** The part of the allowance that is open now. */
+  #part = 1 / 2;
   #isServing = false;
   /** Whether light work has used up the last turn. */
   #isHeavyDue = false;
@@ -38,7 +40,7 @@ export class TurnAllowance {
 
   /** Whether the current slice can take another step. */
   get hasTime(): boolean {
-    return this.#spent + this.#clock.now() - this.began < THRESHOLDS.portTurnMs / 2;
+    return this.#spent + this.#clock.now() - this.began < THRESHOLDS.portTurnMs * this.#part;
   }
 
   /** Whether any work is waiting. */
@@ -47,7 +49,7 @@ export class TurnAllowance {
   }
 
   get #isUsedUp(): boolean {
-    return this.#spent >= THRESHOLDS.portTurnMs / 2;
+    return this.#spent >= THRESHOLDS.portTurnMs * this.#part;
   }
 
   isWaiting(work: Work): boolean {
@@ -101,12 +103,14 @@ export class TurnAllowance {
   }
 
   readonly #continue = (): void => {
-    this.#spent = 0;
+    this.#spent = Math.min(this.#spent, THRESHOLDS.portTurnMs / 2);
+    this.#part = 1;
     const [first, second] = this.#isHeavyDue ? [this.#heavy, this.#light] : [this.#light, this.#heavy];
     const hasTime = this.#drain(first);
     if (hasTime) this.#drain(second);
     this.#isHeavyDue = !hasTime && !this.#isHeavyDue;
     this.#spent = 0;
+    this.#part = 1 / 2;
     if (this.hasBacklog) this.#continueLater();
   };
 

@@ -46,8 +46,7 @@ test.each([
 
 test('a client that takes a long output slowly is active, and is reading until it stops', () => {
   const clock = { now: () => 0, defer() {} } as unknown as Clock;
-  const pool = new OutputPool(new MemoryAccount());
-  pool.hold({ resume() {} });
+  const pool = new OutputPool({ endangers: () => true } as unknown as MemoryAccount);
   const takes: (() => void)[] = [];
   const socket = { write: (_bytes, taken) => takes.push(taken) } as unknown as ByteSocket;
   const owner = { drained() {}, progressed: vi.fn() };
@@ -56,9 +55,9 @@ test('a client that takes a long output slowly is active, and is reading until i
   output.raw(new Uint8Array(10 * THRESHOLDS.portPieceBytes));
   output.flush();
   for (let piece = 0; piece < 5; piece++) {
-    expect([output.survivesSweep(), output.survivesSweep()]).toEqual([true, true]);
+    for (let sweep = 1; sweep < 10; sweep++) expect(output.survivesSweep()).toBe(true);
     takes[piece]();
   }
   expect(owner.progressed).toHaveBeenCalledTimes(5);
-  expect(Array.from({ length: 3 }, () => output.survivesSweep())).toEqual([true, true, false]);
+  expect(Array.from({ length: 10 }, () => output.survivesSweep()).indexOf(false)).toBe(9);
 });

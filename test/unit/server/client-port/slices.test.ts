@@ -2,9 +2,12 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { Op } from '../../../../src/base/model/codes.ts';
 import { THRESHOLDS } from '../../../../src/base/util/thresholds.ts';
 import { connect } from '../../../../src/index.ts';
+import { ClientSessions } from '../../../../src/server/client-port/client-sessions.ts';
 import { ListingCache } from '../../../../src/server/client-port/listing-cache.ts';
+import { RequestLimiter } from '../../../../src/server/client-port/request-limiter.ts';
 import { WatchTable } from '../../../../src/tree/watches.ts';
 import { ask } from '../../../compatibility/interop/apache.ts';
+import { bodyOf } from '../../../compatibility/interop/raw.ts';
 import { resetThresholds } from '../../../simulation/sim/tiny-sizes.ts';
 import { eventually } from '../../../support/waiting.ts';
 import { PortRig } from './rig.ts';
@@ -113,12 +116,27 @@ test('long reports are made one after the other, and one that fails says so', as
   ]);
 });
 
-test('one client has no more writes in flight than a request window', async () => {
+test.each([
+  [false, 100],
+  [true, 10],
+])('beside another writer (%s), a flood has %d writes in flight', async (hasCompany, most) => {
   const { rig } = await setUp();
-  await using session = await connect(`127.0.0.1:${rig.port(1)}`);
+  const [flooder, other] = [await rig.client(), await rig.client()];
   THRESHOLDS.requestWindowWrites = 10;
-  const pending = [];
-  rig.node(1).session.watch('/p', () => pending.push(rig.node(1).metrics().clientRequestsUnderWay));
-  await Promise.all(Array.from({ length: 100 }, () => session.setData('/p', 'x')));
-  expect(Math.max(...pending)).toBe(10);
+  let peak = 0;
+  const { enter } = RequestLimiter.prototype;
+  vi.spyOn(RequestLimiter.prototype, 'enter').mockImplementation(function (bytes) {
+    enter.call(this, bytes);
+    peak = Math.max(peak, this.requests);
+  });
+  const write = { op: Op.setData, path: '/p', data: null, version: -1 };
+  // The other client's write never reaches the leader, so it stays pending.
+  const held = vi.spyOn(ClientSessions.prototype, 'write').mockReturnValueOnce({});
+  if (!hasCompany) held.mockRestore();
+  else {
+    void other.send(Op.setData, bodyOf(write));
+    await eventually('it is pending', () => peak === 1);
+  }
+  await Promise.all(Array.from({ length: 100 }, () => flooder.call(write)));
+  expect(peak).toBe(most + Number(hasCompany));
 });

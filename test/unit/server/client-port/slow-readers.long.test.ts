@@ -19,12 +19,13 @@ const LIST = bodyOf({ op: Op.getChildren, path: '/jobs', watch: false });
 /** A server without memory to spare. `/jobs` has a list of 12 MB, which is more than the buffers of a socket hold. */
 async function setUp() {
   const warnings: string[] = [];
-  const logger = (level, text) => level === 'warn' && text.includes('not reading') && warnings.push(text);
+  const logger = (level, text) => level === 'warn' && text.includes('Closed socket') && warnings.push(text);
   const node = await createEnsembleNode({
     dataDir: temporaryDirectory('port'),
     clientHost: '127.0.0.1',
     clientPort: 0,
     memoryBudget: Number.POSITIVE_INFINITY,
+    minSessionTimeout: 1000,
     logger,
   });
   onTestFinished(() => node.stop());
@@ -32,8 +33,8 @@ async function setUp() {
   for (let i = 0; i < 60; i++) await node.session.create(`/jobs/${i}${NAME}`);
   THRESHOLDS.accountBytes = 64 << 20;
   vi.spyOn(ProcessMemory.prototype, 'spare').mockReturnValue(0);
-  vi.spyOn(ProcessMemory.prototype, 'isExhausted').mockReturnValue(true);
-  return { node, warnings, address: `127.0.0.1:${node.ports.client}` };
+  const isExhausted = vi.spyOn(ProcessMemory.prototype, 'isExhausted').mockReturnValue(true);
+  return { node, isExhausted, warnings, address: `127.0.0.1:${node.ports.client}` };
 }
 
 test('clients that read get replies far beyond their share, one at a time, and the events meanwhile', async () => {
@@ -53,30 +54,42 @@ test('clients that read get replies far beyond their share, one at a time, and t
   await Promise.all(sessions.map((session) => session.close()));
 });
 
-test('a client that reads gets the events of one transaction, however many', async () => {
-  const { node, warnings, address } = await setUp();
-  await using session = await connect(address);
-  const owner = await node.openSession();
-  for (let i = 0; i < 20; i++) await owner.create(`/jobs/own${i}${NAME}`, '', { mode: 'ephemeral' });
-  let events = 0;
-  session.watch('/jobs', () => events++, { recursive: true });
-  await session.exists('/');
-  await owner.close();
-  await eventually('all events', () => events === 20 || warnings.length > 0);
-  expect(warnings).toEqual([]);
-});
+test.each([
+  [20, true, []],
+  [60, false, []],
+  [60, true, [expect.stringContaining('no memory for the events')]],
+])(
+  '%d large events of one transaction, with exhausted memory (%s), cause the warnings %j',
+  async (count, isFull, expected) => {
+    const { node, isExhausted, warnings, address } = await setUp();
+    await using session = await connect(address);
+    const owner = await node.openSession();
+    for (let i = 0; i < count; i++) await owner.create(`/jobs/own${i}${NAME}`, '', { mode: 'ephemeral' });
+    let events = 0;
+    session.watch('/jobs', () => events++, { recursive: true });
+    await session.exists('/');
+    isExhausted.mockReturnValue(isFull);
+    await owner.close();
+    await eventually('all events', () => events === count || warnings.length > 0);
+    expect(warnings).toEqual(expected);
+  },
+);
 
-test('a client that does not read is dropped with a warning, and delays only the large reads of others', async () => {
-  const { node, warnings, address } = await setUp();
-  const stalled = await RawClient.connect(node.ports.client);
+test('a client that does not read delays only large reads, only without memory, and is dropped with a warning', async () => {
+  const { node, isExhausted, warnings, address } = await setUp();
+  await using large = await connect(address);
+  await using small = await connect(address);
+  const stalled = await RawClient.connect(node.ports.client, { timeout: 4000 });
   onTestFinished(() => stalled.drop());
   stalled.pause();
   void stalled.send(Op.getChildren, LIST);
   await eventually('its reply is stuck', () => node.metrics().clientBytesToSend > 10_000_000);
-  await using large = await connect(address);
-  await using small = await connect(address);
-  const list = large.getChildren('/jobs').then(({ children }) => [children.length, warnings.length]);
+  const list = () => large.getChildren('/jobs').then(({ children }) => [children.length, ...warnings]);
+  isExhausted.mockReturnValue(false);
+  expect(await list()).toEqual([60]);
+  isExhausted.mockReturnValue(true);
+  const held = list();
   await small.getData('/jobs');
   expect(warnings).toEqual([]);
-  expect(await list).toEqual([60, 1]);
+  expect(await held).toEqual([60, expect.stringContaining('not reading its replies')]);
 });

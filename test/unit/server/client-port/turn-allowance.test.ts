@@ -32,8 +32,8 @@ function setUp() {
 
 test('all clients share one allowance, in turns', () => {
   const { allowance, work, endTurn, deferred } = setUp();
-  for (const name of 'abc') allowance.request(work(name, 4, 2.5, true));
-  expect(Array.from({ length: 5 }, endTurn)).toEqual(['aaaa', 'bb', 'cc', 'bb', 'cc']);
+  for (const name of 'abc') allowance.request(work(name, 6, 2.5, true));
+  expect(Array.from({ length: 5 }, endTurn)).toEqual(['aaaa', 'bbbb', 'cccc', 'aabb', 'cc']);
   expect(deferred).toEqual([]);
 });
 
@@ -48,8 +48,8 @@ test('a quiet client overtakes heavy work, whether or not its turn has time left
 
 test('light work does not starve heavy work', () => {
   const { allowance, work, endTurn } = setUp();
-  allowance.wait(work('h', 2, 5, true));
-  allowance.wait(work('l', 3, 5));
+  allowance.wait(work('h', 2, 10, true));
+  allowance.wait(work('l', 3, 10));
   expect(Array.from({ length: 5 }, endTurn)).toEqual(['l', 'h', 'l', 'h', 'l']);
 });
 
@@ -75,7 +75,7 @@ test('a generator is continued in later turns, and forgotten work is not', () =>
   const closed = work('c', 1, 0);
   allowance.request(closed);
   allowance.forget(closed);
-  expect([endTurn(), endTurn(), results]).toEqual(['', '', []]);
+  expect([endTurn(), results]).toEqual(['', []]);
   endTurn();
   expect(results).toEqual(['done']);
 });
