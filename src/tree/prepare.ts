@@ -424,8 +424,7 @@ export class Preparer {
     if (parent !== null) {
       this.#out.touch(parent, this.#zxid);
       parent.children--;
-      childDeleted(parent.words, 0, this.#zxid);
-      this.#out.redigest(parent);
+      if (childDeleted(parent.words, 0, this.#zxid)) this.#out.redigest(parent);
     }
     this.#out.touch(change, this.#zxid);
     this.#usage?.add(this.#zxid, change.path, -(change.data?.length ?? 0), -1);

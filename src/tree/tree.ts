@@ -464,8 +464,7 @@ export class ZnodeTree {
     // regardless (ZOOKEEPER-3145).
     const { stats } = table;
     const row = table.change(parent);
-    childDeleted(stats.page(row), stats.at(row), zxid);
-    this.#redigest(parent, stats.page(row), stats.at(row));
+    if (childDeleted(stats.page(row), stats.at(row), zxid)) this.#redigest(parent, stats.page(row), stats.at(row));
     const slot = table.find(path);
     if (slot === 0) return Err.noNode;
     // Only a replay over a fuzzy snapshot meets children here. They belong to a later znode of this
@@ -476,7 +475,7 @@ export class ZnodeTree {
     this.owners.remove(table, slot);
     const acl = this.aclOf(slot);
     this.acls.release(table.get(slot, ACL_KEY));
-    table.remove(slot);
+    table.remove(slot, path);
     this.quotas.deleted(path, bytes);
     if (this.onEvent !== null) {
       this.onEvent(EventType.nodeDeleted, path, zxid, acl);

@@ -96,11 +96,15 @@ export function childCreated(words: Int32Array, at: number, cversion: number, zx
   putLong(words, at + PZXID, zxid);
 }
 
-/** Updates the parent for a deletion. pzxid only grows (ZOOKEEPER-3145). */
-export function childDeleted(words: Int32Array, at: number, zxid: Long): void {
+/**
+ * Updates the parent for a deletion. pzxid only grows (ZOOKEEPER-3145). Returns whether the words have changed, which
+ * they do only for the first of many deletions in one transaction.
+ */
+export function childDeleted(words: Int32Array, at: number, zxid: Long): boolean {
   const high = words[at + PZXID];
-  if (zxid.high >>> 0 > high >>> 0 || (zxid.high === high && zxid.low >>> 0 > words[at + PZXID + 1] >>> 0))
-    putLong(words, at + PZXID, zxid);
+  const isLater = zxid.high >>> 0 > high >>> 0 || (zxid.high === high && zxid.low >>> 0 > words[at + PZXID + 1] >>> 0);
+  if (isLater) putLong(words, at + PZXID, zxid);
+  return isLater;
 }
 
 export function dataSet(words: Int32Array, at: number, version: number, zxid: Long, time: number): void {

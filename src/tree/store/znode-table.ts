@@ -395,14 +395,13 @@ export class ZnodeTable {
   }
 
   /** Removes a znode that has no children. Walks positioned on it advance. */
-  remove(slot: number): void {
+  remove(slot: number, path = this.path(slot)): void {
     for (const walk of this.#walks) if (walk.slot === slot) walk.slot = this.#after(slot, walk.top);
     this.#unlink(slot);
     const row = this.#statRow(slot);
     if (row !== 0) this.stats.remove(row);
     // Clearing the Stat row also clears the owner.
     this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + STAT] = 0;
-    const path = this.path(slot);
     this.#index.remove(path, slot);
     this.#bytes -= path.length + this.dataLength(slot);
     this.#texts.remove(this.#textsOf(slot));

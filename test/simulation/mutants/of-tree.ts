@@ -192,7 +192,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'Stat: pzxid stays at a deletion, live only',
     why: 'every replica computes what the leader predicts',
     file: tree,
-    find: '    childDeleted(stats.page(row), stats.at(row), zxid);\n',
+    find: '    if (childDeleted(stats.page(row), stats.at(row), zxid)) this.#redigest(parent, stats.page(row), stats.at(row));\n',
     replace: '',
     seeds: 10,
   },
@@ -226,14 +226,12 @@ export const treeMutants: readonly Mutant[] = [
     name: 'Stat on replay: pzxid needs the child to be there',
     why: 'a fuzzy snapshot can have the earlier parent and lack the child (ZOOKEEPER-3145)',
     file: tree,
-    find: `    childDeleted(stats.page(row), stats.at(row), zxid);
-    this.#redigest(parent, stats.page(row), stats.at(row));
+    find: `    if (childDeleted(stats.page(row), stats.at(row), zxid)) this.#redigest(parent, stats.page(row), stats.at(row));
     const slot = table.find(path);
     if (slot === 0) return Err.noNode;`,
     replace: `    const slot = table.find(path);
     if (slot === 0) return Err.noNode;
-    childDeleted(stats.page(row), stats.at(row), zxid);
-    this.#redigest(parent, stats.page(row), stats.at(row));`,
+    if (childDeleted(stats.page(row), stats.at(row), zxid)) this.#redigest(parent, stats.page(row), stats.at(row));`,
     seeds: 10,
     plan: 'fuzzy-snapshots',
   },
