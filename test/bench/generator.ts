@@ -1,6 +1,6 @@
-import { connect, type Socket } from 'node:net';
 import { answerCalls } from '../../examples/support/processes.ts';
-import { create, get, hello, set, XID } from './frames.ts';
+import { create, get, set } from './frames.ts';
+import { LeanClient } from './lean-client.ts';
 import { Histogram } from './stats.ts';
 
 /*
@@ -29,82 +29,6 @@ export interface GeneratorResult {
 
 const ZNODES = 1000;
 const ROOT = '/zab-bench-port';
-const HEADER = 20;
-
-/** One session. Requests have the numbers 1, 2, ...; the answers come in that order. */
-class Client {
-  readonly #socket: Socket;
-  #left: Buffer = Buffer.alloc(0);
-  #greeted: (() => void) | null = null;
-  #xid = 0;
-  /** When each request in flight was sent. */
-  readonly #sent: number[] = [];
-  #head = 0;
-  onAnswer: (err: number, sentAt: number) => void = () => {};
-  /** After all answers of a chunk. */
-  onChunk: () => void = () => {};
-
-  private constructor(socket: Socket) {
-    this.#socket = socket;
-    socket.setNoDelay(true);
-    socket.on('data', (chunk) => this.#data(chunk));
-    socket.on('error', (error) => {
-      throw error;
-    });
-  }
-
-  static async open(port: number): Promise<Client> {
-    const socket = connect(port, '127.0.0.1');
-    const client = new Client(socket);
-    socket.write(hello());
-    await new Promise<void>((resolve) => {
-      client.#greeted = resolve;
-    });
-    return client;
-  }
-
-  get underWay(): number {
-    return this.#sent.length - this.#head;
-  }
-
-  /** Sends frames as one write; each has its number put in. */
-  send(frames: readonly Buffer[], now: number): void {
-    const all = Buffer.concat(frames);
-    let at = 0;
-    for (const { length } of frames) {
-      all.writeInt32BE(++this.#xid, at + XID);
-      at += length;
-      this.#sent.push(now);
-    }
-    this.#socket.write(all);
-  }
-
-  #data(chunk: Buffer): void {
-    const bytes = this.#left.length === 0 ? chunk : Buffer.concat([this.#left, chunk]);
-    let at = 0;
-    while (bytes.length - at >= 4) {
-      const length = bytes.readInt32BE(at);
-      if (bytes.length - at < 4 + length) break;
-      if (this.#greeted !== null) {
-        this.#greeted();
-        this.#greeted = null;
-      } else if (length >= HEADER - 4) {
-        this.onAnswer(bytes.readInt32BE(at + 16), this.#sent[this.#head++]);
-      }
-      at += 4 + length;
-    }
-    this.#left = bytes.subarray(at);
-    if (this.#head > 4096) {
-      this.#sent.splice(0, this.#head);
-      this.#head = 0;
-    }
-    this.onChunk();
-  }
-
-  close(): void {
-    this.#socket.destroy();
-  }
-}
 
 interface Opening {
   readonly ports: readonly number[];
@@ -112,12 +36,14 @@ interface Opening {
 }
 
 class Generator {
-  #clients: Client[] = [];
+  #clients: LeanClient[] = [];
   readonly #gets = Array.from({ length: ZNODES }, (_, i) => get(`${ROOT}/${i}`));
 
   /** `sessions` sessions, spread over the servers. */
   async open({ ports, sessions }: Opening): Promise<void> {
-    this.#clients = await Promise.all(Array.from({ length: sessions }, (_, i) => Client.open(ports[i % ports.length])));
+    this.#clients = await Promise.all(
+      Array.from({ length: sessions }, (_, i) => LeanClient.open(ports[i % ports.length])),
+    );
   }
 
   async prepare(): Promise<void> {

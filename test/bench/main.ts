@@ -5,6 +5,7 @@ import { bold, dim, red } from '../../examples/support/print.ts';
 import { big } from './big.ts';
 import { blocked } from './blocked.ts';
 import { changes } from './changes.ts';
+import { crowd } from './crowd.ts';
 import { distant } from './distant.ts';
 import { compare } from './earlier.ts';
 import { everyday } from './everyday.ts';
@@ -33,6 +34,7 @@ const ROWS: readonly Row[] = [
   distant,
   blocked,
   flood,
+  crowd,
   endurance,
   port,
   commits,

@@ -1,3 +1,4 @@
+import { Queue, text } from 'zab-ensemble/recipes';
 import { answerCalls } from '../../examples/support/processes.ts';
 import { ReplicaProcess } from '../../examples/support/replica.ts';
 import { liveBytes } from './live-memory.ts';
@@ -36,6 +37,20 @@ const handlers = {
 
   fill: ({ parent, znodes, ...options }: { parent: string; znodes: number } & FillOptions): Promise<void> =>
     fill(replica.node, parent, znodes, options),
+
+  /** `count` workers of the queue at `path` start together, and each finishes one job. */
+  work: async ({ path, count }: { path: string; count: number }): Promise<void> => {
+    const queues = Array.from({ length: count }, () => new Queue(replica.node.session, path, { codec: text }));
+    await Promise.all(queues.map(async (queue) => (await queue.take()).done()));
+  },
+  /** `count` sessions open together, and each lists `path` or else makes a write. */
+  callers: async ({ path, count }: { path?: string; count: number }): Promise<void> => {
+    const sessions = await Promise.all(Array.from({ length: count }, () => replica.node.openSession()));
+    await Promise.all(
+      sessions.map((one) => (path ? one.getChildren(path).then(() => {}) : one.setData('/quiet', 'x'))),
+    );
+    await Promise.all(sessions.map((session) => session.close()));
+  },
 
   startWriter: async ({
     outstanding,
