@@ -3,7 +3,7 @@ import type { QuorumRules } from '../../zab/quorum.ts';
 
 /** An instance is short of space once the tree takes this part of what its disk can hold. */
 const NEARLY_FULL = 1 / 2;
-/** Its disk must also hold less than this part of what another instance can, so that similar volumes cause no change. */
+/** Its disk must also hold less than this part of what the others can, so that similar volumes cause no change. */
 const NOTABLY_LESS = 3 / 4;
 
 /** What one instance can hold. */
@@ -37,9 +37,13 @@ export const memoryBudget = (voters: readonly Capacity[]): Budget =>
     .filter((budget) => !isOfDisk(budget))
     .reduce(lesserBudget, NO_BUDGET);
 
-/** The instances whose disks will soon be too small for a tree of `treeBytes`, while another one has clearly more room. */
-export function shortOfSpace(instances: readonly Capacity[], treeBytes: number): number[] {
-  const most = Math.max(...instances.map(({ budget }) => budget.bytes));
+/**
+ * The instances whose disks will soon be too small for a tree of `treeBytes`, while enough others for a majority of
+ * `voterCount` have clearly more room. With fewer such others, the budget protects the instance.
+ */
+export function shortOfSpace(instances: readonly Capacity[], treeBytes: number, voterCount: number): number[] {
+  const largestFirst = instances.map(({ budget }) => budget.bytes).sort((a, b) => b - a || 0);
+  const most = largestFirst[Math.floor(voterCount / 2)] ?? 0;
   const needed = Math.min(treeBytes / NEARLY_FULL, most * NOTABLY_LESS);
   return instances.filter(({ budget }) => isOfDisk(budget) && budget.bytes < needed).map(({ id }) => id);
 }

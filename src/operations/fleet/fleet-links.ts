@@ -368,7 +368,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
       progress: [own, ...others],
       departed: this.#departed,
       synchronising,
-      shortOfSpace: shortOfSpace(this.#capacities, footprintOf(this.#host.published.tree)),
+      shortOfSpace: shortOfSpace(this.#capacities, footprintOf(this.#host.published.tree), config.quorum.ids.length),
     };
   }
 

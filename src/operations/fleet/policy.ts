@@ -46,7 +46,7 @@ export interface InstanceHealth {
   readonly isSynchronising: boolean;
   /** Whether the instance went down because of a late disk write. */
   readonly hasHungDisk: boolean;
-  /** Whether the instance's volume will soon be too small for the tree, while that of another one is not. */
+  /** Whether the instance's volume will soon be too small for the tree, while those of a majority are not. */
   readonly isShortOfSpace?: boolean;
   /** The voters that are up but cut off from the instance, and for how many ms there have been any. */
   readonly strangers: readonly number[];
@@ -84,7 +84,10 @@ export function coarsened(view: FleetView): FleetView {
   return { ...view, instances };
 }
 
-/** How many more voters can fail before the quorum is lost. Only sound voters count that have disk space, and all reach each other. */
+/**
+ * How many more voters can fail before the quorum is lost. Only sound voters count, and only if they have disk space
+ * and all reach each other.
+ */
 export function failuresTolerated(view: FleetView): number {
   const instances: InstanceHealth[] = [];
   for (const voter of votersOf(view).filter(isSound).sort(byStrangers).reverse())

@@ -29,7 +29,11 @@ test.each([
   ['a crowded volume', [10, 100, -100], 6, [1]],
   ['a small volume that holds the tree easily', [10, 100, 100], 4, []],
   ['similar volumes that are all full', [8, 9, 10], 10, []],
+  ['two small volumes, which set the budget', [10, 11, 100], 10, []],
+  ['two small volumes and a spare', [10, 11, 100, 100], 10, [1, 2]],
+  ['one volume far below the budget', [10, 30, 100], 20, [1]],
+  ['a volume that the quorum needs', [10, 100], 10, []],
   ['a small memory', [-10, 100, 100], 10, []],
 ])('short of space with %s', (_, sizes, treeBytes, short) => {
-  expect(shortOfSpace(capacitiesOf(sizes), treeBytes)).toEqual(short);
+  expect(shortOfSpace(capacitiesOf(sizes), treeBytes, 3)).toEqual(short);
 });
