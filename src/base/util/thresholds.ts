@@ -127,8 +127,8 @@ export const THRESHOLDS = {
   /** A learner, or an application whose replica has its own thread, keeps this much of writes in flight. */
   requestWindowBytes: 8 << 20,
   /**
-   * The request window as a number of writes, also for a network client beside others. More would add little throughput, and every other write would wait for
-   * them.
+   * The request window as a number of writes, also for a network client beside others. More would add little
+   * throughput, and every other write would wait for them.
    */
   requestWindowWrites: 1500,
   /** A session's share of one round of queued requests. */
@@ -177,7 +177,9 @@ export const THRESHOLDS = {
   portHighWater: 1 << 20,
   /** A longer output is written in pieces of this size, which show whether the client is reading. */
   portPieceBytes: 256 * 1024,
-  /** A connection is closed when more bytes of events than this wait for its client. Backpressure limits only replies. */
+  /**
+   * A connection is closed when more bytes of events than this wait for its client. Backpressure limits only replies.
+   */
   portBacklog: 64 << 20,
   /**
    * The limit for all clients together, in bytes. Beyond it the port accepts requests only from clients that have read

@@ -59,7 +59,9 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   #oldClient = false;
   /** This connection's part of the limiter's `unread`. */
   #countedInput = 0;
-  /** Reading pauses while the port has no capacity or time, the client is not reading, or its session is being opened. */
+  /**
+   * Reading pauses while the port has no capacity or time, the client is not reading, or its session is being opened.
+   */
   #paused = false;
   /** Whether the client has sent anything since the last {@link takeActivity}. */
   #hasReceived = false;

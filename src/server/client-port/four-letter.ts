@@ -86,7 +86,8 @@ export const strangerText = (word: string): string =>
 export const refusedText = (word: string): string => `${word} is not executed because it is not in the whitelist.\n`;
 
 /**
- * Passes the response to an allowed word to the callback, exactly once: synchronously, unless it is long or needs the disk usage.
+ * Passes the response to an allowed word to the callback, exactly once: synchronously, unless it is long or needs the
+ * disk usage.
  */
 export function answerWord(word: string, view: PortView, respond: (text: string) => void): void {
   const always = ALWAYS[word];

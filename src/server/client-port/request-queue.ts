@@ -65,8 +65,8 @@ export class RequestQueue {
   /** Until when the client has a window of requests, in monotonic ms. */
   #yieldsUntil = Number.NEGATIVE_INFINITY;
   /**
-   * A read that is too large to be answered as soon as it is first in the queue. It is the last request until it has its
-   * reply, because a later write would force that reply.
+   * A read that is too large to be answered as soon as it is first in the queue. It is the last request until it has
+   * its reply, because a later write would force that reply.
    */
   #deferred: PendingRequest | null = null;
   /** The size of the largest write since the queue was empty. A read after it might return its data. */

@@ -9,7 +9,9 @@ const STEPS_PER_CHECK = 16;
 export interface Work {
   /** Whether more is to be done than a few small requests. Timing cannot tell, because any slice can be preempted. */
   readonly isHeavy: boolean;
-  /** Takes at least one step, and more while the allowance has time. If steps remain, it must wait for another slice. */
+  /**
+   * Takes at least one step, and more while the allowance has time. If steps remain, it must wait for another slice.
+   */
   serve(): void;
 }
 

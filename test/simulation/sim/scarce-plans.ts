@@ -10,7 +10,9 @@ import { SimVolume } from './volume.ts';
 
 /* Broad runs in which memory or disk space is short. A value of 1 KB stands for one of 100 KB. */
 
-/** The sizes that an account is compared with, at that scale. With any one at its real value, no backlog is too large. */
+/**
+ * The sizes that an account is compared with, at that scale. With any one at its real value, no backlog is too large.
+ */
 export const SCALED = {
   proposalWindowBytes: 5000,
   linkHighWater: 2000,
