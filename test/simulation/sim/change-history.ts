@@ -60,8 +60,11 @@ export class ChangeHistory {
 
   #restore(zxid: Long, tree: ZnodeTree): Commit {
     this.#owners.clear();
-    const znodes = [...tree.walk('/')].filter(([path]) => isOwn(path));
-    const content = new Map(znodes.map(([path, { octets }]) => [path, octets]));
+    const znodes = [...tree.walk('/')];
+    // The embargo is an ephemeral znode, so the list of its session can be truncated too.
+    for (const [path, { stat }] of znodes)
+      if (!stat.ephemeralOwner.isZero()) this.#owners.set(path, formatZxid(stat.ephemeralOwner));
+    const content = new Map(znodes.filter(([path]) => isOwn(path)).map(([path, { octets }]) => [path, octets]));
     return { zxid, changes: [], content, isRestore: true, isUnlisted: false };
   }
 
@@ -69,8 +72,9 @@ export class ChangeHistory {
     const session = formatZxid(header.clientId);
     const parts = body.type === Op.multi ? body.txns : [body];
     const isFailed = parts.some(({ type }) => type === Op.error);
-    const changes = isFailed ? [] : parts.flatMap((part) => this.#changesOf(part, session));
-    const isUnlisted = body.type === Op.closeSession && changes.some(({ path }) => !body.paths?.includes(path));
+    const all = isFailed ? [] : parts.flatMap((part) => this.#changesOf(part, session));
+    const isUnlisted = body.type === Op.closeSession && all.some(({ path }) => !body.paths?.includes(path));
+    const changes = all.filter(({ path }) => isOwn(path));
     const content = new Map(this.#commits.at(-1)!.content);
     for (const change of changes) apply(content, change);
     return { zxid: header.zxid, changes, content, isRestore: false, isUnlisted };
@@ -82,7 +86,7 @@ export class ChangeHistory {
       const listed = part.paths?.filter((path) => owned.includes(path)) ?? [];
       return [...new Set([...listed, ...owned.sort()])].map((path) => this.#deletion(path));
     }
-    if (!('path' in part) || !isOwn(part.path) || part.type === Op.check) return [];
+    if (!('path' in part) || part.type === Op.check) return [];
     const { path } = part;
     if ('ephemeral' in part) {
       if (part.ephemeral) this.#owners.set(path, session);
