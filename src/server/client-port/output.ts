@@ -27,6 +27,8 @@ interface Held {
  */
 export class OutputPool {
   readonly #account: MemoryAccount;
+  /** The lowest limit on `waiting`. It is computed once, because every request checks it. */
+  readonly #leastLimit: number;
   readonly #idle: JuteWriter[] = [];
   #idleBytes = 0;
   /** The connections whose large read waits for memory, oldest first, with its weight. */
@@ -38,9 +40,16 @@ export class OutputPool {
 
   constructor(account: MemoryAccount) {
     this.#account = account;
+    this.#leastLimit = Math.min(account.share('clientReplies'), THRESHOLDS.portTotalBacklog);
+  }
+
+  /** Whether so little is unsent that no limit applies. */
+  get isRelaxed(): boolean {
+    return this.waiting <= this.#leastLimit;
   }
 
   get isCongested(): boolean {
+    if (this.isRelaxed) return false;
     return this.waiting > THRESHOLDS.portTotalBacklog || !this.#account.fits('clientReplies', this.waiting);
   }
 

@@ -179,6 +179,7 @@ export class RequestQueue {
   /** Whether a read must wait until other clients have read their replies, or have had their share of the time. */
   #mustWait(record: ReadRequest): boolean {
     const { pool, allowance, reads } = this.#host;
+    if (!allowance.hasBacklog && pool.isRelaxed) return false;
     const limit = Math.min(pool.maxReadWeight, allowance.hasBacklog ? THRESHOLDS.heavyReadWeight : Infinity);
     return limit !== Infinity && reads.weightOf(this.#client, record, 0) > limit;
   }

@@ -46,7 +46,7 @@ test.each([
 
 test('a client that takes a long output slowly is active, and is reading until it stops', () => {
   const clock = { now: () => 0, defer() {} } as unknown as Clock;
-  const pool = new OutputPool({ endangers: () => true } as unknown as MemoryAccount);
+  const pool = new OutputPool({ share: () => 0, endangers: () => true } as unknown as MemoryAccount);
   const takes: (() => void)[] = [];
   const socket = { write: (_bytes, taken) => takes.push(taken) } as unknown as ByteSocket;
   const owner = { drained() {}, progressed: vi.fn() };

@@ -18,6 +18,7 @@ const LIST = bodyOf({ op: Op.getChildren, path: '/jobs', watch: false });
 
 /** A server without memory to spare. `/jobs` has a list of 12 MB, which is more than the buffers of a socket hold. */
 async function setUp() {
+  THRESHOLDS.accountBytes = 64 << 20;
   const warnings: string[] = [];
   const logger = (level, text) => level === 'warn' && text.includes('Closed socket') && warnings.push(text);
   const node = await createEnsembleNode({
@@ -31,7 +32,6 @@ async function setUp() {
   onTestFinished(() => node.stop());
   await node.session.create('/jobs');
   for (let i = 0; i < 60; i++) await node.session.create(`/jobs/${i}${NAME}`);
-  THRESHOLDS.accountBytes = 64 << 20;
   vi.spyOn(ProcessMemory.prototype, 'spare').mockReturnValue(0);
   const isExhausted = vi.spyOn(ProcessMemory.prototype, 'isExhausted').mockReturnValue(true);
   return { node, isExhausted, warnings, address: `127.0.0.1:${node.ports.client}` };
