@@ -123,16 +123,11 @@ export interface Extension {
 /** The server that sets a budget. One of release 0.5.0 reports neither its host name nor the reason. */
 export type Limiter = NonNullable<Extension['limiter']>;
 
-/** Why an instance is unhealthy (docs/operations/admin-page.md#a-fleet). */
-export type Problem =
-  | 'down'
-  | 'synchronising'
-  | 'hung disk'
-  | 'short of space'
-  | 'lagging'
-  | 'flapping'
-  | 'cut off'
-  | 'shutting down';
+/**
+ * Why an instance is unhealthy (docs/operations/admin-page.md#a-fleet). The union is part of the messages that a user's
+ * transport carries, so a further member would break released programs.
+ */
+export type Problem = 'down' | 'synchronising' | 'hung disk' | 'lagging' | 'flapping' | 'cut off' | 'shutting down';
 
 export interface InstanceDiagnosis {
   readonly id: number;
@@ -144,6 +139,8 @@ export interface InstanceDiagnosis {
   readonly problems: readonly Problem[];
   /** The voters that it does not reach, although they are up. */
   readonly cutOffFrom: readonly number[];
+  /** Whether its volume has too little room for the tree. Absent unless it is true. */
+  readonly isShortOfSpace?: boolean;
 }
 
 /** A fleet as its leader sees it. */

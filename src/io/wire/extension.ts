@@ -26,6 +26,7 @@ const isDiagnosis = shape({
   isSpare: isFlag,
   problems: listOf(isText),
   cutOffFrom: listOf(isCount),
+  isShortOfSpace: optional(isFlag),
 });
 const isDecision = shape({
   epoch: isUint32,

@@ -21,6 +21,7 @@ export function diagnose(view: FleetView, survey: Survey, guidance: Guidance): F
       isSpare: role !== 'voter' && health !== undefined && isSpare(health) && isStable(health, view),
       problems: [...problemsOf(id, health, survey)],
       cutOffFrom: health?.strangers ?? [],
+      ...(health?.isShortOfSpace && { isShortOfSpace: true }),
     };
   });
   const majorityIn = new Domains(view.instances).concentration(voterIds(view.members))?.name ?? null;
@@ -32,7 +33,6 @@ function* problemsOf(id: number, health: InstanceHealth | undefined, survey: Sur
   if (progress === undefined) yield survey.synchronising.includes(id) ? 'synchronising' : 'down';
   else if (!progress.isTimely) yield progress.lateBecause;
   if (health === undefined) return;
-  if (health.isShortOfSpace) yield 'short of space';
   if (health.isFlapping) yield 'flapping';
   if (health.strangers.length > 0) yield 'cut off';
   if (health.isLeaving && health.isUp) yield 'shutting down';

@@ -3,6 +3,7 @@ import { type FleetOverview, fleetOverview } from '../../../../src/operations/ad
 import { readiness } from '../../../../src/operations/admin/readiness.ts';
 import { fleetOf } from '../../../../src/operations/fleet/autopilot-service.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
+import { SimVolume } from '../../../simulation/sim/volume.ts';
 import type { FleetRig } from './fleet-rig.ts';
 import { restart, restartFarBehind, shutDownSlowly, started, within, withRole } from './steps.ts';
 
@@ -124,6 +125,19 @@ test('shows which followers are cut off from each other', async () => {
   const { instances, failuresTolerated } = await seenBy(rig, a);
   expect(instances.find(({ id }) => id === b.id)).toMatchObject({ problems: ['cut off'], cutOffFrom: [a.id] });
   expect(failuresTolerated).toBe(0);
+});
+
+test('shows which instance is short of space', async () => {
+  using rig = await started(3);
+  const small = withRole(rig, 'following');
+  rig.crash(small);
+  new SimVolume(small.disk, 32 << 20);
+  rig.boot(small);
+  await rig.settle();
+  for (let i = 0; i < 40; i++) await rig.kernel.keepRunning(small.node!.session.set(`/${i}`, 'x'.repeat(100_000)));
+  await rig.kernel.sleep(8000);
+  for (const instance of rig.instances)
+    expect(problemsIn(await seenBy(rig, instance))).toEqual({ [small.id]: ['short of space'] });
 });
 
 test('shows why a change has failed', async () => {
