@@ -7,7 +7,7 @@ import { directoryStore } from '../operations/archive/store/directory-store.ts';
 import { StoreClient } from '../operations/archive/store/store-client.ts';
 import { StoreRestore } from '../operations/archive/store/store-restore.ts';
 import { BackupRota } from '../operations/fleet/backup-rota.ts';
-import type { InstanceHost } from '../operations/fleet/instance.ts';
+import type { InstanceHost } from '../operations/fleet/instance-host.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { ResolvedBackups } from '../server/options/backups.ts';
 import type { AssembledNode } from './assemble.ts';

@@ -9,13 +9,14 @@ import { namesOf, restoredName } from './seed.ts';
 
 /**
  * What the directory of an instance that has never served holds:
- * - `nothing`: no replica has started in it, or the replica has another storage;
+ * - `nothing`: no replica has started in it;
+ * - `elsewhere`: nothing either, although a replica runs, which therefore has another storage and might have data;
  * - `empty`: the tree with which every replica starts;
  * - `promise`: that tree, and an epoch that it has accepted as a voter;
  * - `seed`: its own restore of the backup from which another instance has founded the ensemble;
  * - `data`: anything else, on which the ensemble might rely.
  */
-export type Content = 'nothing' | 'empty' | 'promise' | 'seed' | 'data';
+export type Content = 'nothing' | 'elsewhere' | 'empty' | 'promise' | 'seed' | 'data';
 
 const EMPTY_SNAPSHOT = 'snapshot.0';
 

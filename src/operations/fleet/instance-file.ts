@@ -35,21 +35,23 @@ export class InstanceFile {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #directory: string;
+  readonly #notes: LockNotes;
   #unlock: Steps<void> | null = null;
   /** Releases the lock of the storage, which keeps a single server out of a seed until the replica starts. */
   #unlockSeed: Steps<void> | null = null;
   /** The last operation. Each starts after the previous one. */
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(fs: FileSystem, clock: Clock, directory: string) {
+  constructor(fs: FileSystem, clock: Clock, directory: string, notes: LockNotes) {
     this.#disk = new Disk(fs, true);
     this.#clock = clock;
     this.#directory = directory;
+    this.#notes = notes;
   }
 
   /** Rejects with DIRECTORY_LOCKED. The storage has a lock of its own, which it takes only once the id is known. */
-  lock(notes: LockNotes): Promise<void> {
-    return this.#run(this.#lock(notes));
+  lock(): Promise<void> {
+    return this.#run(this.#lock());
   }
 
   /** Undefined if the directory has never been an instance's. Rejects with a DataError if it is not that of an instance with this name. */
@@ -62,13 +64,13 @@ export class InstanceFile {
   }
 
   /** For an instance without an ensemble. Undefined if it has no data. Rejects with DIRECTORY_LOCKED or FOREIGN. */
-  seed(notes: LockNotes): Promise<Seed | undefined> {
-    return this.#run(this.#seed(notes));
+  seed(): Promise<Seed | undefined> {
+    return this.#run(this.#seed());
   }
 
   /** Gives the seed the identity of the ensemble that it founds, unless it has one of a fleet already. */
-  adoptSeed(ensembleId: string, notes: LockNotes): Promise<void> {
-    return this.#run(this.#adoptSeed(ensembleId, notes));
+  adoptSeed(ensembleId: string): Promise<void> {
+    return this.#run(this.#adoptSeed(ensembleId));
   }
 
   /** What the directory holds of the ensemble in `record`. */
@@ -94,23 +96,23 @@ export class InstanceFile {
     return unlock === null ? Promise.resolve() : this.#run(unlock);
   }
 
-  *#lock(notes: LockNotes): Steps<void> {
+  *#lock(): Steps<void> {
     yield* this.#disk.mkdir(this.#directory);
-    this.#unlock = yield* this.#disk.lock(`${this.#directory}/${LOCK_FILE}-copy`, notes);
+    this.#unlock = yield* this.#disk.lock(`${this.#directory}/${LOCK_FILE}-copy`, this.#notes);
   }
 
-  *#seed(notes: LockNotes): Steps<Seed | undefined> {
+  *#seed(): Steps<Seed | undefined> {
     if (!(yield* hasHistory(this.#disk, this.#directory))) return undefined;
-    this.#unlockSeed ??= yield* this.#disk.lock(`${this.#directory}/${LOCK_FILE}`, notes);
+    this.#unlockSeed ??= yield* this.#disk.lock(`${this.#directory}/${LOCK_FILE}`, this.#notes);
     return yield* readSeed(this.#disk, this.#directory);
   }
 
-  *#adoptSeed(ensembleId: string, notes: LockNotes): Steps<void> {
+  *#adoptSeed(ensembleId: string): Steps<void> {
     const [disk, snapshots] = [this.#disk, `${this.#directory}/version-2`];
     const identity = yield* storedIdentity(disk, this.#directory);
     if (identity !== undefined && !identity.isAlone) return;
     // Check that the seed still exists, or an empty tree would become the fleet's.
-    if ((yield* this.#seed(notes)) === undefined)
+    if ((yield* this.#seed()) === undefined)
       throw corrupt(`${snapshots} is empty, but had the data from which ensemble ${ensembleId} was founded`);
     yield* disk.remove(`${snapshots}/${IDENTITY_FILE}.tmp`);
     yield* writeIdentity(disk, snapshots, ensembleId);

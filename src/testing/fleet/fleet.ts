@@ -1,5 +1,5 @@
 import type { EnsembleNode } from '../../api/node.ts';
-import type { InstanceOptions } from '../../operations/fleet/instance.ts';
+import type { InstanceOptions } from '../../operations/fleet/instance-host.ts';
 import { voterIds } from '../../operations/fleet/policy.ts';
 import { type FleetSettings, resolveFleet } from '../../server/options/fleet.ts';
 import type { Checks } from '../checks/all.ts';

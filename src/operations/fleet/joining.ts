@@ -1,0 +1,140 @@
+import { asError } from '../../base/util/assert.ts';
+import { type Address, formatAddress, placeholderHost } from '../../server/membership/instance-address.ts';
+import type { Service } from '../../server/node/service.ts';
+import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
+import type { EnsembleInfo } from './ballots.ts';
+import { FIRST_VERSION, shouldAbandon } from './bootstrap.ts';
+import type { Start } from './founding.ts';
+import type { InstanceOptions } from './instance-host.ts';
+import { Membership } from './membership.ts';
+import { leaderlessReason, noDataAdvice } from './outage.ts';
+import { voterIds } from './policy.ts';
+import type { Member } from './presence.ts';
+import { specOf } from './status.ts';
+
+/* The states in which an instance has a node that is not ready: `joining` and `abandoning`. */
+
+const MANUAL_CHANGE =
+  'the autopilot of a fleet undoes reconfigure() and leave(): use the option voters, and shutdown()';
+
+/** Creates the node, which calls `ended` when it stops. */
+export function createMember(start: Start, ensemble: EnsembleInfo, ended: () => Promise<void>): Member {
+  const { fleet, host, logger, directory, slot, encryption, presence } = start;
+  const { id, hasServed, forgotten } = directory.record;
+  const { peers, place } = presence;
+  const address = (): Address => peers.ownAddress ?? { host: '127.0.0.1', port: slot.port };
+  const { node, guided } = host.create(optionsOf(start, ensemble, address()), serviceOf(start, ended));
+  const isNew = !hasServed && !forgotten?.includes(ensemble.id) && voterIds(node.members.servers).includes(id);
+  const membership = new Membership({
+    fleet,
+    peers,
+    logger,
+    clock: host.clock,
+    client: host.client,
+    address,
+    alarm: node.alarms!.raise,
+    isEmpty: () => presence.isEmpty,
+    place,
+    backupRota: host.backups?.rota,
+    plaintext: () => encryption.plaintext,
+    node,
+    replica: guided!,
+    ensemble,
+    isNew,
+  });
+  presence.member = { node, membership };
+  logger('info', `starting as an instance of ensemble ${ensemble.id}`, { server: id });
+  // The founders tell the others. If every instance did, the number of messages would be quadratic.
+  if (isNew) peers.announce();
+  return presence.member;
+}
+
+/** A server must be in its own options. A non-member is listed as an observer in version 0, which nobody adopts. */
+function optionsOf({ host, directory, listenHost }: Start, ensemble: EnsembleInfo, address: Address): InstanceOptions {
+  const { id } = directory.record;
+  const members = serversIn(ensemble.config) ?? [];
+  const common = { id, reconfigEnabled: true, listenHost, ensembleId: host.ensembleId ?? ensemble.id };
+  if (members.some((server) => server.id === id))
+    return { ...common, servers: members, configVersion: versionOf(ensemble.config) };
+  // The entry of a dead member might still have this instance's address. The guidance supplies the real one.
+  const own = { ...specOf(id, { ...address, host: placeholderHost(members) }), role: 'observer' } as const;
+  return { ...common, servers: [...members, own] };
+}
+
+/** How the node calls its instance. */
+function serviceOf(start: Start, ended: () => Promise<void>): Service {
+  const { host, presence } = start;
+  return {
+    open: () => {},
+    changed: () => host.clock.defer(() => presence.update()),
+    reconfiguring: () => host.warn(MANUAL_CHANGE),
+    explainOutage: () => `Cause: ${waitReason(start, presence.member!)}`,
+    shutdownBegun: () => presence.member?.membership.leave(),
+    beforeStop: (signal) => presence.member?.membership.handOver(signal),
+    close: ended,
+  };
+}
+
+/** Starts the node, and resolves to the next state. `failed` must make `start.next` return. */
+export async function join(start: Start, member: Member, failed: () => void): Promise<'serving' | 'abandoning'> {
+  const { directory, presence } = start;
+  const { node, membership } = member;
+  let failure: Error | undefined;
+  const fail = (error: unknown): void => {
+    failure = asError(error);
+    failed();
+  };
+  node.start().then(() => node.closed.catch(fail), fail);
+  for (;;) {
+    if (failure !== undefined) throw failure;
+    if (node.serving) presence.backups?.stop();
+    const { record } = directory;
+    // A forced membership changes the identity.
+    const isRecorded = record.hasServed && record.ensemble?.id === membership.ensembleId;
+    const hindrance = hindranceOf(start, member);
+    membership.holdBack(hindrance !== undefined);
+    if (node.serving && !isRecorded)
+      await directory.store({ ...record, hasServed: true, ensemble: membership.state.ensemble });
+    else if (membership.isActive && hindrance === undefined) return 'serving';
+    else if (presence.seemsLost && (await mustAbandon(start, member)) && failure === undefined) return 'abandoning';
+    else await start.next(hindrance ?? waitReason(start, member));
+  }
+}
+
+/** What holds back the start even if the node serves. */
+function hindranceOf({ fleet, directory, encryption, presence }: Start, { node }: Member): string | undefined {
+  // A rollout with a wrong secret must stop at its first instance.
+  const mismatch = encryption.mismatchWith(presence.peers.round.peers);
+  // The first writes of an instance that has founded the ensemble from its data would be on one disk.
+  const isAlone =
+    directory.record.ensemble?.seed !== undefined && fleet.voters > 1 && node.members.version.equals(FIRST_VERSION);
+  return mismatch ?? (isAlone && node.serving ? 'no other voter has its data yet' : undefined);
+}
+
+function waitReason({ presence }: Start, { node, membership }: Member): string {
+  if (node.serving) return 'the leader has not added this instance yet';
+  if (node.role === 'stopped')
+    return 'it is loading its data, or another process has one of its ports, such as the client or admin port';
+  const { round } = presence.peers;
+  const leader = round.peers.find(({ status }) => status.leader !== undefined);
+  if (leader !== undefined) return `not yet synchronised with the leader at ${formatAddress(leader.address)}`;
+  const advice = presence.seemsLost ? (presence.backups?.failure ?? noDataAdvice(presence.view)) : undefined;
+  return leaderlessReason(presence.state, membership.latestMembers, round, advice);
+}
+
+async function mustAbandon({ directory, presence }: Start, { node }: Member): Promise<boolean> {
+  if (node.role !== 'looking') return false;
+  await directory.inspect();
+  return presence.isEmpty && shouldAbandon(presence.view, presence.state.ensemble!);
+}
+
+/** Stops the node, and gives up its ensemble unless data has arrived in the meantime. */
+export async function abandon({ logger, directory, presence }: Start, { node, membership }: Member): Promise<void> {
+  const { id } = directory.record.ensemble!;
+  const keepsSeed = directory.content === 'seed' && !presence.view.backup;
+  membership.stop();
+  await node.stop();
+  presence.member = null;
+  if (await directory.abandon(id, keepsSeed))
+    logger('warn', `no instance has the data of ensemble ${id}, so this one, which never got it, has left it`);
+}
