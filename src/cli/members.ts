@@ -1,7 +1,8 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileStorage, systemClock } from '../index.ts';
 import { INSTANCE_FILE } from '../io/storage/layout.ts';
+import { parseRecord } from '../operations/fleet/instance-file.ts';
 import { forceMembers } from '../operations/zoo-cfg/forced-members.ts';
 import { ConfigurationError, type ConfiguredServer } from './configured-server.ts';
 import { dryRunLogger, dryRunStorage, hasLockFile } from './inspect.ts';
@@ -15,13 +16,16 @@ export async function members({ command, options, log }: ConfiguredServer): Prom
     if (force && ids.length === 0 && !isAlone)
       throw new Error('--force requires the ids of the surviving members, such as 1,4');
     const storage = force ? fileStorage({ dataDir, dataLogDir, fileMode }) : await dryRunStorage(options);
+    const recordFile = join(dataDir, INSTANCE_FILE);
+    const isInstance = existsSync(recordFile);
     const server = {
       ...options,
       storage,
       clock: systemClock(),
       logger: force ? log : dryRunLogger(log),
       mightBeRunning: !force && hasLockFile(dataDir),
-      isInstance: existsSync(join(dataDir, INSTANCE_FILE)),
+      isInstance,
+      recordedConfig: isInstance ? parseRecord(readFileSync(recordFile, 'utf8'))?.ensemble?.config : undefined,
     };
     process.stdout.write(`${await forceMembers(server, isAlone ? 'alone' : ids, force)}\n`);
   } catch (error) {

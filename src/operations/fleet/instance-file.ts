@@ -30,6 +30,13 @@ export interface InstanceRecord extends BallotState {
   readonly hosts?: readonly NamedHost[];
 }
 
+/** The record in the text of its file. Undefined if that is corrupt. */
+export function parseRecord(text: string): InstanceRecord | undefined {
+  const [json, checksum] = text.split('\n');
+  const record = parseJson(json);
+  return checksum === String(checksumOf(json)) && isInstanceState(record) ? (record as InstanceRecord) : undefined;
+}
+
 /** The file with an instance's record, and the lock that excludes other instances from its directory. */
 export class InstanceFile {
   readonly #disk: Disk;
@@ -41,12 +48,18 @@ export class InstanceFile {
   #unlockSeed: Steps<void> | null = null;
   /** The last operation. Each starts after the previous one. */
   #last: Promise<unknown> = Promise.resolve();
+  #inFlight = 0;
 
   constructor(fs: FileSystem, clock: Clock, directory: string, notes: LockNotes) {
     this.#disk = new Disk(fs, true);
     this.#clock = clock;
     this.#directory = directory;
     this.#notes = notes;
+  }
+
+  /** Whether an operation waits for the disk. */
+  get isBusy(): boolean {
+    return this.#inFlight > 0;
   }
 
   /** Rejects with DIRECTORY_LOCKED. The storage has a lock of its own, which it takes only once the id is known. */
@@ -123,11 +136,8 @@ export class InstanceFile {
     const text = yield* this.#disk.readUtf8(`${directory}/${INSTANCE_FILE}`);
     const advice = 'Nothing was changed: use an empty directory';
     if (text === undefined) return undefined;
-    const [json, checksum] = text.split('\n');
-    const record = parseJson(json);
-    if (checksum !== String(checksumOf(json)) || !isInstanceState(record))
-      throw corrupt(`${directory}/${INSTANCE_FILE} is corrupt. ${advice}`);
-    const stored = record as InstanceRecord;
+    const stored = parseRecord(text);
+    if (stored === undefined) throw corrupt(`${directory}/${INSTANCE_FILE} is corrupt. ${advice}`);
     if (stored.name === name) return yield* this.#withForcedIdentity(stored);
     const renaming = 'To keep the data under the new name, found the fleet from it with `zab-ensemble restore`';
     throw new DataError(
@@ -155,8 +165,13 @@ export class InstanceFile {
   #run<T>(steps: Steps<T>): Promise<T> {
     const start = (): Promise<T> =>
       new Promise((resolve, reject) => {
-        run(this.#clock, steps, (error, value) => (error === null ? resolve(value as T) : reject(storageError(error))));
+        run(this.#clock, steps, (error, value) => {
+          this.#inFlight--;
+          if (error === null) resolve(value as T);
+          else reject(storageError(error));
+        });
       });
+    this.#inFlight++;
     const result = this.#last.then(start, start);
     this.#last = result;
     return result;

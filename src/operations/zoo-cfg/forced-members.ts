@@ -18,10 +18,15 @@ export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers
   readonly mightBeRunning?: boolean;
   /** Whether the server belongs to a fleet, where an instance corrects its own address. */
   readonly isInstance?: boolean;
+  /** The configuration in the record of an instance. Its storage has one only if that is newer, or if it has voted. */
+  readonly recordedConfig?: string;
 }
 
 const START_ORDER =
   'Start empty instances only when this one runs and discovery lists it: otherwise they can found a second ensemble.';
+
+const NO_MEMBERS =
+  'the directory names no members. Either its server is standalone, and depends on no other, or it has static members: then pass a zoo.cfg with its dataDir and all server lines';
 
 const NOTHING: RecoverySink = { begin() {}, nodes() {}, end() {}, entry() {} };
 
@@ -43,9 +48,11 @@ export async function forceMembers(
   const stored = await call<string>((done) => storage.open({ serverId: id, clock, logger }, done));
   try {
     const ensemble = new EnsembleConfig(id, server.servers, longOf(server.configVersion));
-    const hasStoredMembers = stored !== undefined && ensemble.restore(stored);
-    if (server.standalone && !hasStoredMembers)
-      throw new Error(`server ${id} is standalone: it does not depend on other members`);
+    const adopted = [server.recordedConfig, stored].filter((text) => text !== undefined && ensemble.restore(text));
+    if (server.standalone && adopted.length === 0)
+      throw new Error(
+        wanted === 'alone' ? NO_MEMBERS : `server ${id} is standalone: it does not depend on other members`,
+      );
     const found = (await call<Recovered>((done) => storage.recover(NOTHING, done)))!;
     const { lastZxid } = found;
     const state = `Server ${id} ${server.mightBeRunning ? 'is running or was killed' : 'is stopped'}. Its last transaction is ${formatZxid(lastZxid)}, and its members are:\n${linesOf(ensemble.text)}`;

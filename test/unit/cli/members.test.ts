@@ -43,6 +43,15 @@ async function start(servers: readonly ServerSpec[], ids: readonly number[], ens
   await Promise.all(running.map((node) => node.start()));
 }
 
+/** A server can apply a transaction before its own log has it, and a stop abandons pending writes. */
+async function isLogged(id: number): Promise<boolean> {
+  const directory = join(dataDirOf(id), 'version-2');
+  const logs = (await readdir(directory)).filter((name) => name.startsWith('log.'));
+  return (await Promise.all(logs.map((name) => readFile(join(directory, name))))).some((log) =>
+    log.includes('/before'),
+  );
+}
+
 async function ensemble(count: number): Promise<readonly ServerSpec[]> {
   const servers = await loopbackServers(count);
   const lines = servers.map((s) => `server.${s.id}=${s.host}:${s.quorumPort}:${s.electionPort}\n`).join('');
@@ -53,14 +62,6 @@ async function ensemble(count: number): Promise<readonly ServerSpec[]> {
   );
   await using session = await running[0].openSession();
   await session.create('/before', 'kept');
-  // A server can apply a transaction before its own log has it, and a stop abandons pending writes.
-  const isLogged = async (id: number): Promise<boolean> => {
-    const directory = join(dataDirOf(id), 'version-2');
-    const logs = (await readdir(directory)).filter((name) => name.startsWith('log.'));
-    return (await Promise.all(logs.map((name) => readFile(join(directory, name))))).some((log) =>
-      log.includes('/before'),
-    );
-  };
   await Promise.all(running.map((node) => node.sync()));
   for (const { id } of running) await eventually(`server ${id} has logged it`, () => isLogged(id));
   return servers;
@@ -285,4 +286,41 @@ test('instances join that found the survivor before it had corrected its address
   }
   const nodes = await Promise.all([instance(at), ...others.map((i) => instance(i, 10 + i))]);
   for (const node of nodes) expect(await node.session.exists('/before')).not.toBeNull();
+});
+
+test('a founding observer survives a fleet of five, also if it starts last', { timeout: LIMIT }, async () => {
+  const ports = await freePortRanges(5, 3);
+  const discover = ports.map((port) => `127.0.0.1:${port}`);
+  const lines: string[] = [];
+  const instance = async (i: number, name = i): Promise<EnsembleNode> => {
+    const logger = (_level: string, text: string) => void lines.push(text);
+    const node = await createEnsembleNode({ name: FLEET, dataDir: dataDirOf(name), discover, port: ports[i], logger });
+    running.push(node);
+    return node;
+  };
+  const fleet = await Promise.all(ports.map((_, i) => instance(i)));
+  const at = fleet.findIndex(({ role }) => role === 'observing');
+  await fleet[at].session.create('/before', 'kept');
+  await eventually('the observer has logged it', () => isLogged(at));
+  await Promise.all(running.splice(0).map((node) => node.stop()));
+  // A later reconfiguration would have been stored. This is the state of a fleet that has had none.
+  await rm(join(dataDirOf(at), 'zab-ensemble.config'), { force: true });
+
+  expect((await run('members', dataDirOf(at))).stdout).toMatch(new RegExp(`server.${fleet[at].id}=.*:observer`));
+  expect(await run('members', dataDirOf(at), '--force')).toMatchObject({ code: 0, stderr: '' });
+  lines.length = 0;
+  const others = ports.flatMap((_, i) => (i === at ? [] : instance(i, 10 + i)));
+  await eventually('the others wait', () => lines.some((line) => line.includes('unreachable instance might have one')));
+  const nodes = await Promise.all([instance(at), ...others]);
+  for (const node of nodes) expect(await node.session.exists('/before')).not.toBeNull();
+  await eventually('one failure is tolerated', () => nodes[0].metrics().failuresTolerated === 1);
+});
+
+test('the directory of a static member asks for its zoo.cfg', { timeout: LIMIT }, async () => {
+  await ensemble(3);
+  await Promise.all(running.map((node) => node.stop()));
+  expect(await run('members', dataDirOf(1), '--force')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('pass a zoo.cfg with its dataDir and all server lines'),
+  });
 });
