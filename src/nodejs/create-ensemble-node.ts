@@ -13,10 +13,10 @@ import type { Warn } from '../base/validation/rules.ts';
 import { loggerOf, warnerOf } from '../client/session/logging.ts';
 import { startInstance } from '../operations/fleet/instance.ts';
 import type { InstanceHost } from '../operations/fleet/instance-host.ts';
-import type { LocalNode } from '../server/node/ensemble-node.ts';
+import type { LocalNode, NodeExtras } from '../server/node/ensemble-node.ts';
 import { joinEnsemble } from '../server/node/joining/join.ts';
 import { MemberSearch } from '../server/node/joining/member-search.ts';
-import type { Service } from '../server/node/service.ts';
+import { StartReport } from '../server/node/start-report.ts';
 import type { ResolvedBackups } from '../server/options/backups.ts';
 import { clientOf } from '../server/options/open-ports.ts';
 import { type NodePlan, planInstance, planJoin, planMember, planSingleServer } from '../server/options/plan.ts';
@@ -68,7 +68,7 @@ export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> |
     const warn = warnerOf(options);
     switch (wayToStart(options)) {
       case 'member':
-        return buildNode(planMember(options as EnsembleNodeOptions, NODE_JS, warn), warn).node;
+        return buildStaticNode(planMember(options as EnsembleNodeOptions, NODE_JS, warn), warn);
       case 'single':
         return startSingleServer(options as SingleServerOptions, warn);
       case 'join':
@@ -83,13 +83,17 @@ export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> |
  * Has `assembly/assemble.ts` wire the node. With `thread`, its replica runs in a worker thread, created on start.
  * `services` run in the application's thread.
  */
-function buildNode(plan: NodePlan, warn: Warn, services: readonly Service[] = []): AssembledNode {
+function buildNode(
+  plan: NodePlan,
+  warn: Warn,
+  { services = [], startReport }: Pick<NodeExtras, 'services' | 'startReport'> = {},
+): AssembledNode {
   const { resolved, thread } = plan;
   const { audit, dataDir, storage, fileMode } = plan.options;
   // A thread creates its own HTTP services. Invalid certificates must still be reported now instead of on start.
   const ports = servicesOf(plan);
   const sessionRecord = dataDir === undefined || storage !== undefined ? undefined : sessionFile(dataDir, fileMode);
-  const parts = { sessionRecord, hasAlarms: true };
+  const parts = { sessionRecord, startReport, hasAlarms: true };
   if (thread === null)
     return assembleNode(withDirectoryCheck(plan, warn), { ...parts, services: [...ports, ...services] });
   return assembleApplication(resolved, {
@@ -100,9 +104,15 @@ function buildNode(plan: NodePlan, warn: Warn, services: readonly Service[] = []
   });
 }
 
+/** A node that needs no search for its ensemble, so that its own start is all there is to report. */
+function buildStaticNode(plan: NodePlan, warn: Warn): LocalNode {
+  const { id, clock, logger } = plan.resolved;
+  return buildNode(plan, warn, { startReport: new StartReport(`server ${id}`, clock, logger) }).node;
+}
+
 async function startSingleServer(given: SingleServerOptions, warn: Warn): Promise<EnsembleNode> {
   const plan = planSingleServer(given, NODE_JS, warn);
-  const { node } = buildNode(plan, warn);
+  const node = buildStaticNode(plan, warn);
   const { dataDir, storage } = plan.options;
   if (dataDir === undefined || storage !== undefined) return startOrStop(node);
   // Only a `releaseTimeout` that the application has set makes it wait for a node of its own process.
@@ -155,7 +165,7 @@ async function startInFleet(given: FleetOptions, warn: Warn): Promise<EnsembleNo
     random,
     releaseTimeout,
     warn,
-    create: (found, service) => (assembled = buildNode(final(found), warn, [service])),
+    create: (found, service) => (assembled = buildNode(final(found), warn, { services: [service] })),
   };
   const job = backups && fleetBackups(withAbsoluteStore(backups), fleet.name, nodeFileSystem({ fileMode }), host);
   const node = await startInDirectory(checked, warn, () => startInstance(fleet, { ...host, backups: job?.source }));

@@ -172,8 +172,8 @@ export function backupToRestore(view: BootstrapView): string | undefined {
 /** What a founding without an obstacle is waiting for. */
 export const foundingStep = (view: BootstrapView): string =>
   view.backup && seedsIn(view).length === 0
-    ? `the instance with the lowest id is restoring the newest backup (${view.backup}) from the store`
-    : 'the instances are agreeing on the first members';
+    ? `the instance with the lowest id is restoring the newest backup (${view.backup}) from the store. If this lasts, its log says why`
+    : 'the instances are agreeing on the first members. If this lasts, check their logs, and that each reaches every other';
 
 /** Whether this change of the record completes the founding of an ensemble without data. */
 export const foundsEmpty = ({ accepted }: InstanceRecord, { ensemble }: InstanceRecord): boolean =>
@@ -188,10 +188,10 @@ function dataObstacle(view: BootstrapView): string | null {
   if (seeds.length > 1)
     return `instances have different data: ${seeds.join(' and ')}. Keep one, and empty the other directories`;
   if (seeds.length === 1) return null;
-  if (view.backup === null) return 'the store of backups has not been listed yet';
+  if (view.backup === null) return 'the store of backups has not been listed yet. Check that it responds';
   for (const { status, address } of view.round.peers) {
     const other = `the instance at ${formatAddress(address)}`;
-    if (status.backup === null) return `${other} cannot list the store of backups`;
+    if (status.backup === null) return `${other} cannot list the store of backups. Its log says why`;
     if (status.backup !== undefined && status.backup !== (view.backup ?? ''))
       return `${other} sees another newest backup (${status.backup || 'none'}): all instances must have the same option backups, and share its store`;
   }
@@ -228,11 +228,11 @@ function ensembleToJoin(view: BootstrapView, found: readonly EnsembleInfo[]): st
 export function obstacleOf(view: BootstrapView): string | null {
   const { round, voters, ensembleId } = view;
   const { peers, gaps, quietFor } = round;
-  const count = `found ${peers.length + 1} of the ${voters} instances that a new ensemble needs`;
   if (ensembleId !== undefined) {
     const other = peers.find(({ status }) => status.ensemble !== undefined)?.status.ensemble?.id;
     const hint = other === undefined ? '' : `, but one of ensemble ${other}: check the option ensembleId`;
-    return withGaps(`no instance of ensemble ${ensembleId} has responded${hint}`, round);
+    const advice = 'Start one, and check that discover lists it. To found a new ensemble, remove the option ensembleId';
+    return withGaps(`no instance of ensemble ${ensembleId} has responded${hint}`, round, advice);
   }
   const ensembles = ensemblesIn(view);
   const found = [...new Set(ensembles.map(({ id }) => id))];
@@ -240,16 +240,34 @@ export function obstacleOf(view: BootstrapView): string | null {
     return withGaps(`empty instances still belong to ensemble ${found[0]}, and their logs say why`, round);
   if (found.length > 1)
     return `discovery leads to the ensembles ${found.join(' and ')}: correct it, or set the option ensembleId`;
-  if (found.length > 0) return withGaps(`checking that discovery leads to no ensemble but ${found[0]}`, round);
-  if (peers.length + 1 < voters) return withGaps(count, round);
+  if (found.length > 0)
+    return withGaps(
+      `checking that discovery leads to no ensemble but ${found[0]}`,
+      round,
+      'If this lasts, check discover',
+    );
+  if (peers.length + 1 < voters) return tooFew(view);
   const shared = sharedAddress([view.address ?? [], peers.map(({ address }) => address)].flat());
   if (shared !== undefined)
     return `two instances report the address ${formatAddress(shared)}: check their options host and port`;
   if (gaps.length > 0)
-    return withGaps('not founding an ensemble, because an unreachable instance might have one', round);
+    return withGaps(
+      'not founding an ensemble, because an unreachable instance might have one',
+      round,
+      'Start it, or correct discover',
+    );
   return quietFor < SETTLE_TIME
-    ? 'discovery is still finding new addresses'
+    ? 'discovery is still finding new addresses. If this lasts, check that discover returns the same ones each time'
     : (view.storeObstacle ?? dataObstacle(view));
+}
+
+function tooFew({ round, voters }: BootstrapView): string {
+  const { peers, listed } = round;
+  const advice =
+    peers.length === 0 && listed?.length === 0
+      ? 'The option discover lists only this one: start and list the others, or set `voters: 1` to run alone'
+      : 'Start the others, and check that discover lists them before they are ready';
+  return withGaps(`found ${peers.length + 1} of the ${voters} instances that a new ensemble needs`, round, advice);
 }
 
 /** An address whose ports overlap those of another. No membership can contain both. */

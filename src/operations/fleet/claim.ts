@@ -4,6 +4,7 @@ import type { Logger } from '../../seams/logger.ts';
 import { randomServerId } from '../../server/node/joining/join.ts';
 import type { ResolvedFleet, Slot } from '../../server/options/fleet.ts';
 import { isInUse, ReleaseWait } from '../../server/replica/release-wait.ts';
+import { OPENING_STORAGE } from '../../server/replica/start-steps.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { Encryption } from './encryption.ts';
 import { InstanceDirectory } from './instance-directory.ts';
@@ -35,6 +36,8 @@ export class Claimant {
   readonly #port: DiscoveryPort;
   /** Ends the current wait for a lock, if there is one. */
   abortWait: () => void = () => {};
+  /** What {@link claim} waits for, and what the user can do. */
+  waitReason = OPENING_STORAGE;
 
   constructor(fleet: ResolvedFleet, host: InstanceHost, logger: Logger) {
     const { fs, clock, dataDir } = host;
@@ -58,9 +61,11 @@ export class Claimant {
   /** Waits up to `releaseTimeout` for the previous process. {@link release} must be called even if it rejects. */
   async claim(): Promise<Claim> {
     const { clock, random, signal, releaseTimeout } = this.#host;
-    const release = new ReleaseWait({ clock, random, logger: this.#logger, releaseTimeout });
+    const options = { clock, random, logger: this.#logger, releaseTimeout };
+    const release = new ReleaseWait(options, (reason) => (this.waitReason = reason));
     release.begin();
     const opened = await this.#openDirectory(release);
+    this.waitReason = 'its discovery port has not opened yet. Check that the options host and listenHost resolve';
     const slot = await release.repeat(() => this.#listen(), signal);
     const parts = { port: this.#port, resolver: this.#resolver, encryption: this.#encryption };
     return { ...opened, ...parts, slot, listenHost: this.#listenHost(slot) };
@@ -77,6 +82,7 @@ export class Claimant {
     const { name } = this.#fleet;
     const [file, encryption] = [this.#file, this.#encryption];
     await release.repeat(() => file.lock(), signal);
+    this.waitReason = OPENING_STORAGE;
     const stored = await file.read(name);
     // Treating data as empty would discard it, or let this instance found an ensemble although it has a history.
     const seed = stored?.ensemble === undefined ? await release.repeat(() => file.seed(), signal) : undefined;

@@ -38,11 +38,10 @@ export class DiscoveryPort {
     return new Promise((resolve, reject) => {
       const listening = (error: Error | null, listener?: Listener): void => {
         this.#listener = listener;
-        if (error === null) resolve();
-        else
-          reject(
-            portUnavailable(formatAddress(address), error, '. Check the options host, listenHost, port and discover'),
-          );
+        if (error === null) return resolve();
+        const isInUse = (error as { code?: unknown }).code === 'EADDRINUSE';
+        const hint = isInUse ? '' : '. Check the options host, listenHost, port and discover';
+        reject(portUnavailable(formatAddress(address), error, hint));
       };
       const failed = (reason: string): void => this.#logRefusal(reason, reason);
       this.#parts.sockets.listen(address.host, address.port, (socket) => this.#accept(socket), listening, failed);

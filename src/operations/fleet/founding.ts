@@ -1,7 +1,7 @@
 import { DataError } from '../../base/model/errors.ts';
 import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { EnsembleInfo } from './ballots.ts';
-import { backupToRestore, ensemblesIn, foundingStep, foundsEmpty, nextRecord, obstacleOf } from './bootstrap.ts';
+import { backupToRestore, ensemblesIn, foundsEmpty, nextRecord } from './bootstrap.ts';
 import type { Claim } from './claim.ts';
 import type { InstanceParts, Presence } from './presence.ts';
 
@@ -14,8 +14,7 @@ const TWIN_WAIT = 1500;
 export interface Start extends InstanceParts, Claim {
   readonly presence: Presence;
   /** Waits for something to happen. Rejects if the start is aborted. */
-  next(reason?: string): Promise<void>;
-  progressed(): void;
+  next(): Promise<void>;
 }
 
 /** Throws if another running instance has the stored id. */
@@ -53,18 +52,16 @@ export async function findEnsemble(start: Start): Promise<EnsembleInfo> {
 async function searchStep(start: Start): Promise<void> {
   const { host, directory, presence } = start;
   const { view, backups } = presence;
-  const wait = (): Promise<void> => start.next(backups?.failure ?? obstacleOf(view) ?? foundingStep(view));
   if (directory.seed !== undefined) refuseTwin(start);
   if (backupToRestore(view) !== undefined) {
-    if (!(await restore(start))) await wait();
+    if (!(await restore(start))) await start.next();
     // A restore that has failed at its end has left the data too.
     return directory.readSeed();
   }
   const record = nextRecord(view, host.random);
-  if (record === view.record) return wait();
+  if (record === view.record) return start.next();
   if (foundsEmpty(view.record, record)) backups?.foundedEmpty();
   await directory.store(record);
-  if (record.ensemble !== undefined) start.progressed();
 }
 
 /** Resolves to whether the backup is in the directory. */

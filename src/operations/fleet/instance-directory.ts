@@ -66,6 +66,11 @@ export class InstanceDirectory {
     return this.#content;
   }
 
+  /** Whether an operation waits for the disk. */
+  get isBusy(): boolean {
+    return this.#file.isBusy;
+  }
+
   /** Whether the data of this instance founds the ensemble, and it has not served yet. */
   get isSeeding(): boolean {
     const { id, ensemble, hasServed } = this.#record;

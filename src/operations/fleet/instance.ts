@@ -1,16 +1,16 @@
-import { emitHostWarning } from '../../base/util/host-warning.ts';
-import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { abortError } from '../../client/session/calls.ts';
 import { silent } from '../../client/session/listeners.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
+import { StartReport } from '../../server/node/start-report.ts';
 import type { ResolvedFleet } from '../../server/options/fleet.ts';
-import { type Claim, Claimant } from './claim.ts';
+import { Claimant } from './claim.ts';
 import { findEnsemble, type Start, verifyId } from './founding.ts';
 import type { InstanceHost } from './instance-host.ts';
 import { InstanceLifecycle } from './instance-states.ts';
 import { abandon, createMember, join } from './joining.ts';
 import { type InstanceParts, Presence } from './presence.ts';
+import { waitReason } from './wait-reasons.ts';
 
 /*
  * A *fleet* is an ensemble of identical *instances*, which have no configured ids or members and find each other on a
@@ -20,9 +20,6 @@ import { type InstanceParts, Presence } from './presence.ts';
 
 /** How often a start looks again without having been woken, in ms. */
 const START_PERIOD = 500;
-/** A start that waits this long logs the reason, in ms. Without a logger it emits a warning after `WARN_AFTER`. */
-const LOG_AFTER = 3000;
-const WARN_AFTER = 10_000;
 
 /** Starts one instance of a fleet, and resolves once it serves as a member. */
 export function startInstance(fleet: ResolvedFleet, host: InstanceHost): Promise<LocalNode> {
@@ -34,9 +31,7 @@ class Instance {
   readonly #claimant: Claimant;
   /** Wakes the start. */
   readonly #progress: Wakeup;
-  readonly #throttle = new LogThrottle();
-  /** When the start began, or found its ensemble. The brief steps after a long search are not worth a warning. */
-  #waitingSince: number;
+  readonly #report: StartReport;
   /** Set when the state `claiming` has ended. */
   #presence: Presence | undefined;
   #released: Promise<void> | undefined;
@@ -46,7 +41,7 @@ class Instance {
     this.#parts = { fleet, host, logger, life: new InstanceLifecycle() };
     this.#claimant = new Claimant(fleet, host, logger);
     this.#progress = new Wakeup(clock);
-    this.#waitingSince = clock.now();
+    this.#report = new StartReport(fleet.name, clock, logger);
   }
 
   async start(): Promise<LocalNode> {
@@ -57,7 +52,7 @@ class Instance {
     };
     signal?.addEventListener('abort', aborted);
     try {
-      return await this.#run(await this.#claimant.claim());
+      return await this.#run().finally(() => this.#report.end());
     } catch (error) {
       await this.#presence?.member?.node.stop();
       await this.#close();
@@ -67,18 +62,15 @@ class Instance {
     }
   }
 
-  async #run(claim: Claim): Promise<LocalNode> {
-    const { host, life } = this.#parts;
+  async #run(): Promise<LocalNode> {
+    const { life } = this.#parts;
+    this.#report.follow(() => this.#claimant.waitReason);
+    const claim = await this.#claimant.claim();
     life.enter(claim.hasStoredId ? 'verifying' : 'searching');
     const presence = new Presence(this.#parts, claim, this.#progress.notify);
     this.#presence = presence;
-    const start: Start = {
-      ...this.#parts,
-      ...claim,
-      presence,
-      next: (reason) => this.#next(reason),
-      progressed: () => (this.#waitingSince = host.clock.now()),
-    };
+    const start: Start = { ...this.#parts, ...claim, presence, next: () => this.#next() };
+    this.#report.follow(() => waitReason(start));
     if (claim.hasStoredId) {
       await verifyId(start);
       life.enter('searching');
@@ -96,20 +88,9 @@ class Instance {
     }
   }
 
-  async #next(reason: string | undefined): Promise<void> {
-    if (reason !== undefined) this.#reportWait(reason);
+  async #next(): Promise<void> {
     await this.#progress.wait(START_PERIOD);
     this.#parts.host.signal?.throwIfAborted();
-  }
-
-  #reportWait(reason: string): void {
-    const { clock, logger } = this.#parts.host;
-    const now = clock.now();
-    if (now - this.#waitingSince < (logger ? LOG_AFTER : WARN_AFTER)) return;
-    if (!this.#throttle.admits(reason.slice(0, 20), now)) return;
-    const text = `${this.#parts.fleet.name} is waiting to start: ${reason}`;
-    if (logger) logger('warn', text);
-    else emitHostWarning(text);
   }
 
   /** An instance outlives only the node of an ensemble that it abandons. */

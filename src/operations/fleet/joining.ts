@@ -1,16 +1,16 @@
 import { asError } from '../../base/util/assert.ts';
-import { type Address, formatAddress, placeholderHost } from '../../server/membership/instance-address.ts';
+import { type Address, placeholderHost } from '../../server/membership/instance-address.ts';
 import type { Service } from '../../server/node/service.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import type { EnsembleInfo } from './ballots.ts';
-import { FIRST_VERSION, shouldAbandon } from './bootstrap.ts';
+import { shouldAbandon } from './bootstrap.ts';
 import type { Start } from './founding.ts';
 import type { InstanceOptions } from './instance-host.ts';
 import { Membership } from './membership.ts';
-import { leaderlessReason, noDataAdvice } from './outage.ts';
 import { voterIds } from './policy.ts';
 import type { Member } from './presence.ts';
 import { specOf } from './status.ts';
+import { hindranceOf, outageReason } from './wait-reasons.ts';
 
 /* The states in which an instance has a node that is not ready: `joining` and `abandoning`. */
 
@@ -68,7 +68,7 @@ function serviceOf(start: Start, ended: () => Promise<void>): Service {
     open: () => {},
     changed: () => host.clock.defer(() => presence.update()),
     reconfiguring: () => host.warn(MANUAL_CHANGE),
-    explainOutage: () => `Cause: ${waitReason(start, presence.member!)}`,
+    explainOutage: () => `Cause: ${outageReason(start, presence.member!)}`,
     shutdownBegun: () => presence.member?.membership.leave(),
     beforeStop: (signal) => presence.member?.membership.handOver(signal),
     close: ended,
@@ -97,29 +97,8 @@ export async function join(start: Start, member: Member, failed: () => void): Pr
       await directory.store({ ...record, hasServed: true, ensemble: membership.state.ensemble });
     else if (membership.isActive && hindrance === undefined) return 'serving';
     else if (presence.seemsLost && (await mustAbandon(start, member)) && failure === undefined) return 'abandoning';
-    else await start.next(hindrance ?? waitReason(start, member));
+    else await start.next();
   }
-}
-
-/** What holds back the start even if the node serves. */
-function hindranceOf({ fleet, directory, encryption, presence }: Start, { node }: Member): string | undefined {
-  // A rollout with a wrong secret must stop at its first instance.
-  const mismatch = encryption.mismatchWith(presence.peers.round.peers);
-  // The first writes of an instance that has founded the ensemble from its data would be on one disk.
-  const isAlone =
-    directory.record.ensemble?.seed !== undefined && fleet.voters > 1 && node.members.version.equals(FIRST_VERSION);
-  return mismatch ?? (isAlone && node.serving ? 'no other voter has its data yet' : undefined);
-}
-
-function waitReason({ presence }: Start, { node, membership }: Member): string {
-  if (node.serving) return 'the leader has not added this instance yet';
-  if (node.role === 'stopped')
-    return 'it is loading its data, or another process has one of its ports, such as the client or admin port';
-  const { round } = presence.peers;
-  const leader = round.peers.find(({ status }) => status.leader !== undefined);
-  if (leader !== undefined) return `not yet synchronised with the leader at ${formatAddress(leader.address)}`;
-  const advice = presence.seemsLost ? (presence.backups?.failure ?? noDataAdvice(presence.view)) : undefined;
-  return leaderlessReason(presence.state, membership.latestMembers, round, advice);
 }
 
 async function mustAbandon({ directory, presence }: Start, { node }: Member): Promise<boolean> {

@@ -38,7 +38,8 @@ export function leaderlessReason(
       round,
     );
   }
-  if (needed <= 0) return withGaps(`no leader among the voters ${names(voters)}`, round);
+  const check = 'Check their logs, and that they reach all three ports of each other';
+  if (needed <= 0) return withGaps(`no leader among the voters ${names(voters)}`, round, check);
   // The log repeats a reason at once only if its beginning has changed, so the count comes early.
   const text = `no leader, as ${missing.length} of ${voters.length} voters are missing: ${names(missing)}`;
   const restart = `Start at least ${needed} of them on their data directories, even if they shut down cleanly`;

@@ -47,10 +47,11 @@ export interface Round {
   readonly listed: readonly (InstanceStatus | 'pending' | 'silent')[] | undefined;
 }
 
-/** Appends the first gaps of a round to a line of the log. */
-export function withGaps(text: string, { gaps }: Round): string {
+/** Appends the first gaps of a round to a line of the log, and then what the user can do. */
+export function withGaps(text: string, { gaps }: Round, advice?: string): string {
   const more = gaps.length > MAX_LOGGED_GAPS ? [`and ${gaps.length - MAX_LOGGED_GAPS} more`] : [];
-  return [text, ...gaps.slice(0, MAX_LOGGED_GAPS), ...more].join('; ');
+  const line = [text, ...gaps.slice(0, MAX_LOGGED_GAPS), ...more].join('; ');
+  return advice === undefined ? line : `${line}. ${advice}`;
 }
 
 export interface PeersHost {

@@ -56,6 +56,7 @@ import { AbandonedSessions, type SessionRecord } from './sessions/abandoned.ts';
 import { KeptNodeSession } from './sessions/node-session.ts';
 import { Sessions } from './sessions/sessions.ts';
 import { Shutdown } from './shutdown.ts';
+import type { StartReport } from './start-report.ts';
 
 /*
  * `LocalNode` is the `EnsembleNode` that an application holds. It puts sessions, watches, change streams and events on
@@ -98,6 +99,8 @@ export interface Engine extends ReplicaControl {
    * resources are released.
    */
   stop(done: () => void): void;
+  /** See {@link LocalNode.startStep}. */
+  readonly startStep: string;
   metrics(): Record<string, number>;
   /** Tells a node in another thread, which answers the readiness probes. */
   shutdownBegun?(): void;
@@ -114,6 +117,8 @@ export interface NodeExtras {
   readonly sessionRecord?: SessionRecord;
   /** Set for the node of an application, except in the test tools whose users cause outages on purpose. */
   readonly hasAlarms?: boolean;
+  /** Set unless the node is started as one step of a longer start, which has a report of its own. */
+  readonly startReport?: StartReport;
   /** Set for the application's half of a node whose replica is in another thread. */
   readonly hasThread?: boolean;
 }
@@ -128,6 +133,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly [INTERNALS]: Partial<SessionInternals>;
   /** Called when a port has opened or moved. */
   portsChanged: () => void = () => {};
+  readonly #startReport: StartReport | undefined;
   readonly #options: ResolvedOptions;
   readonly #engine: Engine;
   readonly #events = new TreeEvents();
@@ -171,11 +177,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   constructor(
     options: ResolvedOptions,
     engine: (hooks: ReplicaHooks) => Engine,
-    { services = [], guests, sessionRecord, hasAlarms, hasThread = false }: NodeExtras = {},
+    { services = [], guests, sessionRecord, hasAlarms, startReport, hasThread = false }: NodeExtras = {},
   ) {
     super(logListenerErrors(options.logger));
     this.#services = services;
     this.alarms = hasAlarms ? new Alarms(options, services) : undefined;
+    this.#startReport = startReport;
     this.#opening = new PortOpening(options);
     this.id = options.id;
     this.#options = options;
@@ -218,10 +225,6 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#servesClients = this.#port.isEnabled;
     this.#guests = guests?.(host) ?? null;
     this.#holders = [this.#port.sessions, ...(this.#guests === null ? [] : [this.#guests]), this.#sessions];
-    const restore = (state: SavedState): Promise<Long> =>
-      new Promise((resolve, reject) => {
-        this.#engine.restore(state, (error, zxid) => (error === null ? resolve(zxid as Long) : reject(error)));
-      });
     this.#serviceHost = {
       node: this,
       report: this.#port.report,
@@ -237,7 +240,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       eachChild: (path) => eachChild(this.#engine.tree, path),
       listening: this.#listening,
       openSession: (ids, call) => this.#openSessionAs(ids, call),
-      restore,
+      restore: (state) => this.#restore(state),
     };
     this.#tree = new LocalTree(this.#engine, options.clock);
     this.tree = this.#tree;
@@ -321,6 +324,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     return this.#life.hasEnded || this.#sessions.stopped !== null || this.#sessions.drain.signal.aborted;
   }
 
+  /** What a start that has not resolved waits for, and what the user can do. */
+  get startStep(): string {
+    return this.#opening.obstacle ?? this.#engine.startStep;
+  }
+
   start(): Promise<void> {
     return detached(() => this.#start());
   }
@@ -339,6 +347,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     };
     try {
       this.#options.processMeter.start((ms) => this.#blocked(ms));
+      this.#startReport?.follow(() => this.startStep);
       this.#budget.start();
       this.#opening.begin(this.#services, this.#serviceHost);
       this.#engine.start(done);
@@ -426,6 +435,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (this.#life.hasEnded) return;
     const { state: before, isRunning } = this.#life;
     this.#life.end(cause);
+    this.#startReport?.end();
     this.#opening.cancel();
     this.#budget.stop();
     this.alarms?.setOutage(false);
@@ -558,6 +568,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  #restore(state: SavedState): Promise<Long> {
+    return new Promise((resolve, reject) => {
+      this.#engine.restore(state, (error, zxid) => (error === null ? resolve(zxid as Long) : reject(error)));
+    });
   }
 
   async #openSessionAs(ids: readonly Id[], options: CallOptions | undefined): Promise<Session> {
@@ -711,6 +727,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#tree.advanced();
     for (const holder of this.#holders) holder.resume();
     if (isFirst) this.#abandoned?.close();
+    this.#startReport?.end();
     this.#resolveStart();
     this.#ready.succeed();
     this.#notifyServices();

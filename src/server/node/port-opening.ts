@@ -1,10 +1,13 @@
 import type { ClientPort, PortListener } from '../client-port/client-port.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import { ReleaseWait } from '../replica/release-wait.ts';
+import { OPENING_PORTS } from '../replica/start-steps.ts';
 import type { Service, ServiceHost } from './service.ts';
 
 /** Opens the client ports and the services of a starting node, within `releaseTimeout`. */
 export class PortOpening {
+  /** What the start waits for, from {@link finish} until all ports are open. */
+  obstacle: string | undefined;
   readonly #wait: ReleaseWait;
   readonly #waits: boolean;
   /** Whether the operating system chooses a client port. */
@@ -14,7 +17,7 @@ export class PortOpening {
   #isCancelled = false;
 
   constructor(options: ResolvedOptions) {
-    this.#wait = new ReleaseWait(options);
+    this.#wait = new ReleaseWait(options, (reason) => (this.obstacle &&= reason));
     this.#waits = options.releaseTimeout > 0;
     this.#hasPortZero = options.port.plain?.port === 0 || options.port.secure?.port === 0;
   }
@@ -48,11 +51,15 @@ export class PortOpening {
   finish(port: ClientPort, listening: PortListener, failed: (error: Error) => void, proceed: () => void): void {
     const clientPorts = port.open(failed, this.#wait, listening);
     if (!this.#waits && !this.#hasPortZero && this.#services.length === 0) return proceed();
+    this.obstacle = OPENING_PORTS;
     const services = this.#services.map(async (opening) => {
       const error = await opening;
       if (error !== null) failed(error);
     });
-    void Promise.all([clientPorts, ...services]).then(() => this.#isCancelled || proceed());
+    void Promise.all([clientPorts, ...services]).then(() => {
+      this.obstacle = undefined;
+      if (!this.#isCancelled) proceed();
+    });
   }
 
   cancel(): void {

@@ -8,6 +8,7 @@ import { HOW_TO_MAKE_SECRET, secretsOf } from '../../io/auth/secrets.ts';
 import { PORTS_PER_INSTANCE } from '../membership/instance-address.ts';
 import type { ResolvedFleet } from './fleet.ts';
 import { openClientPorts } from './open-ports.ts';
+import { DEFAULTS } from './settings.ts';
 import type { AnyOptions } from './ways-to-start.ts';
 
 /* The rules that concern several options together. Each option already has the right type. */
@@ -92,6 +93,27 @@ export function checkOtherPorts(
       );
   }
 }
+
+/** Rejects two ports on one address. A start that waits for its ports would wait for the node itself. */
+export function checkDistinctPorts(options: AnyOptions): void {
+  const { clientHost = DEFAULTS.clientHost, secureClientHost = DEFAULTS.clientHost, admin, prometheus } = options;
+  const ports = [
+    // The application's own sockets need not use the ports of this machine.
+    { option: 'clientPort', host: clientHost, port: options.sockets ? undefined : options.clientPort },
+    { option: 'secureClientPort', host: secureClientHost, port: options.secureClientPort },
+    { option: 'admin.port', host: admin?.host ?? DEFAULTS.http.host, port: admin?.port },
+    { option: 'prometheus.port', host: prometheus?.host ?? DEFAULTS.http.host, port: prometheus?.port },
+  ].filter(({ port }) => port !== undefined && port !== 0);
+  for (const [i, { option, host, port }] of ports.entries()) {
+    const other = ports
+      .slice(0, i)
+      .find((one) => one.port === port && (covers(host, one.host) || covers(one.host, host)));
+    if (other !== undefined) throw badOption(option, `must differ from ${other.option}`, port);
+  }
+}
+
+/** Whether a port that listens on the host `a` also has the host `b`. */
+const covers = (a: string, b: string): boolean => a === b || a === '::' || (a === '0.0.0.0' && !b.includes(':'));
 
 export function checkClientAccess(options: FleetOptions, { secrets }: ResolvedFleet, warn: Warn): void {
   const clientSecrets = options.clientSecret === undefined ? [] : secretsOf('clientSecret', options.clientSecret);

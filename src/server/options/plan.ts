@@ -16,6 +16,7 @@ import {
   checkClientAccess,
   checkClientTls,
   checkDirectories,
+  checkDistinctPorts,
   checkOtherPorts,
   warnIfFileModeIsUnused,
   warnIfSecretHasNoPort,
@@ -185,6 +186,8 @@ function planNode(options: EnsembleNodeOptions, form: Form, platform: Platform):
   const admin = options.admin && resolveAdmin(options.admin);
   const prometheus = options.prometheus && resolvePrometheus(options.prometheus);
   const resolved = resolveOptions({ ...local, ...seams }, form, platform.memory());
+  // Without that wait, a member serves and logs that one of its HTTP ports is unavailable.
+  if (resolved.releaseTimeout > 0) checkDistinctPorts(local);
   return { options, seams, thread, admin, prometheus, resolved };
 }
 

@@ -18,10 +18,13 @@ export class ReleaseWait {
   readonly #options: ReleaseOptions;
   readonly #timers = new Set<TimerHandle>();
   readonly #logged = new Set<string>();
+  readonly #waiting: (reason: string) => void;
   #deadline = Number.NEGATIVE_INFINITY;
 
-  constructor(options: ReleaseOptions) {
+  /** @param waiting is told after each failed attempt what is in use, and what the user can do */
+  constructor(options: ReleaseOptions, waiting: (reason: string) => void) {
     this.#options = options;
+    this.#waiting = waiting;
   }
 
   begin(): void {
@@ -50,6 +53,11 @@ export class ReleaseWait {
     const { clock, logger, random, id, releaseTimeout } = this.#options;
     const remaining = this.#remaining;
     if (remaining <= 0 || !isInUse(error)) return false;
+    const advice =
+      error.code === 'DIRECTORY_LOCKED'
+        ? 'Stop the node that has the directory, or choose another dataDir'
+        : 'Stop the process that has the port, or choose another one';
+    this.#waiting(`${error.message}. ${advice}. The start fails after ${releaseTimeout / 1000} s (releaseTimeout)`);
     // The message names the holder of a lock, which can change.
     const subject = error.code === 'DIRECTORY_LOCKED' ? error.code : error.message;
     if (this.#isNew(subject))

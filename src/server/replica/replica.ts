@@ -49,6 +49,7 @@ import { type LinkBacklog, ReplicationLimits } from './replication-limits.ts';
 import { type RestoreDone, Restorer, type SavedState } from './restore.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
+import { LOADING, OPENING_STORAGE, openingTransport, stepOf } from './start-steps.ts';
 import { recoverStore } from './store-recovery.ts';
 import { TransportManager } from './transport-manager.ts';
 import { WriteLoop } from './write-loop.ts';
@@ -135,6 +136,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #draining = false;
   /** The callbacks of `stop`; null once the transport and the storage are released. */
   #awaitingRelease: (() => void)[] | null = [];
+  /** What the start waits for until the peer runs. */
+  #startStep = OPENING_STORAGE;
   #nextMaintenance = 0;
   /** The bytes of commits since the backlogs were checked. */
   #unchecked = 0;
@@ -155,7 +158,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#ensemble = ensemble;
     this.#integrity = new Integrity(options, ensemble, (error) => hooks.dataError(error));
     this.#transport = new TransportManager(options, ensemble, this);
-    this.#releaseWait = new ReleaseWait(options);
+    this.#releaseWait = new ReleaseWait(options, (reason) => (this.#startStep = reason));
     this.#time = new ProtocolTime(options.clock, options.tickTime / 2, () => this.#tick());
     this.#state = new ReplicaState(options, ensemble, {
       now: () => this.#time.now(),
@@ -354,6 +357,10 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   // ---- lifecycle ----
 
+  get startStep(): string {
+    return this.#peer.kind === 'stopped' ? this.#startStep : stepOf(this.#peer, this.servers);
+  }
+
   /**
    * Opens the store, recovers the history, opens the transport and starts the first election. `done` is called once,
    * before any role starts.
@@ -375,6 +382,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
         if (this.#life.hasEnded) return;
         const { committed } = this.#peer.identity;
         if (committed !== undefined) this.#identified(committed);
+        this.#startStep = openingTransport(this.self);
         this.#transport.open((refusal) => {
           if (refusal !== null) return failed(refusal);
           done(null);
@@ -406,6 +414,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   #recover(done: Done): void {
+    this.#startStep = LOADING;
     this.#hooks.located(() => this.#repair.recover(done));
   }
 

@@ -74,7 +74,13 @@ export type ToApplication =
   | { readonly kind: 'taken'; readonly sessionId: Long }
   /** The response to `readBatch`. */
   | { readonly kind: 'batch'; readonly id: number; readonly error: ErrorRecord | null; readonly batch?: LogBatch }
-  | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>>; readonly staleness?: number }
+  | {
+      readonly kind: 'metrics';
+      readonly metrics: Readonly<Record<string, number>>;
+      readonly staleness?: number;
+      /** What the start waits for, while the replica does not serve the application. */
+      readonly startStep?: string;
+    }
   | { readonly kind: 'budget'; readonly budget: Budget }
   | { readonly kind: 'cutOff'; readonly isCutOff: boolean }
   | { readonly kind: 'paused'; readonly ms: number }

@@ -31,6 +31,7 @@ import { ReplicationLimits } from '../replica/replication-limits.ts';
 import { RequestWindow } from '../replica/request-window.ts';
 import type { RestoreDone, SavedState } from '../replica/restore.ts';
 import { SizeRange } from '../replica/size-range.ts';
+import { STARTING_THREAD } from '../replica/start-steps.ts';
 import { deserializeFields, errorOf } from './error-record.ts';
 import type { PacketsMessage, ReplicaLink, ToApplication } from './link.ts';
 import { ANY_LENGTH, PacketOutput } from './packet-output.ts';
@@ -61,6 +62,7 @@ export class RemoteReplica implements Engine, Guided {
   readonly self: ConfigServer;
   verdict: Verdict | null = NO_VERDICT;
   budget = NO_BUDGET;
+  startStep = STARTING_THREAD;
   verdictChanged = (): void => {};
   ports: EnsembleNode['ports'] = {};
   readonly #options: ResolvedOptions;
@@ -248,11 +250,7 @@ export class RemoteReplica implements Engine, Guided {
       case 'batch':
         return this.#batchRead(message.id, message.error && errorOf(message.error), message.batch);
       case 'metrics':
-        this.#metrics = message.metrics;
-        this.#sentAfter = this.#metricsReadAt;
-        this.#metricsReadAt = this.#options.clock.now();
-        if (this.serving) this.#confirm(message.staleness);
-        return this.#link?.post({ kind: 'metricsRead' });
+        return this.#onMetrics(message);
       case 'budget':
         this.budget = message.budget;
         return;
@@ -270,6 +268,15 @@ export class RemoteReplica implements Engine, Guided {
       case 'ended':
         return this.#ended(message.error === null ? null : errorOf(message.error));
     }
+  }
+
+  #onMetrics({ metrics, staleness, startStep }: Extract<ToApplication, { kind: 'metrics' }>): void {
+    this.#metrics = metrics;
+    this.#sentAfter = this.#metricsReadAt;
+    this.#metricsReadAt = this.#options.clock.now();
+    if (this.serving) this.#confirm(staleness);
+    this.startStep = startStep ?? this.startStep;
+    this.#link?.post({ kind: 'metricsRead' });
   }
 
   #confirm(staleness = Number.POSITIVE_INFINITY): void {

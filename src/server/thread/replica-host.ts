@@ -167,7 +167,12 @@ export class ReplicaHost {
     if (!this.#areMetricsUnread) {
       this.#areMetricsUnread = true;
       this.#feed.sendBudget();
-      this.#feed.notify({ kind: 'metrics', metrics: this.#node.metrics(), staleness: this.#engine.contact?.staleness });
+      this.#feed.notify({
+        kind: 'metrics',
+        metrics: this.#node.metrics(),
+        staleness: this.#engine.contact?.staleness,
+        startStep: this.#feed.generation === 0 ? this.#node.startStep : undefined,
+      });
     }
     const { clock } = this.#options;
     const began = clock.now();

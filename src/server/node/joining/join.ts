@@ -12,15 +12,22 @@ import { md5Hex } from '../../../io/auth/md5.ts';
 import type { Random } from '../../../seams/random.ts';
 import type { Storage } from '../../../seams/storage.ts';
 import { serversIn, versionOf } from '../../../zab/ensemble-config.ts';
+import { formatAddress } from '../../membership/instance-address.ts';
 import { MIN_RANDOM_ID } from '../../membership/resolve-servers.ts';
 import { clientOf } from '../../options/open-ports.ts';
 import type { FoundOptions, JoiningNodeOptions, JoinPlan } from '../../options/plan.ts';
 import { ReleaseWait } from '../../replica/release-wait.ts';
+import { OPENING_STORAGE } from '../../replica/start-steps.ts';
+import type { LocalNode } from '../ensemble-node.ts';
+import { StartReport } from '../start-report.ts';
 import { MIN_QUERY_ID } from './member-query.ts';
 import type { FoundEnsemble, SearchTarget } from './member-search.ts';
 
 /** The delay before retrying the reconfiguration that adds this server, in ms. */
 const RETRY_DELAY = 200;
+
+const NOT_ADDED =
+  'the leader has not added it yet, which needs a synchronised majority of the new voters. Start the members that are down';
 
 export const randomServerId = (random: Random): number => MIN_RANDOM_ID + random.below(MIN_QUERY_ID - MIN_RANDOM_ID);
 
@@ -50,20 +57,28 @@ export interface JoinHost {
   /** Whether the storage can be opened in this thread. */
   readonly hasStorage: boolean;
   search(target: SearchTarget): Promise<FoundEnsemble>;
-  create(found: FoundOptions): EnsembleNode;
+  create(found: FoundOptions): LocalNode;
 }
 
 /**
  * Starts a server that joins an ensemble, and resolves once it is a member. Until then it follows without voting, so it
  * never leads an ensemble of its own, and it has the whole tree by the time it counts towards the quorum.
  */
-export async function joinEnsemble(
+export function joinEnsemble(plan: JoinPlan, host: JoinHost): Promise<EnsembleNode> {
+  const { clock, logger } = plan.provisional.resolved;
+  const report = new StartReport('this server', clock, logger);
+  report.follow(() => OPENING_STORAGE);
+  return join(plan, host, report).finally(() => report.end());
+}
+
+async function join(
   { options, servers, provisional: { resolved } }: JoinPlan,
   { memory, hasStorage, search, create }: JoinHost,
+  report: StartReport,
 ): Promise<EnsembleNode> {
   const { self, id, signal } = options;
   const { logger } = resolved;
-  const release = new ReleaseWait({ ...resolved, id });
+  const release = new ReleaseWait({ ...resolved, id }, (reason) => report.follow(() => reason));
   release.begin();
 
   const stored = await (memory === null
@@ -71,9 +86,11 @@ export async function joinEnsemble(
     : release.repeat(memory.read, signal));
   const ownIds = id === undefined ? [stored.id, stored.proposedId] : [id];
   const isMember = stored.members?.servers.some((server) => ownIds.includes(server.id));
+  report.follow(() => noMemberAt(servers));
   const members: FoundEnsemble = isMember
     ? (stored.members as Members)
     : await search({ servers, self, sole: await soleMember(options, stored) });
+  report.follow(() => OPENING_STORAGE);
   const ownId = chooseId(options, stored, members);
   // The first id is stored by the storage itself.
   const isProposed = stored.id !== undefined && (ownId !== stored.id || stored.proposedId !== undefined);
@@ -82,6 +99,7 @@ export async function joinEnsemble(
 
   const ensembleId = options.ensembleId ?? members.ensembleId;
   const node = create({ ...startingMembers(members, own), id: ownId, ensembleId, reconfigEnabled: true });
+  report.follow(() => (node.serving ? NOT_ADDED : node.startStep));
   try {
     await Promise.race([node.start(), node.ready({ signal })]);
     const replaced = node.members.servers.filter(
@@ -101,6 +119,9 @@ export async function joinEnsemble(
     throw error;
   }
 }
+
+const noMemberAt = (servers: JoinPlan['servers']): string =>
+  `no member of the ensemble has responded at ${servers.map(formatAddress).join(', ')}. Start a majority of the members, and check that the option join lists their election ports`;
 
 /**
  * What a storage without a data directory knows. It cannot store an id, so that is derived from the address: the server

@@ -1,0 +1,35 @@
+import type { ServerAddress } from '../../seams/transport.ts';
+import type { ConfigServer } from '../../zab/ensemble-config.ts';
+import type { Peer } from '../../zab/peer.ts';
+import { formatAddress } from '../membership/instance-address.ts';
+
+/* What each step of a node's start waits for, and what the user can do. */
+
+export const STARTING_THREAD = 'its thread has not started yet. If this lasts, check what thread.module waits for';
+
+export const OPENING_STORAGE =
+  'its storage has not opened yet. A lock from another machine or container can take 20 s to expire. If this lasts longer, check the disk';
+
+export const OPENING_PORTS = 'its client and HTTP ports have not opened yet. Check that their hosts resolve';
+
+export const LOADING = 'it is loading its data, which takes longer for a large tree. If this lasts, check the disk';
+
+export const openingTransport = ({ host, quorumPort, electionPort }: ServerAddress): string =>
+  `its ports for other servers, ${quorumPort} and ${electionPort} on ${host}, have not opened yet. Stop any process that has one of them, and check that this machine has that address`;
+
+export const synchronising = (leader: string): string =>
+  `not yet synchronised with the leader ${leader}. A large tree takes longer. If this lasts, check the disk, and that this server reaches the leader's quorum port`;
+
+/** The step of a peer that runs. */
+export function stepOf({ kind, serving, leaderId }: Peer, servers: readonly ConfigServer[]): string {
+  // Only an application whose replica has a thread still waits then, for its copy of the tree.
+  if (serving) return LOADING;
+  if (kind === 'leading')
+    return 'it is elected, but no majority has synchronised with it. Check the disks, and that the other servers reach its quorum port';
+  if (kind !== 'looking') return synchronising(`(server ${leaderId})`);
+  const voters = servers
+    .filter(({ role }) => role !== 'observer')
+    .map(({ id, host, electionPort }) => `server ${id} (${formatAddress({ host, port: electionPort })})`);
+  const advice = 'Start a majority of them on their data directories, and check that they reach each other';
+  return `no leader among the voters ${voters.join(', ')}. ${advice}`;
+}
