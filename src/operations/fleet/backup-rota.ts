@@ -18,6 +18,7 @@ export interface RotaHost {
  */
 export class BackupRota implements BackupDuty {
   ledger: BackupLedger = {};
+  fleetStopping: BackupDuty['fleetStopping'];
   #version = 0;
   #lastFailure = 0;
   #host: RotaHost | undefined;

@@ -9,6 +9,8 @@ import { MAX_WORD_LENGTH } from './status.ts';
 const PERIOD = 1000;
 /** How long a store that has never worked delays a founding that needs no backup, in ms. */
 const STORE_WAIT = 3000;
+/** The same for a store that has worked before, in ms. It is the longest watch for signs of life. */
+const WATCH_WAIT = 30_000;
 
 /** What one look at the store has found. */
 interface Findings {
@@ -21,6 +23,8 @@ interface Findings {
 }
 
 interface OpenStore {
+  /** Whether the looks so far have shown that an ensemble of this name was running. */
+  readonly hasSeenWriter: boolean;
   look(): Promise<Findings>;
   /** Puts the newest good backup into the empty data directory, unless `check` throws after the download. */
   restore(check: () => void): Promise<void>;
@@ -42,8 +46,9 @@ export class BackupSearch {
   /** See {@link InstanceState.backup}. */
   newest: string | null = null;
   /** Why no ensemble may be founded, whether from a backup, from other data or empty. */
-  obstacle: string | undefined = 'the store of backups has not been read yet';
+  obstacle: string | undefined = 'the store of backups has not been read yet. Check that it responds';
   readonly #store: OpenStore;
+  readonly #restores: boolean;
   readonly #pause: Wakeup;
   readonly #stopped = new AbortController();
   #lookFailure: string | undefined;
@@ -52,12 +57,14 @@ export class BackupSearch {
 
   constructor(source: BackupSource, clock: Clock, changed: () => void) {
     this.#store = source.open(this.#stopped.signal);
+    this.#restores = source.restores;
     this.#pause = new Wakeup(clock);
     void this.#run(clock, changed);
   }
 
-  /** Why no backup can be restored. */
+  /** Why no backup can be restored, or why the store delays a founding that needs none. */
   get failure(): string | undefined {
+    if (!this.#restores && this.obstacle === undefined) return undefined;
     return this.#lookFailure ?? this.#restoreFailure;
   }
 
@@ -95,7 +102,8 @@ export class BackupSearch {
   }
 
   async #run(clock: Clock, changed: () => void): Promise<void> {
-    let deadline = clock.now() + STORE_WAIT;
+    const startedAt = clock.now();
+    let deadline = startedAt + STORE_WAIT;
     for (; !this.#stopped.signal.aborted; await this.#pause.wait(PERIOD)) {
       try {
         const { newest: name = '', doubt, life } = await this.#store.look();
@@ -103,9 +111,10 @@ export class BackupSearch {
         if (newest !== this.newest || life !== undefined) this.#restoreFailure = undefined;
         [this.newest, this.obstacle, this.#mayRestore] = [newest, life, doubt === undefined];
         this.#lookFailure = life === undefined ? doubt : undefined;
-        deadline = Number.POSITIVE_INFINITY;
+        // Only the store can show that a running ensemble has ended.
+        deadline = this.#store.hasSeenWriter ? Number.POSITIVE_INFINITY : startedAt + WATCH_WAIT;
       } catch (error) {
-        this.#lookFailure = `cannot list the backups, which does not mean that there are none: ${asError(error).message}`;
+        this.#lookFailure = `cannot list the backups, which does not mean that there are none: ${asError(error).message}. Check the option backups.to and its store`;
         this.newest = null;
         if (clock.now() >= deadline) this.obstacle = undefined;
       }

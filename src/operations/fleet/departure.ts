@@ -74,6 +74,11 @@ export class Departure {
     }
   }
 
+  /** After {@link wait}: whether this voter has found every other instance ended or about to end. */
+  get endsFleet(): boolean {
+    return this.#hadVote && !this.#goesOn;
+  }
+
   get #hasVote(): boolean {
     const { id, members } = this.#host.node;
     return voterIds(members.servers).includes(id);

@@ -148,10 +148,12 @@ export class Membership {
   }
 
   /** After {@link leave}, waits until the fleet no longer needs this instance. */
-  handOver(signal: AbortSignal): Promise<void> {
-    const departed = this.#departure!.wait(signal);
+  async handOver(signal: AbortSignal): Promise<void> {
+    const departure = this.#departure!;
+    const departed = departure.wait(signal);
     this.#host.drained?.();
-    return departed;
+    await departed;
+    if (departure.endsFleet) await this.#host.backupRota?.fleetStopping?.();
   }
 
   /** The members in the latest configuration that any instance has reported. */

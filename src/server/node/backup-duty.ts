@@ -27,4 +27,6 @@ export interface BackupDuty {
   record(change: BackupLedger): void;
   /** Passes the duty to the instance whose last failure is the oldest. */
   passOn(): void;
+  /** Set by the job. A shutdown that ends the whole fleet calls it, and waits for it. It never rejects. */
+  fleetStopping?: () => Promise<void>;
 }

@@ -1,7 +1,7 @@
 import { asError } from '../../../base/util/assert.ts';
 import { sleep } from '../../../io/async/waits.ts';
 import { type BackupHost, type BackupPlan, BackupSteps } from './backup-steps.ts';
-import { MIN_PERIOD, periodOf, writeHeartbeat } from './heartbeat.ts';
+import { heartbeatName, MIN_PERIOD, periodOf, writeHeartbeat } from './heartbeat.ts';
 
 /** How often an instance checks whether something is due, in ms. */
 const TICK = 1000;
@@ -9,11 +9,14 @@ const TICK = 1000;
 const MAX_PAUSE = 60_000;
 /** This many heartbeats in a row must fail before that is reported. */
 const MAX_MISSED_BEATS = 3;
+/** How long the last heartbeat can delay a shutdown, in ms. */
+const LAST_BEAT_WAIT = 1000;
 
 /** Takes backups and writes heartbeats whenever this instance is on duty, until the host's signal aborts. */
 export class BackupJob {
   #isBusy = false;
   #missedBeats = 0;
+  #isFleetStopping = false;
   /** When the ensemble last gave a sign of life, monotonic ms, and the time until the next one. */
   #signedAt: number;
   #period = MIN_PERIOD;
@@ -26,6 +29,7 @@ export class BackupJob {
   }
 
   start(): void {
+    this.host.duty.fleetStopping = () => this.#beatLast();
     void this.#takeBackups();
     void this.#showLife();
   }
@@ -77,7 +81,7 @@ export class BackupJob {
       // The leader covers the time until the loss of another instance on duty is noticed.
       const isWriter = (node.serving && node.role === 'leading') || duty.isOnDuty || isSurvivor;
       // A heartbeat that hangs must not delay the next one.
-      if (isWriter && clock.now() - this.#signedAt >= this.#period) void this.#beat();
+      if (isWriter && !this.#isFleetStopping && clock.now() - this.#signedAt >= this.#period) void this.#beat();
     }
   }
 
@@ -103,6 +107,20 @@ export class BackupJob {
       alarm(problem, asError(error).message);
       if (duty.isOnDuty && !this.#isBusy) duty.passOn();
     }
+  }
+
+  /** Marks the heartbeat, if there is one. A failure only makes the next founding wait for the silence. */
+  #beatLast(): Promise<void> {
+    const { node, store, clock, logger } = this.host;
+    const { fleet, every } = this.plan;
+    const beat = { ensembleId: node.ensembleId as string, time: clock.wall(), period: periodOf(every), isLast: true };
+    this.#isFleetStopping = true;
+    const write = async (): Promise<void> => {
+      if ((await store.list()).includes(heartbeatName(fleet, beat.ensembleId)))
+        await writeHeartbeat(store, fleet, beat);
+    };
+    const failed = (error: unknown): void => logger('info', `the last heartbeat failed: ${asError(error).message}`);
+    return Promise.race([write().catch(failed), this.#sleep(LAST_BEAT_WAIT)]);
   }
 
   #sleep(ms: number): Promise<void> {

@@ -39,7 +39,12 @@ export class StoreRestore {
     private readonly alarm: Warn,
   ) {
     this.#catalogue = new Catalogue(store, plan.fleet);
-    this.#watch = new LifeWatch(plan.fleet, options.clock);
+    // A restore loses writes, so it gives the instances of a fleet that is only restarting the time to return.
+    this.#watch = new LifeWatch(plan.fleet, options.clock, !plan.restore);
+  }
+
+  get hasSeenWriter(): boolean {
+    return this.#watch.hasSeenWriter;
   }
 
   async look(): Promise<{ readonly newest?: string; readonly doubt?: string; readonly life?: string }> {

@@ -1,0 +1,140 @@
+import { expect, test } from 'vitest';
+import { makeZxid } from '../../../../src/base/model/zxid.ts';
+import { backupName } from '../../../../src/operations/archive/store/backup-names.ts';
+import { writeHeartbeat } from '../../../../src/operations/archive/store/heartbeat.ts';
+import { linesWith, prepare } from './backup-rig.ts';
+import { useBackups } from './data.ts';
+import { within } from './steps.ts';
+
+/* How long a founding watches a store that has the entries of an earlier ensemble. */
+
+const EARLIER = '0123456789abcdef';
+const WATCHING = 'watching the store of backups for 30 s';
+
+const heartbeatOf = ({ store, fleet }): string => String(store.entries.get(`alive.shop.${fleet.ensembleId}`));
+const beat = ({ store }, time: number, isLast = false) =>
+  writeHeartbeat(store, 'shop', { ensembleId: EARLIER, time, period: 10_000, isLast });
+const shutDown = (rig, instances) =>
+  rig.kernel.keepRunning(Promise.all(instances.map(({ id }) => rig.sim.shutdown(id))));
+
+/** A fleet with hourly backups that has written its first backup and a heartbeat. */
+async function running(size: number, thread = false) {
+  const rig = prepare(size, false, thread);
+  useBackups(rig.sim, { to: rig.store });
+  rig.bootAll();
+  await within(rig, 30_000, () => rig.store.entries.size === 2);
+  return rig;
+}
+
+/** Founds a fleet on a copy of a store's entries, and returns whether it had to watch them. */
+async function watches({ entries }): Promise<boolean> {
+  using rig = prepare(3);
+  for (const [name, bytes] of entries) rig.store.entries.set(name, bytes);
+  rig.bootAll();
+  await rig.settle(60_000);
+  expect(linesWith(rig, 'starts empty')).not.toEqual([]);
+  return linesWith(rig, WATCHING).length > 0;
+}
+
+test.for([
+  { size: 3, thread: false },
+  { size: 5, thread: true },
+])('after $size instances have shut down together, a founding does not watch', async ({ size, thread }) => {
+  using rig = await running(size, thread);
+  await shutDown(rig, rig.instances);
+  expect(await watches(rig.store)).toBe(false);
+});
+
+test('nor does it after they have shut down in turn', async () => {
+  using rig = await running(3);
+  for (const instance of rig.instances) await shutDown(rig, [instance]);
+  expect(await watches(rig.store)).toBe(false);
+});
+
+test('it watches after a crash, also of a fleet that had shut down before', async () => {
+  using rig = await running(3);
+  await shutDown(rig, rig.instances);
+  rig.bootAll();
+  await within(rig, 10_000, () => !heartbeatOf(rig).includes('last'));
+  for (const instance of rig.instances) rig.crash(instance);
+  expect(await watches(rig.store)).toBe(true);
+});
+
+test('a backup that is later than the last heartbeat is a sign of life', async () => {
+  using rig = prepare(0);
+  await beat(rig, 1000, true);
+  rig.store.entries.set(backupName('shop', EARLIER, makeZxid(1, 1), 2000), new Uint8Array());
+  expect(await watches(rig.store)).toBe(true);
+});
+
+test('a founding that would restore watches even after a shutdown', async () => {
+  using rig = prepare(3, true);
+  await beat(rig, 1000, true);
+  rig.bootAll();
+  await within(rig, 10_000, () => linesWith(rig, WATCHING).length > 0);
+});
+
+test('a deployment neither marks the heartbeat nor lists the store for that', async () => {
+  using rig = await running(3);
+  const written = [];
+  const write = rig.store.write.bind(rig.store);
+  rig.store.write = (name, data) => write(name, data).then(() => void written.push(heartbeatOf(rig)));
+  for (const instance of rig.instances) {
+    await shutDown(rig, [instance]);
+    rig.boot(instance);
+    await rig.settle();
+    await rig.kernel.sleep(5000);
+  }
+  expect(written).not.toEqual([]);
+  expect(written.filter((text) => text.includes('last'))).toEqual([]);
+});
+
+test('a shutdown adds no heartbeat to a store that has none', async () => {
+  using rig = prepare(3);
+  useBackups(rig.sim, { to: rig.store, every: 1000 });
+  rig.bootAll();
+  await within(rig, 30_000, () => rig.store.entries.size > 0);
+  await shutDown(rig, rig.instances);
+  expect([...rig.store.entries.keys()].filter((name) => name.startsWith('alive'))).toEqual([]);
+});
+
+test('a store that hangs does not make a shutdown time out', async () => {
+  using rig = await running(3);
+  rig.store.write = () => new Promise(() => {});
+  await shutDown(rig, rig.instances);
+  expect(linesWith(rig, 'timed out')).toEqual([]);
+});
+
+test('a founding that needs no backup continues if the store answers once and then fails', async () => {
+  using rig = prepare(3);
+  await beat(rig, 1000);
+  rig.bootAll();
+  await rig.kernel.sleep(500);
+  rig.store.broken.add('list');
+  await rig.kernel.sleep(25_000);
+  expect(rig.fleet.ensembleId).toBeUndefined();
+  expect(linesWith(rig, 'waiting to start: cannot list the backups')).toHaveLength(3);
+  await rig.settle(15_000);
+});
+
+test('it keeps waiting if the store has shown a running ensemble before it failed', async () => {
+  using rig = prepare(3);
+  await beat(rig, 1000);
+  rig.bootAll();
+  await rig.kernel.sleep(2000);
+  await beat(rig, 2000);
+  await rig.kernel.sleep(2000);
+  rig.store.broken.add('list');
+  await rig.kernel.sleep(120_000);
+  expect(rig.fleet.ensembleId).toBeUndefined();
+  rig.store.broken.clear();
+  await rig.settle(60_000);
+});
+
+test('too few instances are not blamed on a store that a founding does not need', async () => {
+  using rig = prepare(1);
+  rig.store.broken.add('list');
+  rig.bootAll();
+  await rig.kernel.sleep(10_000);
+  expect(linesWith(rig, 'waiting to start')).toEqual([expect.stringContaining('found 1 of the 3')]);
+});
