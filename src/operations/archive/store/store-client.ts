@@ -5,6 +5,7 @@ import { Timer } from '../../../io/async/timer.ts';
 import { abortable, sleep } from '../../../io/async/waits.ts';
 import type { Clock } from '../../../seams/clock.ts';
 import type { Logger } from '../../../seams/logger.ts';
+import { Upload } from './upload.ts';
 
 /** How long after a write the contract of a store allows reads and listings not to show it, in ms. */
 export const MAX_LAG = 5000;
@@ -21,8 +22,11 @@ const FIRST_PAUSE = 100;
 
 class StoreTimeout extends Error {}
 
-/** Reports the progress of a call, and can extend its timeout by some ms. Throws if the call has been abandoned. */
-type Progress = (extension?: number) => void;
+/** Reports the progress of a call, and can extend its timeout by some ms. Returns false if the call is over. */
+type Progress = (extension?: number) => boolean;
+
+/** What a store's `read` returns. It can be a stream of Node.js. */
+type Content = AsyncIterable<Uint8Array> & { destroy?(): void; on?(event: 'error', listener: () => void): void };
 
 /** The only caller of a store's methods. Every call has a timeout, and rejects with ABORTED when `signal` aborts. */
 export class StoreClient {
@@ -45,29 +49,28 @@ export class StoreClient {
   }
 
   async write(name: string, data: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
-    async function* pieces(progress: Progress): AsyncGenerator<Uint8Array> {
-      let bytes = 0;
-      progress();
-      for await (const piece of data) {
-        bytes += piece.length;
-        progress(bytes / MIN_BYTES_PER_MS);
-        yield piece;
-        progress(bytes / MIN_BYTES_PER_MS);
-      }
-    }
-    await this.#call(`write ${name}`, TIMEOUT, (progress) => this.store.write(name, pieces(progress)));
+    const upload = new Upload(name, data);
+    await this.#call(`write ${name}`, TIMEOUT, (progress) =>
+      upload.run(
+        (pieces) => this.store.write(name, pieces),
+        (bytes) => progress(bytes / MIN_BYTES_PER_MS),
+      ),
+    ).finally(() => upload.end());
   }
 
   /** Passes each piece of an entry to `consume`. */
   async read(name: string, consume: (piece: Uint8Array) => void, size: 'small' | 'large'): Promise<void> {
     const startedAt = this.clock.now();
     const timeout = size === 'large' ? this.#readTimeout : TIMEOUT;
-    let stream: (AsyncIterable<Uint8Array> & { destroy?(): void }) | undefined;
+    let stream: Content | undefined;
     try {
       await this.#call(`read ${name}`, timeout, async (progress) => {
         stream = await this.store.read(name);
+        // An error outside the loop, such as one from `destroy`, would be an uncaught exception.
+        stream.on?.('error', () => {});
+        if (!progress() && stream.destroy !== undefined) return stream.destroy();
         for await (const piece of stream) {
-          progress();
+          if (!progress()) return;
           consume(piece);
         }
       });
@@ -100,7 +103,7 @@ export class StoreClient {
       const timer = new Timer(this.clock);
       let isOver = false;
       const progress: Progress = (extension = 0) => {
-        if (isOver) throw new Error(`the attempt to ${action} was abandoned`);
+        if (isOver) return false;
         timer.set(LOG_AFTER, () => {
           if (this.#throttle.admits(action, this.clock.now()))
             this.logger('warn', `waiting for the store of backups to ${action}`);
@@ -108,6 +111,7 @@ export class StoreClient {
           const text = `the store timed out: no progress for ${Math.round(limit / 1000)} s on the call to ${action}`;
           timer.set(limit - LOG_AFTER, () => reject(new StoreTimeout(text)));
         });
+        return true;
       };
       progress();
       // A method of the application's store can also throw synchronously.
