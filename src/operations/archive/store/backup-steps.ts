@@ -15,6 +15,7 @@ import { Catalogue } from './catalogue.ts';
 import { BadBackup, download } from './download.ts';
 import { chooseBackup } from './histories.ts';
 import { LabelSink } from './label.ts';
+import { prefixedAmong, prefixMistake } from './prefixes.ts';
 import { Pruning } from './pruning.ts';
 import type { StoreClient } from './store-client.ts';
 
@@ -127,8 +128,11 @@ export class BackupSteps {
     }
     const failures = await this.#pruning.run(listed, name, duty.ledger.good?.name);
     if (failures.length > 0) alarm('old backups cannot be removed, so the store grows', failures.join('; '));
-    if (!listed.includes(name))
+    if (!listed.includes(name)) {
+      const prefixed = prefixedAmong(listed, this.plan.fleet).find((entry) => entry.name === name);
+      if (prefixed !== undefined) throw new Error(`${prefixMistake(prefixed)}, or no backup can be restored`);
       throw new Error(`the store does not list ${name}, so it could not be restored. Does list() return all pages?`);
+    }
     await this.#checkChoice(listed).catch((error) => alarm('a restore would wait', asError(error).message));
   }
 

@@ -13,6 +13,7 @@ import { Catalogue, type Inventory } from './catalogue.ts';
 import { BadBackup, download, judged } from './download.ts';
 import { chooseBackup } from './histories.ts';
 import { LifeWatch } from './life-watch.ts';
+import { PrefixCheck, prefixMistake } from './prefixes.ts';
 import type { StoreClient } from './store-client.ts';
 
 const MANUAL = 'docs/operations/backups.md';
@@ -28,6 +29,7 @@ export interface RestorePlan {
 /** What a store means for an instance that has no ensemble. Methods reject if the store fails. */
 export class StoreRestore {
   readonly #catalogue: Catalogue;
+  readonly #prefixes: PrefixCheck;
   readonly #watch: LifeWatch;
   #inventory: Inventory = { backups: [], heartbeats: [], faults: new Map() };
   #hasRestored = false;
@@ -38,6 +40,7 @@ export class StoreRestore {
     private readonly options: ArchiveOptions,
     private readonly alarm: Warn,
   ) {
+    this.#prefixes = new PrefixCheck(store, plan.fleet);
     this.#catalogue = new Catalogue(store, plan.fleet);
     // A restore loses writes, so it gives the instances of a fleet that is only restarting the time to return.
     this.#watch = new LifeWatch(plan.fleet, options.clock, !plan.restore);
@@ -50,6 +53,7 @@ export class StoreRestore {
   async look(): Promise<{ readonly newest?: string; readonly doubt?: string; readonly life?: string }> {
     const { fleet, restore, readOnly } = this.plan;
     const names = await this.store.list();
+    await this.#prefixes.look(names);
     const backups = backupsAmong(names);
     const inventory: Inventory = restore
       ? await this.#catalogue.inventory(names)
@@ -57,6 +61,8 @@ export class StoreRestore {
     this.#inventory = inventory;
     const life = readOnly ? undefined : this.#watch.observe({ backups, heartbeats: inventory.heartbeats });
     if (!restore) return { life };
+    const { found } = this.#prefixes;
+    if (found !== undefined) return { life, newest: found.name, doubt: `${prefixMistake(found)} (${MANUAL})` };
     const { backup, doubt } = chooseBackup(fleet, inventory);
     const [corrupt] = inventory.faults.keys();
     // Beside a live fleet, the instances of a rehearsal might never see the same backup as the newest.
@@ -81,6 +87,10 @@ export class StoreRestore {
 
   foundedEmpty(): void {
     const { fleet, restore, readOnly } = this.plan;
+    const advice = `If it should have their data, found it again from one of them (${MANUAL}#found-a-fleet-from-data)`;
+    const { found } = this.#prefixes;
+    if (found !== undefined)
+      return this.alarm(`${fleet} starts empty beside its backups, and ${prefixMistake(found)}. ${advice}`);
     const owners = this.#inventory.backups.map(({ origin }) => (origin ? `of ${origin.fleet}` : 'made by hand'));
     if (owners.length === 0) {
       if (readOnly || this.#inventory.heartbeats.length > 0)
@@ -88,7 +98,6 @@ export class StoreRestore {
       return;
     }
     const reason = restore ? 'A fleet restores only those of its own name' : 'The option backups.restore is off';
-    const advice = `If it should have their data, found it again from one of them (${MANUAL}#found-a-fleet-from-data)`;
     this.alarm(`${fleet} starts empty beside backups ${[...new Set(owners)].join(' and ')}. ${reason}. ${advice}`);
   }
 

@@ -73,6 +73,79 @@ test('a listing of only the first page is reported, and the store does not grow'
   expect(stored(rig).length).toBeLessThanOrEqual(8);
 });
 
+const MISTAKE = 'Its list() must return the names without the prefix "eu/"';
+
+/** Makes the store forget to remove its prefix from the names that it lists, after some entries of subfolders. */
+function listWithPrefix({ store }, others: string[] = []): void {
+  store.list = async () => [...others, ...store.entries.keys()].map((name) => `eu/${name}`);
+}
+
+const elsewhere = (folder: string, fleet = 'shop') => folder + backupName(fleet, 'f'.repeat(16), makeZxid(9, 1), 0);
+
+test('a listing with a prefix is reported as that after a backup', async () => {
+  using rig = prepare(3);
+  listWithPrefix(rig);
+  rig.bootAll();
+  await logs(rig, 'a backup has failed');
+  expect(linesWith(rig, 'a backup has failed')).toEqual([expect.stringContaining(MISTAKE)]);
+});
+
+test('a restore waits while its backups are listed with a prefix, also through a failed read', async () => {
+  using rig = prepare(3, true);
+  const name = addBackup(rig.sim, rig.store);
+  listWithPrefix(
+    rig,
+    [1, 2, 3, 4, 5].map((day) => elsewhere(`old/${day}/`)),
+  );
+  rig.bootAll();
+  await logs(rig, MISTAKE, 3);
+  rig.store.broken.add('read');
+  await rig.kernel.sleep(4000);
+  rig.store.broken.clear();
+  await rig.kernel.sleep(40_000);
+  expect(rig.fleet.ensembleId).toBeUndefined();
+  delete rig.store.list;
+  await logs(rig, `founded from ${name}`);
+});
+
+test('without a restore, the warning of an empty start names the prefix', async () => {
+  using rig = prepare(3);
+  rig.store.entries.set(elsewhere(''), new TextEncoder().encode('ZKSN'));
+  listWithPrefix(rig);
+  rig.bootAll();
+  await rig.settle();
+  expect(linesWith(rig, 'shop starts empty beside its backups')[0]).toContain(MISTAKE);
+});
+
+test.each([
+  ['rejects', () => Promise.reject(new Error('NoSuchKey'))],
+  ['returns an error page', () => [new TextEncoder().encode('<Error>NoSuchKey</Error>')]],
+])('backups in subfolders cause no wait and no warning, if a read of a missing entry %s', async (_, missing) => {
+  using rig = prepare(3, true);
+  for (const name of [elsewhere('old/'), elsewhere('staging/'), elsewhere('mail/', 'mail'), elsewhere('tmp.1.')])
+    rig.store.entries.set(name, new TextEncoder().encode('ZKSN'));
+  const read = rig.store.read.bind(rig.store);
+  rig.store.read = (name) => (rig.store.entries.has(name) ? read(name) : missing());
+  rig.bootAll();
+  await logs(rig, WROTE, 3);
+  expect(rig.lines.filter((line) => /prefix|starts empty|has failed|store of backups/.test(line))).toEqual([]);
+});
+
+test('a copy of a backup in a subfolder does not prevent its restore', async () => {
+  using rig = prepare(3, true);
+  const name = addBackup(rig.sim, rig.store);
+  rig.store.entries.set(`copies/${name}`, rig.store.entries.get(name)!);
+  rig.bootAll();
+  await logs(rig, `founded from ${name}`);
+});
+
+test('a listing that still shows the temporary file of a backup is not taken for a prefix', async () => {
+  using rig = prepare(3);
+  rig.store.list = async () => stored(rig).map((name) => `tmp.1.${name}`);
+  rig.bootAll();
+  await logs(rig, 'the store does not list');
+});
+
 test('refused deletions are reported, fail no backup, and are made up for', async () => {
   using rig = prepare(3);
   rig.store.remove = () => Promise.reject(new Error('AccessDenied'));
