@@ -1,4 +1,4 @@
-import { availableParallelism } from 'node:os';
+import { availableParallelism, devNull } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { boundImports } from './support/bound-imports.ts';
@@ -13,6 +13,9 @@ const fromRoot = (path: string) => fileURLToPath(new URL(`../${path}`, import.me
 
 /** Most files share workers, because loading and compiling the library again would take as long as their tests. */
 const SHARED = { isolate: false, setupFiles: ['test/support/shared-worker.ts'] };
+
+/** The AWS SDK must neither ask a metadata service nor read the user's settings. */
+const NO_AWS = { AWS_EC2_METADATA_DISABLED: 'true', AWS_CONFIG_FILE: devNull, AWS_SHARED_CREDENTIALS_FILE: devNull };
 
 export default defineConfig({
   root: fromRoot('.'),
@@ -44,6 +47,7 @@ export default defineConfig({
       { extends: true, test: { name: 'package', include: filesOf('package'), execArgv: [CHEAP_COMPILER] } },
       // The first build pulls an image.
       { extends: true, test: { name: 'compose', include: filesOf('compose'), testTimeout: 600_000 } },
+      { extends: true, test: { name: 's3', include: filesOf('s3'), testTimeout: 300_000, env: NO_AWS } },
     ],
   },
 });

@@ -15,6 +15,8 @@ const PROJECTS = {
   package: /^test\/compatibility\/(?:package\/|releases\/programs\.)/,
   // It needs a Docker engine, and is therefore outside the gate.
   compose: /^test\/system\/containers\/compose\./,
+  // It needs rclone, and is outside the gate too.
+  s3: /^test\/system\/s3\//,
   isolated: /\.isolated\.test\.ts$/,
   long: /\.long\.test\.ts$|^test\/(?:repo|system\/(?:corruption|ensemble|manual)|unit\/(?:cli|server\/thread))\//,
   quick: /./,
