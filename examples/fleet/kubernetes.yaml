@@ -1,9 +1,9 @@
+# First set the storageClassName of flags-backups below. The pods are pending until that claim is bound.
 # kubectl create secret generic flags --from-literal=secret=$(openssl rand -hex 32)
 # kubectl apply --filename kubernetes.yaml
 # Then pin the ID from "an instance of ensemble ID" in the log, so that new pods cannot found a second ensemble while the
 # old ones wait for their volumes. Delete this map to restore a backup.
 # kubectl create configmap flags --from-literal=ensembleId=ID
-# For backups, mount one ReadWriteMany volume in all pods and set BACKUP_DIR to it. BackupIsOld fires until you do.
 # After scaling to 0, return to the earlier number of replicas first, because any of their volumes can have a vote.
 apiVersion: v1
 kind: Service
@@ -31,6 +31,18 @@ spec:
   maxUnavailable: 1 # limits drains; not rolling updates, scaling, deletions or evictions under node pressure
   selector:
     matchLabels: { app: flags }
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: flags-backups # all pods share it, and it must outlive their own volumes
+spec:
+  accessModes: [ReadWriteMany]
+  # User 1000 must be able to write to it, and all pods must see a write within 5 s. For NFS, give the class
+  # `mountOptions: [actimeo=1]`. See docs/operations/backups.md#mount-a-shared-directory.
+  storageClassName: shared
+  resources:
+    requests: { storage: 5Gi } # for 24 backups
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -79,6 +91,7 @@ spec:
             - { name: election, containerPort: 2882 }
           env:
             - { name: DISCOVER, value: flags-instances }
+            - { name: BACKUP_DIR, value: /backups }
             - name: ZONE # empty unless the cluster copies this label from the node to the pod
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
@@ -102,7 +115,12 @@ spec:
             httpGet: { path: /readyz, port: 7000 }
             periodSeconds: 2
             failureThreshold: 3 # outlasts an election, during which no instance is ready
-          volumeMounts: [{ name: data, mountPath: /data }]
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: backups, mountPath: /backups }
+      volumes:
+        - name: backups
+          persistentVolumeClaim: { claimName: flags-backups }
   volumeClaimTemplates:
     - metadata:
         name: data

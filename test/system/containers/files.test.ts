@@ -79,6 +79,14 @@ describe('the pod', () => {
       });
   });
 
+  test('writes its backups to a claim that all pods share', () => {
+    const directory = container.env.find(({ name }) => name === 'BACKUP_DIR')?.value;
+    const mount = container.volumeMounts.find(({ mountPath }) => mountPath === directory);
+    const { claimName } = pod.volumes.find(({ name }) => name === mount.name).persistentVolumeClaim;
+    const claim = objects.find(({ kind, metadata }) => kind === 'PersistentVolumeClaim' && metadata.name === claimName);
+    expect(claim.spec.accessModes).toEqual(['ReadWriteMany']);
+  });
+
   test('requests all the memory that it may use', () => {
     const { limits, requests } = container.resources;
     expect(numberIn(limits?.memory, /^(\d+)Mi$/)).toBeGreaterThanOrEqual(256);
