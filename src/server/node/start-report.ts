@@ -14,8 +14,8 @@ const KIND_LENGTH = 20;
 
 /**
  * Says what a start waits for: to the logger, or else as a process warning. It asks on a timer of its own, so that it
- * also reports a step that hangs. Any further reason must itself have lasted for `PATIENCE`, because the brief
- * steps after a long wait are not worth a warning. Its time adds up, because a start can alternate between two.
+ * also reports a step that hangs. Any further reason must itself have lasted for `PATIENCE`, because the brief steps after a
+ * long wait are not worth a warning. Its time adds up, because a start can alternate between two.
  */
 export class StartReport {
   readonly #timer: Timer;

@@ -7,7 +7,7 @@ const MISSED_PERIODS = 3;
 
 type Sign = Pick<Heartbeat, 'ensembleId' | 'time' | 'isLast'>;
 
-/** Tells from successive looks at a store whether an ensemble is writing to it. It compares no wall clocks. */
+/** Tells from successive looks at a store whether an ensemble is writing to it. It needs no common wall clock. */
 export class LifeWatch {
   /** A store that lags can alternate between old and new contents, so only a sign that was never seen counts. */
   readonly #seen = new Set<string>();

@@ -74,7 +74,7 @@ test('a founding that would restore watches even after a shutdown', async () => 
   await within(rig, 10_000, () => linesWith(rig, WATCHING).length > 0);
 });
 
-test('a deployment neither marks the heartbeat nor lists the store for that', async () => {
+test('a deployment does not mark the heartbeat', async () => {
   using rig = await running(3);
   const written = [];
   const write = rig.store.write.bind(rig.store);
