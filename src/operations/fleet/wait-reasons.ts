@@ -10,7 +10,8 @@ export function waitReason(start: Start): string {
   const { host, life, directory, presence } = start;
   const { member, backups, view } = presence;
   if (directory.isBusy) return `its data directory ${host.dataDir} does not respond. Check the disk`;
-  if (life.state === 'restoring')
+  // A restore that is repeated reports why the last attempt has failed.
+  if (life.state === 'restoring' && backups?.failure === undefined)
     return `it is restoring the newest backup (${view.backup}), which takes longer for a large tree. If this lasts, check the store and the disk`;
   if (life.state === 'abandoning')
     return 'it is stopping its replica, to leave an ensemble whose data is lost. If this lasts, check the disk';

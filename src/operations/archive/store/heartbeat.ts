@@ -44,6 +44,6 @@ export async function readHeartbeat(store: StoreClient, name: string): Promise<H
     ensembleId: NAME.exec(name)![2],
     time: Date.parse(time) || 0,
     period: periodOf(Number(period) || MAX_PERIOD),
-    isLast: mark === LAST,
+    isLast: mark === LAST || undefined,
   };
 }

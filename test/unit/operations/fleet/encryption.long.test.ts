@@ -213,7 +213,11 @@ test.each([
 });
 
 test.each<[Deployment, Deployment, RegExp]>([
-  [NEW, { secret: 'other' }, /authentication failed, so check the options name and secret$/],
+  [
+    NEW,
+    { secret: 'other' },
+    /authentication failed, so check the options name and secret\. Start the others, or remove/,
+  ],
   [NEW, { secret: ['other', 'more'] }, /a new secret can come first only once every instance accepts it/],
   [NEW, { secret: 'secret\n' }, /the secrets differ only in surrounding white space, such as a trailing newline/],
   [OLD, { secret: 'secret\n' }, /check the options name and secret, including .* a trailing newline/],

@@ -50,7 +50,9 @@ test('too few instances wait, and log why', async () => {
   for (let i = 0; i < 2; i++) rig.boot(rig.add());
   await rig.kernel.sleep(60_000);
   expect(rig.fleet.ensembleId).toBeUndefined();
-  expect(hasLine(rig, /^shop is waiting to start: found 2 of the 3 instances that a new ensemble needs$/)).toBe(true);
+  expect(
+    hasLine(rig, /^shop is waiting to start: found 2 of the 3 instances that a new ensemble needs\. Start the/),
+  ).toBe(true);
   rig.boot(rig.add());
   await rig.settle();
 });
