@@ -109,7 +109,7 @@ export class BackupJob {
     }
   }
 
-  /** Marks the heartbeat, if there is one. A failure only makes the next founding wait for the silence. */
+  /** Marks the heartbeat, if there is one. A failure only makes the next founding wait longer. */
   #beatLast(): Promise<void> {
     const { node, store, clock, logger } = this.host;
     const { fleet, every } = this.plan;

@@ -1,6 +1,4 @@
 import { expect, test } from 'vitest';
-import { makeZxid } from '../../../../src/base/model/zxid.ts';
-import { backupName } from '../../../../src/operations/archive/store/backup-names.ts';
 import { writeHeartbeat } from '../../../../src/operations/archive/store/heartbeat.ts';
 import { linesWith, prepare } from './backup-rig.ts';
 import { useBackups } from './data.ts';
@@ -26,48 +24,53 @@ async function running(size: number, thread = false) {
   return rig;
 }
 
-/** Founds a fleet on a copy of a store's entries, and returns whether it had to watch them. */
-async function watches({ entries }): Promise<boolean> {
+/** Founds a fleet on a copy of a store's entries, and returns for how many seconds it has watched them. */
+async function watch({ entries }): Promise<number> {
   using rig = prepare(3);
   for (const [name, bytes] of entries) rig.store.entries.set(name, bytes);
   rig.bootAll();
   await rig.settle(60_000);
   expect(linesWith(rig, 'starts empty')).not.toEqual([]);
-  return linesWith(rig, WATCHING).length > 0;
+  return Number(/for (\d+) s/.exec(linesWith(rig, 'watching the store')[0])![1]);
 }
 
 test.for([
   { size: 3, thread: false },
   { size: 5, thread: true },
-])('after $size instances have shut down together, a founding does not watch', async ({ size, thread }) => {
+])('after $size instances have shut down together, a founding watches briefly', async ({ size, thread }) => {
   using rig = await running(size, thread);
   await shutDown(rig, rig.instances);
-  expect(await watches(rig.store)).toBe(false);
+  expect(await watch(rig.store)).toBe(9);
 });
 
-test('nor does it after they have shut down in turn', async () => {
+test('so it does after they have shut down in turn', async () => {
   using rig = await running(3);
   for (const instance of rig.instances) await shutDown(rig, [instance]);
-  expect(await watches(rig.store)).toBe(false);
+  expect(await watch(rig.store)).toBe(9);
 });
 
-test('it watches after a crash, also of a fleet that had shut down before', async () => {
+test('it watches in full after a crash, also of a fleet that had shut down before', async () => {
   using rig = await running(3);
   await shutDown(rig, rig.instances);
   rig.bootAll();
   await within(rig, 10_000, () => !heartbeatOf(rig).includes('last'));
   for (const instance of rig.instances) rig.crash(instance);
-  expect(await watches(rig.store)).toBe(true);
+  expect(await watch(rig.store)).toBe(30);
 });
 
-test('a backup that is later than the last heartbeat is a sign of life', async () => {
-  using rig = prepare(0);
+test('nothing is founded beside a fleet that has just restarted, although the store lags', async () => {
+  using rig = prepare(3);
   await beat(rig, 1000, true);
-  rig.store.entries.set(backupName('shop', EARLIER, makeZxid(1, 1), 2000), new Uint8Array());
-  expect(await watches(rig.store)).toBe(true);
+  rig.bootAll();
+  // The first heartbeat after a start is due in 3 s, and the store can show it 5 s later.
+  await rig.kernel.sleep(8000);
+  await beat(rig, 2000);
+  await rig.kernel.sleep(20_000);
+  expect(rig.fleet.ensembleId).toBeUndefined();
+  expect(linesWith(rig, 'has this name and is writing')).toHaveLength(3);
 });
 
-test('a founding that would restore watches even after a shutdown', async () => {
+test('a founding that would restore watches in full even after a shutdown', async () => {
   using rig = prepare(3, true);
   await beat(rig, 1000, true);
   rig.bootAll();
