@@ -31,6 +31,8 @@ export function resolveBackups(
       'BAD_OPTIONS',
       'option backups.readOnly: requires backups.restore, or the store would be unused',
     );
+  if (typeof to === 'string' && /^\w{2,}:\/\//.test(to))
+    warn('option backups.to is a URL, but is used as the path of a directory. For a bucket, see examples/s3-store.ts');
   const schedule = {
     every: integerOption('backups.every', every ?? DEFAULTS.backups.every, 1000),
     keep: integerOption('backups.keep', keep ?? DEFAULTS.backups.keep, 1),

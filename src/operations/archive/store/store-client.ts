@@ -40,8 +40,14 @@ export class StoreClient {
     private readonly signal: AbortSignal | undefined,
   ) {}
 
-  list(): Promise<readonly string[]> {
-    return this.#call('list its entries', TIMEOUT, () => this.store.list());
+  async list(): Promise<readonly string[]> {
+    const listed: unknown = await this.#call('list its entries', TIMEOUT, () => this.store.list());
+    // The key of an entry is optional in the types of some SDKs.
+    const names: unknown[] = Array.isArray(listed)
+      ? listed.filter((name) => name !== undefined && name !== null)
+      : [undefined];
+    if (names.every((name) => typeof name === 'string')) return names;
+    throw new Error('the list() of the store must resolve to an array of names, which are strings');
   }
 
   async remove(name: string): Promise<void> {

@@ -176,3 +176,9 @@ describe('a download', () => {
     expect(consumed).toEqual([]);
   });
 });
+
+test('a listing that does not consist of names is a failure, and not an empty store', async () => {
+  for (const listed of [undefined, { Contents: [] }, [{ Key: 'a' }]])
+    await expect(clientOf({ list: async () => listed }).list()).rejects.toThrow('must resolve to an array of names');
+  expect(await clientOf({ list: async () => ['a', undefined] }).list()).toEqual(['a']);
+});
