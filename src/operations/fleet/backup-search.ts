@@ -82,7 +82,7 @@ export class BackupSearch {
       this.#restoreFailure = undefined;
       return true;
     } catch (error) {
-      this.#restoreFailure = `cannot restore a backup: ${asError(error).message}`;
+      this.#restoreFailure = `cannot restore a backup: ${asError(error).message}. It is tried again until this cause is removed`;
       this.#mayRestore = false;
       return false;
     }

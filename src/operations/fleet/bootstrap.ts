@@ -231,7 +231,8 @@ export function obstacleOf(view: BootstrapView): string | null {
   if (ensembleId !== undefined) {
     const other = peers.find(({ status }) => status.ensemble !== undefined)?.status.ensemble?.id;
     const hint = other === undefined ? '' : `, but one of ensemble ${other}: check the option ensembleId`;
-    const advice = 'Start one, and check that discover lists it. To found a new ensemble, remove the option ensembleId';
+    const advice =
+      'Start one, and check that discover lists it. Remove the option ensembleId only if all its data is lost';
     return withGaps(`no instance of ensemble ${ensembleId} has responded${hint}`, round, advice);
   }
   const ensembles = ensemblesIn(view);
@@ -254,7 +255,7 @@ export function obstacleOf(view: BootstrapView): string | null {
     return withGaps(
       'not founding an ensemble, because an unreachable instance might have one',
       round,
-      'Start it, or correct discover',
+      'Start it, or remove it from discover if it has no data',
     );
   return quietFor < SETTLE_TIME
     ? 'discovery is still finding new addresses. If this lasts, check that discover returns the same ones each time'

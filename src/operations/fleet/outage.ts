@@ -4,6 +4,7 @@ import { type Round, withGaps } from './peers.ts';
 import { addressOf, type InstanceState } from './status.ts';
 
 const MANUAL = 'docs/operations/fleet.md#when-a-majority-is-lost';
+const REFUSED = `If those belong to another fleet, the voters of this one are missing (${MANUAL})`;
 
 /** The ways out if no instance has data. `backup` is that of {@link InstanceState}, and `ensembleId` the option. */
 export function noDataAdvice({ backup, ensembleId }: Pick<InstanceState, 'backup'> & { ensembleId?: string }): string {
@@ -31,6 +32,9 @@ export function leaderlessReason(
   const missing = voters.filter((voter) => !found.some(({ id }) => id === voter.id));
   const needed = Math.floor(voters.length / 2) + 1 - (voters.length - missing.length);
   const names = (servers: readonly ServerSpec[]): string => servers.map((one) => describe(one, found)).join(', ');
+  // Voters that refuse this instance are not lost, and the advice for that case would destroy data.
+  if (needed > 0 && missing.filter((voter) => isRefusing(voter, round)).length >= needed)
+    return withGaps('no leader, as the instances at the addresses of the voters refuse this one', round, REFUSED);
   if (lostAdvice !== undefined) {
     const start = `Start its voters on their data directories: ${names(voters)}`;
     return withGaps(
@@ -38,7 +42,7 @@ export function leaderlessReason(
       round,
     );
   }
-  const check = 'Check their logs, and that they reach all three ports of each other';
+  const check = 'If this lasts, check their logs, and that they reach all three ports of each other';
   if (needed <= 0) return withGaps(`no leader among the voters ${names(voters)}`, round, check);
   // The log repeats a reason at once only if its beginning has changed, so the count comes early.
   const text = `no leader, as ${missing.length} of ${voters.length} voters are missing: ${names(missing)}`;
@@ -48,6 +52,9 @@ export function leaderlessReason(
   const force = `If their data is lost, stop all instances, run ${command} on the one with the latest transaction, start that one first, and then the others with empty directories. If none has a transaction, empty them all (${MANUAL})`;
   return withGaps(`${text}. ${restart}. ${scale}. ${force}`, round);
 }
+
+const isRefusing = (voter: ServerSpec, { gaps }: Round): boolean =>
+  gaps.some((gap) => gap.startsWith(`${formatAddress(addressOf(voter))} `) && gap.includes('authentication failed'));
 
 /** The id and the address remain, because several instances can run on one host. */
 function describe(voter: ServerSpec, found: readonly InstanceState[]): string {

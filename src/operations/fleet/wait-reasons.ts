@@ -9,7 +9,7 @@ import type { Member } from './presence.ts';
 export function waitReason(start: Start): string {
   const { host, life, directory, presence } = start;
   const { member, backups, view } = presence;
-  if (directory.isBusy) return `its data directory ${host.dataDir} does not respond. Check the disk`;
+  if (directory.isBusy) return `its data directory ${host.dataDir} is slow or does not respond. Check the disk`;
   // A restore that is repeated reports why the last attempt has failed.
   if (life.state === 'restoring' && backups?.failure === undefined)
     return `it is restoring the newest backup (${view.backup}), which takes longer for a large tree. If this lasts, check the store and the disk`;

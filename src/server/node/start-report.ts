@@ -9,20 +9,21 @@ import type { Logger } from '../../seams/logger.ts';
 const PERIOD = 500;
 /** A start is first reported after this many ms, which is longer than an ordinary one takes. */
 const PATIENCE = 5000;
+/** A reason is reported only when it has lasted for this many ms, so that a brief step is not blamed for a long start. */
+const MIN_DURATION = 2500;
 /** This many characters at the beginning of a reason tell it from others. */
 const KIND_LENGTH = 20;
 
 /**
  * Says what a start waits for: to the logger, or else as a process warning. It asks on a timer of its own, so that it
- * also reports a step that hangs. Any further reason must itself have lasted for `PATIENCE`, because the brief steps after a
- * long wait are not worth a warning. Its time adds up, because a start can alternate between two.
+ * also reports a step that hangs.
  */
 export class StartReport {
   readonly #timer: Timer;
   readonly #throttle = new LogThrottle();
-  /** The ms that each kind of reason has lasted. */
+  /** The ms that each kind of reason has lasted. They add up, because a start can alternate between two. */
   readonly #waited = new Map<string, number>();
-  #looks = 0;
+  #total = 0;
   #reason: (() => string) | undefined;
 
   /** @param subject begins the message, such as the name of a fleet */
@@ -51,8 +52,8 @@ export class StartReport {
     const kind = reason.slice(0, KIND_LENGTH);
     const waited = (this.#waited.get(kind) ?? 0) + PERIOD;
     this.#waited.set(kind, waited);
-    const isDue = ++this.#looks * PERIOD === PATIENCE || waited >= PATIENCE;
-    if (!isDue || !this.#throttle.admits(kind, this.clock.now())) return;
+    this.#total += PERIOD;
+    if (this.#total < PATIENCE || waited < MIN_DURATION || !this.#throttle.admits(kind, this.clock.now())) return;
     const text = `${this.subject} is waiting to start: ${reason}`;
     if (this.logger === silent) emitHostWarning(text);
     else this.logger('warn', text);

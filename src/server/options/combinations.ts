@@ -1,5 +1,6 @@
 import type { EnsembleNodeOptions } from '../../api/ensemble-node-options.ts';
 import type { FleetOptions } from '../../api/fleet-options.ts';
+import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { type Warn, warnIneffective } from '../../base/validation/rules.ts';
@@ -94,10 +95,16 @@ export function checkOtherPorts(
   }
 }
 
-/** Rejects two ports on one address. A start that waits for its ports would wait for the node itself. */
-export function checkDistinctPorts(options: AnyOptions): void {
+/**
+ * Rejects two ports on one address. A start that waits for its ports would wait for the node itself. `own` is set if
+ * the options name the node's TCP ports for other servers.
+ */
+export function checkDistinctPorts(options: AnyOptions, own: ServerSpec | undefined): void {
   const { clientHost = DEFAULTS.clientHost, secureClientHost = DEFAULTS.clientHost, admin, prometheus } = options;
+  const ownHost = options.listenHost ?? own?.host ?? '';
   const ports = [
+    { option: 'quorumPort', host: ownHost, port: own?.quorumPort },
+    { option: 'electionPort', host: ownHost, port: own?.electionPort },
     // The application's own sockets need not use the ports of this machine.
     { option: 'clientPort', host: clientHost, port: options.sockets ? undefined : options.clientPort },
     { option: 'secureClientPort', host: secureClientHost, port: options.secureClientPort },

@@ -186,8 +186,9 @@ function planNode(options: EnsembleNodeOptions, form: Form, platform: Platform):
   const admin = options.admin && resolveAdmin(options.admin);
   const prometheus = options.prometheus && resolvePrometheus(options.prometheus);
   const resolved = resolveOptions({ ...local, ...seams }, form, platform.memory());
-  // Without that wait, a member serves and logs that one of its HTTP ports is unavailable.
-  if (resolved.releaseTimeout > 0) checkDistinctPorts(local);
+  const namesOwnPorts = form === 'member' && !resolved.standalone && !options.transport && !thread?.module;
+  // Without a `releaseTimeout`, a member serves and logs that one of its HTTP ports is unavailable.
+  if (resolved.releaseTimeout > 0) checkDistinctPorts(local, namesOwnPorts ? resolved.self : undefined);
   return { options, seams, thread, admin, prometheus, resolved };
 }
 

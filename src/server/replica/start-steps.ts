@@ -30,6 +30,7 @@ export function stepOf({ kind, serving, leaderId }: Peer, servers: readonly Conf
   const voters = servers
     .filter(({ role }) => role !== 'observer')
     .map(({ id, host, electionPort }) => `server ${id} (${formatAddress({ host, port: electionPort })})`);
-  const advice = 'Start a majority of them on their data directories, and check that they reach each other';
+  const advice =
+    'Start a majority of them on their data directories. If they run, check that they reach each other, with the same settings for TLS and SASL';
   return `no leader among the voters ${voters.join(', ')}. ${advice}`;
 }

@@ -105,7 +105,9 @@ describe.concurrent('without a logger', () => {
 
   test('a server that joins names the addresses that do not respond', async () => {
     const [port] = await freePortRanges(1, 4);
-    expect(await warningOf(FORMS.join(port), `has responded at ${host}:${port + 3}`)).toContain('the option join');
+    expect(await warningOf(FORMS.join(port), `has answered its query at ${host}:${port + 3}`)).toContain(
+      'the option join',
+    );
   });
 
   test('a thread whose module hangs is named', async () => {
@@ -174,6 +176,10 @@ test.for(Object.keys(FORMS))('two ports on one address are refused (%s)', async 
   expect(await refusal({ clientPort: 9000, admin: { port: 9000 } })).toContain('must differ from clientPort');
 });
 
+test.for(['member', 'join'])('so is one of the ports for other servers (%s)', async (form) => {
+  await expect(start({ ...FORMS[form](2000), admin: { port: 2001 } })).rejects.toThrow('must differ from quorumPort');
+});
+
 test('one port number on two addresses is accepted, and so are two ports that the system chooses', async () => {
   const [port] = await freePortRanges(1, 1);
   const node = await start({ admin: { port }, prometheus: { host: '::1', port } });
@@ -186,4 +192,12 @@ test('a member that does not wait for its ports still serves with two equal ones
   const [port] = await freePortRanges(1, 4);
   const equal = { admin: { port }, prometheus: { port } };
   expect((await start({ ...FORMS.member(port), ...equal, releaseTimeout: 0 })).serving).toBe(true);
+});
+
+test('a URL in place of the directory of backups causes a warning', async () => {
+  const lines: string[] = [];
+  const logger = (_level: string, text: string) => void lines.push(text);
+  const options = { ...FORMS.fleet(2000), backups: { to: 's3://bucket/x' }, logger, signal: AbortSignal.abort() };
+  await expect(start(options)).rejects.toMatchObject({ code: 'ABORTED' });
+  expect(lines).toEqual([expect.stringMatching(/backups\.to is a URL.*s3-store\.ts/)]);
 });

@@ -121,7 +121,7 @@ async function join(
 }
 
 const noMemberAt = (servers: JoinPlan['servers']): string =>
-  `no member of the ensemble has responded at ${servers.map(formatAddress).join(', ')}. Start a majority of the members, and check that the option join lists their election ports`;
+  `no member of the ensemble has answered its query at ${servers.map(formatAddress).join(', ')}. Check that a majority of them runs, with reconfigEnabled, and that the option join lists their election ports`;
 
 /**
  * What a storage without a data directory knows. It cannot store an id, so that is derived from the address: the server

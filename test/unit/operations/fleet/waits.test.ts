@@ -65,7 +65,7 @@ test('searching: a promise that cannot be stored names the disk', async () => {
   instances[0].disk.hang(/zab-ensemble\.copy/);
   for (const instance of instances) rig.boot(instance);
   expect((await reasons(rig)).sort()).toEqual([
-    expect.stringMatching(/^its data directory \S+ does not respond\. Check the disk$/),
+    expect.stringMatching(/^its data directory \S+ is slow or does not respond\. Check the disk$/),
     expect.stringMatching(/^the instances are agreeing on the first members\. If this lasts, check their logs/),
   ]);
 });
@@ -111,10 +111,30 @@ test('joining: a leader whose quorum port is blocked is named', async () => {
   await expectReason(rig, /^not yet synchronised with the leader at .*quorum port$/);
 });
 
-test('joining: a start whose reason alternates is reported as early', async () => {
+test('joining: a start whose reason changes is reported once one of them has lasted', async () => {
   using rig = await started(3, { writes: false });
   await restartFarBehind(rig, withRole(rig, 'following'));
+  await rig.kernel.sleep(1000);
   await expectReason(rig, /^no leader among|^not yet synchronised/);
+});
+
+test('joining: a member with the wrong secret is not advised to force a membership', async () => {
+  using rig = await started(3, { writes: false });
+  const instance = withRole(rig, 'following');
+  rig.crash(instance);
+  rig.deployment = { secret: 'other' };
+  rig.boot(instance);
+  await expectReason(rig, /^no leader, as .* refuse this one.*check the options name and secret(?!.*--force)/);
+});
+
+test.for([3000, 3500, 4000, 4500])('a founding whose last instance is %i ms late blames no brief step', async (ms) => {
+  using rig = empty();
+  const [late, ...early] = [rig.add(), rig.add(), rig.add()];
+  for (const instance of early) rig.boot(instance);
+  await rig.kernel.sleep(ms);
+  rig.boot(late);
+  await rig.settle();
+  expect(linesWith(rig, WAITING).filter((line) => !line.includes('found 2 of the 3'))).toEqual([]);
 });
 
 test('abandoning: a replica that does not stop is named', async () => {
