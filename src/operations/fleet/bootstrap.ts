@@ -263,9 +263,9 @@ export function obstacleOf(view: BootstrapView): string | null {
 }
 
 function tooFew({ round, voters }: BootstrapView): string {
-  const { peers, listed, gaps } = round;
+  const { peers, listed } = round;
   const count = `found ${peers.length + 1} of the ${voters} instances that a new ensemble needs`;
-  if (gaps.length > 0) return withGaps(count, round, 'Start the others, or remove these causes');
+  if (round.gaps.length > 0) return withGaps(count, round, 'Start the others, or remove these causes');
   return peers.length === 0 && listed?.length === 0
     ? `${count}. The option discover lists only this one: start and list the others, or set \`voters: 1\` to run alone`
     : `${count}. Start the others, and check that discover lists them before they are ready`;
