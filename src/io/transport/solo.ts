@@ -1,8 +1,12 @@
 import type { OpenTransport, QuorumLink, QuorumLinkHandler, Transport } from '../../seams/transport.ts';
 
+/** Also true of a transport that inherits from one. */
+export const isSolo = (transport: Transport): boolean => 'isSolo' in transport;
+
 /** The transport of a server without an ensemble. It opens no port and reaches no other server. */
-export function soloTransport(): Transport {
+export function soloTransport(): Transport & { readonly isSolo: true } {
   return {
+    isSolo: true,
     open({ clock }, _handler, done) {
       let closed = false;
       const dial = (peer: number, handler: QuorumLinkHandler): QuorumLink => {

@@ -1,5 +1,6 @@
 import { DataError } from '../../base/model/errors.ts';
 import { epochOf, formatZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import { isSolo } from '../../io/transport/solo.ts';
 import type { Done, Recovered } from '../../seams/storage.ts';
 import type { EnsembleConfig } from '../../zab/ensemble-config.ts';
 import type { History } from '../../zab/history.ts';
@@ -62,7 +63,7 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
       server: id,
     });
     const hasFiles = sink.hasSnapshot || !found.lastZxid.isZero();
-    const fault = (options.standalone ? missingVoters(id, parts.ensemble) : null) ?? faultOf(found, hasFiles, parts);
+    const fault = missingVoters(options, parts.ensemble) ?? faultOf(found, hasFiles, parts);
     if (fault !== null || hasFiles) return done(fault);
     // ZooKeeper refuses a directory that has a log but no snapshot. So an empty store first gets a snapshot of the
     // empty tree, as in ZooKeeper.
@@ -72,8 +73,8 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
 }
 
 /** A server without ports for other servers would wait for ever for the voters that its directory names. */
-function missingVoters(id: number, { quorum }: EnsembleConfig): DataError | null {
-  if (quorum.isQuorum(quorum.bit(id))) return null;
+function missingVoters({ id, transport }: ResolvedOptions, { quorum }: EnsembleConfig): DataError | null {
+  if (!isSolo(transport) || quorum.isQuorum(quorum.bit(id))) return null;
   const problem = `the data directory belongs to an ensemble with the voters ${quorum.ids.join(', ')}, so it cannot run as a single server`;
   const advice =
     'Nothing was changed: set the option discover as before, or servers for static members. To keep the data and run alone, stop the other servers for good and run `npx zab-ensemble members DATA_DIR --force`';

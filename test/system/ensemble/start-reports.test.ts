@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, type MockInstance, onTestFinished, test, vi } from 'vitest';
 import { freePortRanges } from '../../../examples/support/ports.ts';
-import { createEnsembleNode, type EnsembleNode } from '../../../src/index.ts';
+import { createEnsembleNode, type EnsembleNode, tcpTransport } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';
 import { run } from '../../unit/cli/server-process.ts';
@@ -148,6 +148,20 @@ test.for([false, true])(
     expect((await start({ dataDir, thread })).tree.exists('/kept')).toBeDefined();
   },
 );
+
+test('a standalone member needs a transport of its own to reach the voters in its directory', async () => {
+  const servers = (await freePortRanges(3, 3)).map((port, i) => ({ id: i + 1, ...at(port) }));
+  const members = servers.map(({ id }) => ({ id, servers, dataDir: directory(), reconfigEnabled: true }));
+  const nodes = await Promise.all(members.map(start));
+  await nodes[0].reconfigure({ remove: [3] });
+  await nodes[0].session.create('/later');
+  await Promise.all(nodes.map((node) => node.stop()));
+
+  const alone = { ...members[0], servers: [servers[0]], standalone: true };
+  await expect(start(alone)).rejects.toMatchObject({ code: 'FOREIGN' });
+  const [first] = await Promise.all([start({ ...alone, transport: tcpTransport() }), start(members[1])]);
+  expect(first.tree.exists('/later')).toBeDefined();
+});
 
 test('the directory of a fleet with one voter still runs as a single server', async () => {
   const [[port], dataDir] = [await freePortRanges(1, 3), directory()];
