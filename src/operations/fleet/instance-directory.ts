@@ -11,7 +11,7 @@ import type { Seed } from './seed.ts';
 import type { InstanceState } from './status.ts';
 
 /** What a start has found in the directory. */
-export interface Findings {
+interface DirectoryState {
   readonly record: InstanceRecord;
   readonly hosts: InstanceRecord['hosts'];
   readonly seed: Seed | undefined;
@@ -41,7 +41,12 @@ export class InstanceDirectory {
   #content: Content;
   #isStoringHostNames = false;
 
-  constructor(file: InstanceFile, { record, hosts, seed, content }: Findings, traits: () => Traits, logger: Logger) {
+  constructor(
+    file: InstanceFile,
+    { record, hosts, seed, content }: DirectoryState,
+    traits: () => Traits,
+    logger: Logger,
+  ) {
     this.hostNames = new HostNames(hosts);
     this.#file = file;
     this.#traits = traits;

@@ -43,10 +43,8 @@ export class StoreClient {
   async list(): Promise<readonly string[]> {
     const listed: unknown = await this.#call('list its entries', TIMEOUT, () => this.store.list());
     // The key of an entry is optional in the types of some SDKs.
-    const names: unknown[] = Array.isArray(listed)
-      ? listed.filter((name) => name !== undefined && name !== null)
-      : [undefined];
-    if (names.every((name) => typeof name === 'string')) return names;
+    const names = Array.isArray(listed) ? listed.filter((name) => name !== undefined && name !== null) : undefined;
+    if (names?.every((name) => typeof name === 'string')) return names;
     throw new Error('the list() of the store must resolve to an array of names, which are strings');
   }
 
