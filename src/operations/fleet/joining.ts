@@ -71,7 +71,7 @@ function serviceOf(start: Start, ended: () => Promise<void>): Service {
     explainOutage: () => `Cause: ${outageReason(start, presence.member!)}`,
     shutdownBegun: () => presence.member?.membership.leave(),
     beforeStop: (signal) => presence.member?.membership.handOver(signal),
-    close: ended,
+    close: async () => void (await Promise.all([presence.member?.membership.signOff(), ended()])),
   };
 }
 

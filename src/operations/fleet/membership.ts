@@ -148,12 +148,18 @@ export class Membership {
   }
 
   /** After {@link leave}, waits until the fleet no longer needs this instance. */
-  async handOver(signal: AbortSignal): Promise<void> {
-    const departure = this.#departure!;
-    const departed = departure.wait(signal);
+  handOver(signal: AbortSignal): Promise<void> {
+    const departed = this.#departure!.wait(signal);
     this.#host.drained?.();
-    await departed;
-    if (departure.endsFleet) await this.#host.backupRota?.fleetStopping?.();
+    return departed;
+  }
+
+  /**
+   * Tells the store if this shutdown ends the fleet. It must follow the node's end: a leader that waited for the store
+   * first would lose its followers meanwhile, and then wait for them to hand over.
+   */
+  signOff(): Promise<void> | undefined {
+    return this.#departure?.endsFleet ? this.#host.backupRota?.fleetStopping?.() : undefined;
   }
 
   /** The members in the latest configuration that any instance has reported. */

@@ -101,6 +101,20 @@ test('a shutdown adds no heartbeat to a store that has none', async () => {
   expect([...rig.store.entries.keys()].filter((name) => name.startsWith('alive'))).toEqual([]);
 });
 
+test('the last heartbeat does not delay the end of a node, so no leader outlasts its followers', async () => {
+  using rig = await running(3);
+  const nodes = rig.instances.map(({ node }) => node!);
+  const serving: number[] = [];
+  const write = rig.store.write.bind(rig.store);
+  rig.store.write = async (name, data) => {
+    await rig.kernel.sleep(300);
+    serving.push(nodes.filter((node) => node.serving).length);
+    await write(name, data);
+  };
+  await shutDown(rig, rig.instances);
+  expect([Math.max(...serving), heartbeatOf(rig)]).toEqual([0, expect.stringContaining('last')]);
+});
+
 test('a store that hangs does not make a shutdown time out', async () => {
   using rig = await running(3);
   rig.store.write = () => new Promise(() => {});
