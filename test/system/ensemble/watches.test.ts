@@ -149,7 +149,8 @@ test('watches get the difference when the replica is replaced by a snapshot', as
   await writer.delete('/dir/reborn');
   await writer.create('/dir/reborn', 'x');
   await writer.create('/dir/new');
-  for (let k = 0; k < 300; k++) await writer.setData('/', `${k}`);
+  // The log is purged at the fourth snapshot, and one can take a whole `snapCount` of writes.
+  for (let k = 0; k < 600; k++) await writer.setData('/', `${k}`);
   rig.log.length = 0;
   // Only what is on disk reaches back so far; without the log it takes a snapshot.
   const before = leader.metrics().snapshotsSent;
