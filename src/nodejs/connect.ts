@@ -3,11 +3,12 @@
 import type { Session } from '../api/session.ts';
 import { detached } from '../base/util/detached.ts';
 import { MemoryAccount } from '../base/util/memory-account.ts';
-import { checkedOptions, warnIneffective } from '../base/validation/rules.ts';
+import { checkedCopy, warnIneffective } from '../base/validation/rules.ts';
 import { connectSession as uncheckedConnect } from '../client/remote/connect.ts';
 import { type ConnectOptions as PortableConnectOptions, secretWithTls } from '../client/remote/options.ts';
-import { checkOptions } from '../client/session/arguments.ts';
+import { checkOptions } from '../client/session/call-options.ts';
 import { warnerOf } from '../client/session/logging.ts';
+import { USAGES } from '../client/session/usages.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
@@ -42,9 +43,9 @@ export async function connect<Procedures = any>(
   servers: string,
   options: ConnectOptions = {},
 ): Promise<Session<Procedures>> {
-  checkOptions('connect', options);
+  checkOptions(USAGES.connect, options);
   const warn = warnerOf(options);
-  const checked = checkedOptions(options ?? {}, CONNECT_RULES, warn);
+  const checked = checkedCopy(options ?? {}, CONNECT_RULES, warn);
   if (checked.secret !== undefined && checked.tls !== undefined) throw secretWithTls();
   if (checked.sockets)
     warnIneffective(checked, ['tls'], 'with the option sockets: pass it to nodeSockets as connectTls', warn);
@@ -66,7 +67,7 @@ export async function connectSession<Procedures = any>(
   servers: string,
   options: PortableConnectOptions,
 ): Promise<Session<Procedures>> {
-  checkOptions('connect', options);
-  const checked = checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options), ['sockets', 'clock', 'random']);
+  checkOptions(USAGES.connect, options);
+  const checked = checkedCopy(options, CONNECT_SESSION_RULES, warnerOf(options), ['sockets', 'clock', 'random']);
   return detached(() => uncheckedConnect(servers, checked));
 }

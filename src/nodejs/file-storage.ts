@@ -1,5 +1,5 @@
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { checkedOptions, warnIneffective } from '../base/validation/rules.ts';
+import { checkedCopy, warnIneffective } from '../base/validation/rules.ts';
 import { warnerOf } from '../client/session/logging.ts';
 import {
   type FileStorageOptions as PortableFileOptions,
@@ -34,7 +34,7 @@ export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gu
  * server at a time can have the directory open.
  */
 export function fileStorage(options: FileStorageOptions): Storage {
-  const { fs, fileMode, ...rest } = checkedOptions(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
+  const { fs, fileMode, ...rest } = checkedCopy(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
   if (fs !== undefined) {
     warnIneffective(options, ['fileMode'], 'with the option fs, which creates the files', warnerOf());
     return portableFileStorage({ ...rest, fs: recordingLocks(fs), gunzip: nodeGunzip });

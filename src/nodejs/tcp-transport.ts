@@ -1,4 +1,4 @@
-import { checkedOptions, warnIneffective } from '../base/validation/rules.ts';
+import { checkedCopy, warnIneffective } from '../base/validation/rules.ts';
 import { warnerOf } from '../client/session/logging.ts';
 import { resolveQuorumAuth } from '../io/transport/quorum-handshake.ts';
 import {
@@ -36,7 +36,7 @@ export interface TcpTransportOptions
  */
 export function tcpTransport(options: TcpTransportOptions = {}): Transport {
   const warn = warnerOf();
-  const checked = checkedOptions(options, TCP_TRANSPORT_RULES, warn);
+  const checked = checkedCopy(options, TCP_TRANSPORT_RULES, warn);
   if (checked.sockets) warnIneffective(checked, [...QUORUM_TLS, 'lookup'], 'with the option sockets', warn);
   return uncheckedTransport(checked);
 }
@@ -55,7 +55,7 @@ export function uncheckedTransport(options: TcpTransportOptions): Transport {
 /** Creates sockets backed by Node.js TCP connections, with or without TLS. Throws BAD_OPTIONS for invalid options. */
 export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
   const warn = warnerOf();
-  const checked = checkedOptions(options, NODE_SOCKETS_RULES, warn);
+  const checked = checkedCopy(options, NODE_SOCKETS_RULES, warn);
   if (checked.listenTls === undefined) warnIneffective(checked, ['portUnification'], 'without listenTls', warn);
   return uncheckedSockets(checked);
 }

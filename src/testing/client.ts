@@ -1,5 +1,5 @@
 import type { Session } from '../api/session.ts';
-import { checkedOptions } from '../base/validation/rules.ts';
+import { checkedCopy } from '../base/validation/rules.ts';
 import { connectSession } from '../client/remote/connect.ts';
 import type { ConnectOptions } from '../client/remote/options.ts';
 import { LISTENER_FAILED } from '../client/session/listeners.ts';
@@ -152,7 +152,7 @@ export class SimClient {
     const { machine, sockets, chance, addresses, serverAt, did } = this.#setup;
     const events = new WireEvents(did);
     const session = await connectSession(addresses(servers) + chroot, {
-      ...checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options)),
+      ...checkedCopy(options, CONNECT_SESSION_RULES, warnerOf(options)),
       clock: machine.clock,
       random: chance.fork(`session ${++this.#sessions}`),
       sockets: tapSockets(sockets, serverAt, wire === undefined ? [events] : [events, wire]),

@@ -2,7 +2,7 @@ import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../base/model/errors.ts';
-import { boolean, checkedOptions, checkedWithRange, fields, type OptionRules } from '../base/validation/rules.ts';
+import { boolean, checkedCopy, checkedWithRange, fields, type OptionRules } from '../base/validation/rules.ts';
 import { warnerOf } from '../client/session/logging.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
@@ -159,7 +159,7 @@ const RULES: OptionRules<SimulationOptions> = {
 
 /** Warns of a misspelt option and refuses one without effect, with which a run would test something else. */
 export function checkSimulationOptions(options: SimulationOptions): void {
-  const { fleet, servers = 3, observers, transport } = checkedOptions(options, RULES, warnOnce);
+  const { fleet, servers = 3, observers, transport } = checkedCopy(options, RULES, warnOnce);
   if (!fleet) return;
   const refuse = (option: string, why: string): never => {
     throw new ZabError('BAD_OPTIONS', `option ${option}: not available with fleet: ${why}`);
@@ -187,7 +187,7 @@ export function sharedOptionsOf({ ensemble }: SimulationOptions): SharedOptions 
   const usable = withoutUnusable({ ...ensemble }, 'the option ensemble of a simulation', SIMULATED, warnOnce);
   return {
     digest: true,
-    ...checkedOptions<SharedOptions>({ clientPort: CLIENT_PORT, ...usable }, NODE_RULES, warnerOf()),
+    ...checkedCopy<SharedOptions>({ clientPort: CLIENT_PORT, ...usable }, NODE_RULES, warnerOf()),
   };
 }
 

@@ -16,7 +16,7 @@ export type OptionRule = (value: unknown, name: string, warn: Warn) => unknown;
 export type OptionRules<Options> = Readonly<Record<keyof Options, OptionRule>>;
 
 /** A checked copy of `options`, without those that are unknown or undefined. */
-export function checkedOptions<Options extends object>(
+export function checkedCopy<Options extends object>(
   options: Options,
   rules: OptionRules<Options>,
   warn: Warn,

@@ -11,19 +11,14 @@ import type { JuteReader } from '../../io/wire/jute.ts';
 import type { Logger } from '../../seams/logger.ts';
 import { CONFIG_PATH, EMBARGO_PATH, outer } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import {
-  type CallName,
-  checkedList,
-  checkedPath,
-  checkedPrefix,
-  checkOptions,
-  pathError,
-} from '../session/arguments.ts';
+import { checkedList, checkedPath, checkedPrefix, pathError } from '../session/arguments.ts';
 import { BaseSession, DETACHED, type EndReason, TAKEN_OVER } from '../session/base-session.ts';
+import { checkOptions, type Usage } from '../session/call-options.ts';
 import { Call, CallKind, type CallKindCode, nextCxid, overloaded } from '../session/calls.ts';
 import { INTERNALS } from '../session/internals.ts';
 import { logListenerErrors } from '../session/listeners.ts';
 import { clientAddresses, membersIn } from '../session/members.ts';
+import { USAGES } from '../session/usages.ts';
 import { WatchOwner } from '../session/watch-owner.ts';
 import { Chroot, type ClientRequest } from './chroot.ts';
 import { Identities } from './identities.ts';
@@ -204,20 +199,20 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   // ---- reads ----
 
   exists(path: string, options?: ReadOptions): Promise<Stat | null> {
-    return this.#watchingRead('exists', Op.exists, path, 'data', options, readStat);
+    return this.#watchingRead(USAGES.exists, Op.exists, path, 'data', options, readStat);
   }
 
   getData(path: string, options?: ReadOptions): Promise<ZnodeData> {
-    return this.#watchingRead('getData', Op.getData, path, 'data', options, replies.data);
+    return this.#watchingRead(USAGES.getData, Op.getData, path, 'data', options, replies.data);
   }
 
   getChildren(path: string, options?: ReadOptions): Promise<{ children: string[]; stat: Stat }> {
-    return this.#watchingRead('getChildren', Op.getChildren2, path, 'child', options, readChildrenAndStat);
+    return this.#watchingRead(USAGES.getChildren, Op.getChildren2, path, 'child', options, readChildrenAndStat);
   }
 
   getAllChildrenNumber(path: string, options?: CallOptions): Promise<number> {
     const request = (): ClientRequest => ({ op: Op.getAllChildrenNumber, path: this.#serverPath(path) });
-    return this.#read('getAllChildrenNumber', path, options, request, replies.number);
+    return this.#read(USAGES.getAllChildrenNumber, path, options, request, replies.number);
   }
 
   getEphemerals(prefix = '/', options?: CallOptions): Promise<string[]> {
@@ -225,16 +220,17 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
       op: Op.getEphemerals,
       prefix: this.chroot.toServer(checkedPrefix(prefix)),
     });
-    return this.#read('getEphemerals', prefix, options, request, replies.ephemerals(this.chroot));
+    return this.#read(USAGES.getEphemerals, prefix, options, request, replies.ephemerals(this.chroot));
   }
 
   getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }> {
-    return this.#read('getAcl', path, options, () => ({ op: Op.getAcl, path: this.#serverPath(path) }), replies.acl);
+    const request = (): ClientRequest => ({ op: Op.getAcl, path: this.#serverPath(path) });
+    return this.#read(USAGES.getAcl, path, options, request, replies.acl);
   }
 
   multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]> {
     try {
-      checkOptions('multiRead', options);
+      checkOptions(USAGES.multiRead, options);
       const parts = checkedList('multiRead', operations).map(({ type, path }) => ({
         type,
         path,
@@ -242,7 +238,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
       }));
       const validParts = parts.filter(({ error }) => error === null);
       if (validParts.length === 0)
-        return this.runLocally('multiRead', '', options, () =>
+        return this.runLocally(USAGES.multiRead, '', options, () =>
           parts.map(({ error }) => ({ type: 'error', error: error! })),
         );
       const ops = validParts.map(({ type, path }) => ({
@@ -250,7 +246,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
         path: this.#serverPath(path),
       }));
       return this.#read(
-        'multiRead',
+        USAGES.multiRead,
         '',
         options,
         () => ({ op: Op.multiRead, ops }),
@@ -264,7 +260,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   /** The configuration znode is outside the chroot. */
   protected readConfigZnode(options: CallOptions | undefined): Promise<ZnodeData> {
     const request = (): ClientRequest => ({ op: Op.getData, path: CONFIG_PATH, watch: false });
-    return this.#read('getConfig', CONFIG_PATH, options, request, replies.data);
+    return this.#read(USAGES.getConfig, CONFIG_PATH, options, request, replies.data);
   }
 
   /** The protocol does not tell a client how far its server is behind. */
@@ -278,7 +274,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     const connection = this.#connection;
     if (connection !== null && connection === this.#freeOfEmbargo) return false;
     const request = (): ClientRequest => ({ op: Op.exists, path: EMBARGO_PATH, watch: false });
-    return this.#read<Stat | null>('exists', EMBARGO_PATH, undefined, request, readStat).then((stat) => {
+    return this.#read<Stat | null>(USAGES.exists, EMBARGO_PATH, undefined, request, readStat).then((stat) => {
       if (stat === null) this.#freeOfEmbargo = connection;
       return stat !== null;
     });
@@ -289,21 +285,21 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   #read<T>(
-    name: CallName,
+    usage: Usage,
     path: string,
     options: CallOptions | undefined,
     request: () => ClientRequest,
     reply: ReadReply,
   ): Promise<T> {
     const checked = (): ClientRequest => {
-      checkOptions(name, options, path);
+      checkOptions(usage, options, path);
       return request();
     };
     return this.#submit(CallKind.read, path, checked, reply, options, null);
   }
 
   #watchingRead<T>(
-    name: CallName,
+    usage: Usage,
     op: typeof Op.exists | typeof Op.getData | typeof Op.getChildren2,
     path: string,
     table: 'data' | 'child',
@@ -312,9 +308,9 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   ): Promise<T> {
     const callback = options?.watch;
     if (!callback)
-      return this.#read(name, path, options, () => ({ op, path: this.#serverPath(path), watch: false }), reply);
+      return this.#read(usage, path, options, () => ({ op, path: this.#serverPath(path), watch: false }), reply);
     const request = (): ClientRequest => {
-      checkOptions(name, options, path);
+      checkOptions(usage, options, path);
       return { op, path: this.#serverPath(path), watch: !this.#remoteWatches.isRegistered(outer(path)) };
     };
     return this.#submit(CallKind.read, path, request, reply, options, { table, path, callback });
@@ -329,7 +325,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   whoAmI(options?: CallOptions): Promise<Id[]> {
-    return this.#read('whoAmI', '', options, () => ({ op: Op.whoAmI }), replies.identities);
+    return this.#read(USAGES.whoAmI, '', options, () => ({ op: Op.whoAmI }), replies.identities);
   }
 
   // ---- watches ----
@@ -426,16 +422,16 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return this.#overload(path, waiting);
   }
 
-  protected runLocally<T>(name: CallName, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
+  protected runLocally<T>(usage: Usage, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
     let signal: AbortSignal | undefined;
     try {
-      checkOptions(name, options, path);
+      checkOptions(usage, options, path);
       signal = this.signalOf(options);
     } catch (error) {
       return Promise.reject(error);
     }
     if (this.sets.claimsCall())
-      return this.sets.add(path, signal, 0, () => this.runLocally(name, path, { signal }, run));
+      return this.sets.add(path, signal, 0, () => this.runLocally(usage, path, { signal }, run));
     return new Promise<T>((resolve, reject) => {
       const refusal = this.refusal(path, signal, false) ?? this.#overload(path);
       if (refusal !== null) return reject(refusal);

@@ -26,7 +26,8 @@ import type { Random } from '../../seams/random.ts';
 import { CONFIG_PATH, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { announced, currentPayer } from './announcements.ts';
-import { type CallName, checkedKind, checkedPath, checkOptions, warnOfOthers } from './arguments.ts';
+import { checkedKind, checkedPath } from './arguments.ts';
+import { checkOptions, type Usage } from './call-options.ts';
 import { CallSettler } from './call-settler.ts';
 import { abortError, type Call, CallKind, type CallKindCode, untilAborted } from './calls.ts';
 import type { Contact } from './contact.ts';
@@ -52,6 +53,7 @@ import { setOperation, setRequest } from './set.ts';
 import { SetQueue } from './set-queue.ts';
 import { createPath, deleteTree } from './subtrees.ts';
 import { INSPECT, sessionSummary } from './summary.ts';
+import { USAGES } from './usages.ts';
 import { type WatchOwner, watchOf } from './watch-owner.ts';
 
 /*
@@ -278,7 +280,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   multi(operations: readonly MultiOperation[], options?: CallOptions): Promise<MultiResult[]> {
     try {
       const ops = multiOps(operations, options, this.#options.defaultAcl);
-      if (ops.length === 0) return this.runLocally('multi', '', options, () => []);
+      if (ops.length === 0) return this.runLocally(USAGES.multi, '', options, () => []);
       return this.#asJob(() => this.writeMulti(ops, options));
     } catch (error) {
       return Promise.reject(error);
@@ -324,7 +326,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   /** Runs a call that needs no request, in order with the other calls. */
   protected abstract runLocally<T>(
-    name: CallName,
+    usage: Usage,
     path: string,
     options: CallOptions | undefined,
     run: () => T,
@@ -343,7 +345,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
 
   addAuth(scheme: string, credential: string | Uint8Array, options?: CallOptions): Promise<void> {
     return this.#inSteps(options, (steps) => {
-      checkOptions('addAuth', steps);
+      checkOptions(USAGES.addAuth, steps);
       const signal = this.signalOf(steps);
       if (signal?.aborted) throw abortError(signal, undefined, 'not-done');
       const copy = copyOfData(credential);
@@ -385,7 +387,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   removeWatches(path: string, kind: WatchKind = 'any', options?: CallOptions): Promise<void> {
-    return this.runLocally('removeWatches', path, options, () => {
+    return this.runLocally(USAGES.removeWatches, path, options, () => {
       if (!this.watchOwner.remove(path, checkedKind(kind, path)))
         throw ZabError.fromNumber(Err.noWatcher, checkedPath(path));
     });
@@ -397,7 +399,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   // ---- closing ----
 
   close(options?: CallOptions): Promise<void> {
-    warnOfOthers('close', options);
+    checkOptions(USAGES.close, options);
     return this.#inSteps(options, (steps) => {
       const isFirst = this.#queuedEnds === 0;
       const closing = this.#end(() => this.startClose());
@@ -408,7 +410,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   detach(options?: CallOptions): Promise<void> {
-    warnOfOthers('detach', options);
+    checkOptions(USAGES.detach, options);
     return this.#inSteps(options, (steps) =>
       untilAborted(
         this.#end(() => this.startDetach()),

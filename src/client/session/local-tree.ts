@@ -6,10 +6,12 @@ import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/a
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { checkedLong, checkedPath, warnOfOthers } from './arguments.ts';
+import { checkedLong, checkedPath } from './arguments.ts';
+import { checkOptions } from './call-options.ts';
 import { abortError } from './calls.ts';
 import { signalOf } from './deadline.ts';
 import { fail } from './settling.ts';
+import { USAGES } from './usages.ts';
 import { type ZxidWaiter, ZxidWaiters } from './zxid-waiters.ts';
 
 class ReachedWaiter implements ZxidWaiter, Abortable {
@@ -106,7 +108,7 @@ export class LocalTree extends TreeView implements TreeReader {
   }
 
   reached(wanted: LongInput, options?: CallOptions): Promise<void> {
-    warnOfOthers('reached', options);
+    checkOptions(USAGES.reached, options);
     if (this.#stopped !== null) return Promise.reject(this.#stopped());
     return new Promise((resolve, reject) => {
       const signal = signalOf(options, this.#clock);

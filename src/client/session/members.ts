@@ -6,8 +6,10 @@ import { ZabError } from '../../base/model/errors.ts';
 import type { ReconfigRequest } from '../../base/model/records.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { configText, serversIn, versionOf } from '../../zab/ensemble-config.ts';
-import { badArgument, checkedLong, checkOptions } from './arguments.ts';
+import { badArgument, checkedLong } from './arguments.ts';
+import { checkOptions } from './call-options.ts';
 import { copyOfServers } from './copies.ts';
+import { USAGES } from './usages.ts';
 
 /** Parses the membership from the data of /zookeeper/config. */
 export function membersIn(data: ZnodeData): Members {
@@ -48,7 +50,7 @@ export function copyOfChange({ add, remove, servers }: MembersChange): MembersCh
 
 /** Returns a validated copy of the options. It has a `version` field only if one is set. */
 export function copyOfOptions(options: ReconfigureOptions | undefined): ReconfigureOptions {
-  checkOptions('reconfigure', options);
+  checkOptions(USAGES.reconfigure, options);
   const { signal, version } = options ?? {};
   return version === undefined ? { signal } : { signal, version: checkedLong('the version', version) };
 }

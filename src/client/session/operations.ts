@@ -18,20 +18,13 @@ import type {
   SyncRequest,
 } from '../../base/model/records.ts';
 import { detached, type Octets, octetsFromBytes, octetsFromText } from '../../base/util/bytes.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { requestBody } from '../../io/wire/requests.ts';
 import { OPEN_ACL } from '../../tree/acl.ts';
 import { MAX_TTL } from '../../tree/store/row.ts';
-import {
-  badArgument,
-  checkedList,
-  checkedString,
-  checkedTarget,
-  checkOptions,
-  rejectForeignOptions,
-  tooLarge,
-} from './arguments.ts';
+import { badArgument, checkedList, checkedString, checkedTarget, tooLarge } from './arguments.ts';
+import { checkOptions } from './call-options.ts';
+import { USAGES } from './usages.ts';
 
 /*
  * Converts the arguments of the public API to requests. Values that no server would accept are rejected here with
@@ -48,11 +41,6 @@ const FLAGS: Readonly<Record<CreateMode, number>> = {
   persistentTtl: CreateFlag.persistentTtl,
   persistentSequentialTtl: CreateFlag.persistentSequentialTtl,
 };
-
-const OPERATION_FIELDS = Object.freeze({
-  create: ['type', 'path', 'data', 'mode', 'acl', 'ttl'],
-  other: ['type', 'path', 'data', 'version'],
-});
 
 function checkedVersion(options: VersionOptions | undefined, path: string): number {
   const version = options?.version;
@@ -83,9 +71,6 @@ export function checkedAcl(acl: readonly Acl[], path: string | undefined, about 
   });
 }
 
-/** Options by which other clients set the mode. */
-const FOREIGN_MODES = ['ephemeral', 'sequence', 'sequential', 'container', 'flags'];
-
 /**
  * `plainOp` is the opcode of a plain create: `create2` for a single request, whose result then has a Stat, and `create`
  * in a multi. Both produce the same transaction (docs/internals/protocol/client-port.md#multi,
@@ -98,8 +83,8 @@ export function createRequest(
   plainOp: typeof Op.create | typeof Op.create2,
   defaultAcl: readonly Acl[],
 ): CreateRequest {
-  checkOptions('create', options, path);
-  if (options) rejectForeignOptions('create', options, 'mode', FOREIGN_MODES, path);
+  checkOptions(USAGES.create, options, path);
+  checkOptions(USAGES.modeOfCreate, options, path);
   const mode = options?.mode ?? 'persistent';
   const flags = FLAGS[mode];
   if (flags === undefined)
@@ -122,12 +107,12 @@ export function createRequest(
 }
 
 export function deleteRequest(path: string, options: VersionOptions | undefined): DeleteRequest {
-  checkOptions('delete', options, path);
+  checkOptions(USAGES.delete, options, path);
   return { op: Op.delete, path: detached(checkedTarget(path)), version: checkedVersion(options, path) };
 }
 
 export function setDataRequest(path: string, data: DataInput, options: VersionOptions | undefined): SetDataRequest {
-  checkOptions('setData', options, path);
+  checkOptions(USAGES.setData, options, path);
   return {
     op: Op.setData,
     path: detached(checkedTarget(path)),
@@ -137,7 +122,7 @@ export function setDataRequest(path: string, data: DataInput, options: VersionOp
 }
 
 export function setAclRequest(path: string, acl: readonly Acl[], options: VersionOptions | undefined): SetAclRequest {
-  checkOptions('setAcl', options, path);
+  checkOptions(USAGES.setAcl, options, path);
   return {
     op: Op.setAcl,
     path: detached(checkedTarget(path)),
@@ -151,17 +136,13 @@ export function multiOps(
   options: CallOptions | undefined,
   defaultAcl: readonly Acl[],
 ): readonly MultiOp[] {
-  checkOptions('multi', options);
+  checkOptions(USAGES.multi, options);
   return checkedList('multi', operations).map((operation) => multiOp(operation, defaultAcl));
 }
 
 function multiOp(operation: MultiOperation, defaultAcl: readonly Acl[]): MultiOp {
   const { type, path } = operation;
-  warnOfUnknown(
-    'An operation of a multi',
-    operation,
-    type === 'create' ? OPERATION_FIELDS.create : OPERATION_FIELDS.other,
-  );
+  checkOptions(type === 'create' ? USAGES.createInMulti : USAGES.otherInMulti, operation);
   switch (type) {
     case 'create':
       return createRequest(path, operation.data, operation, Op.create, defaultAcl);
@@ -177,7 +158,7 @@ function multiOp(operation: MultiOperation, defaultAcl: readonly Acl[]): MultiOp
 }
 
 export function syncRequest(path: string, options: CallOptions | undefined): SyncRequest {
-  checkOptions('sync', options, path);
+  checkOptions(USAGES.sync, options, path);
   return { op: Op.sync, path: checkedString(path) };
 }
 

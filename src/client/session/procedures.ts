@@ -11,8 +11,10 @@ import { show } from '../../base/validation/values.ts';
 import { OPEN_ACL } from '../../tree/acl.ts';
 import { callRequest, isResponsePath, parseResponse } from '../../tree/procedure-call.ts';
 import type { OpResult } from '../../tree/tree.ts';
-import { badArgument, checkOptions } from './arguments.ts';
+import { badArgument } from './arguments.ts';
+import { checkOptions } from './call-options.ts';
 import { type ExplainQuota, MultiError, multiResults, rejectionError } from './results.ts';
+import { USAGES } from './usages.ts';
 
 /* Encodes procedure calls as requests, and decodes their results. */
 
@@ -52,7 +54,7 @@ export function procedureRequest(
 ): MultiRequest {
   if (!isProcedureName(name))
     throw badArgument(`a procedure name must have 1 to 100 letters, digits, _, - or ., not ${show(name)}`);
-  checkOptions('call', options);
+  checkOptions(USAGES.call, options);
   return callRequest(
     { name, args: args === undefined ? null : octetsFromText(jsonOf(name, args)), defaultAcl },
     isShown,

@@ -1,8 +1,9 @@
 import type { CallOptions } from '../../api/operations.ts';
 import type { ZabError } from '../../base/model/errors.ts';
-import { checkOptions } from './arguments.ts';
+import { checkOptions } from './call-options.ts';
 import { CallSettler } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
+import { USAGES } from './usages.ts';
 
 /** Pending `ready` calls, which wait until a session or a node serves. */
 export class ReadyCalls {
@@ -19,7 +20,7 @@ export class ReadyCalls {
     options: CallOptions | undefined,
     refusalOf: (signal: AbortSignal | undefined) => ZabError | null,
   ): Promise<void> {
-    checkOptions('ready', options);
+    checkOptions(USAGES.ready, options);
     const signal = options?.signal || undefined;
     const refusal = refusalOf(signal);
     if (refusal === null) return;

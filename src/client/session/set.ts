@@ -4,10 +4,12 @@ import { isSequential, Op } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { Acl, CreateRequest } from '../../base/model/records.ts';
 import { parentsOf } from '../../tree/paths.ts';
-import { badArgument, checkOptions } from './arguments.ts';
+import { badArgument } from './arguments.ts';
+import { checkOptions } from './call-options.ts';
 import { copyOfOperation } from './copies.ts';
 import { createRequest } from './operations.ts';
 import { createPath, exists } from './subtrees.ts';
+import { USAGES } from './usages.ts';
 
 /*
  * Create-or-set. ZooKeeper has no such request, so it takes several, of which exactly one succeeds. `SetQueue` keeps
@@ -27,7 +29,7 @@ export function setRequest(
   options: CreateOptions | undefined,
   defaultAcl: readonly Acl[],
 ): CreateRequest {
-  checkOptions('set', options, path);
+  checkOptions(USAGES.set, options, path);
   const request = createRequest(path, data, options, Op.create, defaultAcl);
   if (isSequential(request.flags)) throw badArgument('set cannot create a sequential znode: use create', path);
   if ((options as VersionOptions | undefined)?.version !== undefined)

@@ -2,8 +2,10 @@ import type { CallOptions, CreateOptions, DataInput, MultiOperation } from '../.
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { parentsOf } from '../../tree/paths.ts';
-import { badArgument, checkedTarget, checkOptions } from './arguments.ts';
+import { badArgument, checkedTarget } from './arguments.ts';
+import { checkOptions } from './call-options.ts';
 import { copyOfOperation } from './copies.ts';
+import { USAGES } from './usages.ts';
 
 /*
  * Session calls that need several requests. They are built on the session's other calls, so they work with every
@@ -87,7 +89,7 @@ export async function deleteTree(
   maxBytes: number,
 ): Promise<void> {
   if (checkedTarget(path) === '/') throw badArgument('the root cannot be deleted', path);
-  checkOptions('deleteTree', options, path);
+  checkOptions(USAGES.deleteTree, options, path);
   const signal = options?.signal;
   let deleted = 0;
   try {

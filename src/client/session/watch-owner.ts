@@ -3,8 +3,10 @@ import type { WatchEvent, Watcher, WatchKind, WatchOptions } from '../../api/wat
 import { show } from '../../base/validation/values.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import { outer } from '../../tree/paths.ts';
-import { badArgument, checkedPath, checkOptions } from './arguments.ts';
+import { badArgument, checkedPath } from './arguments.ts';
+import { checkOptions } from './call-options.ts';
 import type { ListenerErrors } from './listeners.ts';
+import { USAGES } from './usages.ts';
 import { DEFAULT_CAPACITY, WatchStream } from './watch-stream.ts';
 import {
   type EventDelivery,
@@ -170,6 +172,6 @@ export function watchOf(
   options: WatchOptions | undefined,
 ): (() => void) | AsyncIterableIterator<WatchEvent> {
   const given = typeof listener === 'function' ? options : (listener ?? options);
-  checkOptions('watch', given, path);
+  checkOptions(USAGES.watch, given, path);
   return typeof listener === 'function' ? owner.listen(path, listener, given) : owner.stream(path, given);
 }

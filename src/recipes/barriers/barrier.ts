@@ -3,10 +3,10 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
+import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
 import { fencedMulti, type WriteOptions } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { ignoring, retried, synced } from '../runtime/retry.ts';
-import { checkedWait } from '../runtime/waits.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import { withParent } from '../runtime/znodes/parents.ts';
@@ -39,7 +39,7 @@ export class Barrier {
 
   /** Sets the barrier. Has no effect if it is already set. */
   async set(options: SetBarrierOptions = {}): Promise<void> {
-    const mode = checkedWait(options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
+    const mode = checkOptions(ANY_WAIT, options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
     const fence = this.#calls.fenceIn(options);
     const set = async (session: Session, signal: AbortSignal): Promise<void> => {
       const create = (): Promise<void> =>

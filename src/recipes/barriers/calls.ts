@@ -1,12 +1,12 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { admitted } from '../runtime/call-admission.ts';
-import { type Fence, fenceIn, type WriteOptions } from '../runtime/fence.ts';
+import { type Fence, fenceIn, WRITE_OPTIONS, type WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
-import { checkedOptions, checkSession } from '../runtime/options.ts';
-import { clockOf, type WaitSubject, WRITE_OPTIONS, withWaitOptions } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
+import { checkSession } from '../runtime/options.ts';
+import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 
 /** Options of all barriers. */
 export interface BarrierOptions {
@@ -27,10 +27,10 @@ export class BarrierCalls {
 
   constructor(source: Session | KeptSession, path: string, options: BarrierOptions, takes = ['clock']) {
     checkSession(source);
-    warnOfOptions(source, 'A barrier', checkedOptions(options), takes);
+    const { clock } = checkOptions({ call: 'A barrier', takes, checks: 'object' }, options, undefined, source);
     this.#source = source;
     this.#path = path;
-    this.clock = checkedOptions(options).clock ?? clockOf(source);
+    this.clock = clock ?? clockOf(source);
   }
 
   fenceIn(options: WriteOptions | undefined): Fence | undefined {
@@ -46,7 +46,7 @@ export class BarrierCalls {
   write<T>(options: WaitOptions | undefined, work: Work<T>, ...own: string[]): Promise<T> {
     return this.#run(options, work, {
       isWrite: true,
-      usage: { call: 'A write of a barrier', takes: [...own, ...WRITE_OPTIONS] },
+      usage: { call: 'A write of a barrier', takes: [...own, ...WRITE_OPTIONS], checks: 'wait' },
     });
   }
 

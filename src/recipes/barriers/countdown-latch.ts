@@ -4,10 +4,10 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
+import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
 import { type Fence, fencedMulti, type WriteOptions } from '../runtime/fence.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { hasCode, isTransient, sentOnce } from '../runtime/retry.ts';
-import { checkedWait } from '../runtime/waits.ts';
 import { watchStat } from '../runtime/watches/watched-state.ts';
 import { CONFLICT, compareAndSet, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { childPath, uniqueId } from '../runtime/znodes/own-znode.ts';
@@ -57,7 +57,7 @@ export class CountdownLatch {
 
   /** Decrements the count and resolves to the remaining count. Has no effect at zero. */
   async countDown(options: CountOptions = {}): Promise<number> {
-    const { name } = checkedWait(options, this.#path);
+    const { name } = checkOptions(ANY_WAIT, options, this.#path);
     if (name !== undefined) this.#markOf(checkedLength('a name', name));
     let mark: string | undefined;
     const attempts: Attempts = { mayHaveCounted: false, fence: this.#calls.fenceIn(options) };

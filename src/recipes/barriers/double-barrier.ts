@@ -4,11 +4,11 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import { ZnodeHold } from '../locks/hold.ts';
 import { cleanUpInBackground } from '../runtime/cleanup.ts';
 import { recipePath } from '../runtime/options.ts';
-import { checkedWait } from '../runtime/waits.ts';
 import { DeletedError, Presence } from '../runtime/watches/presence.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
 import { BarrierRound } from './barrier-round.ts';
@@ -98,7 +98,7 @@ export class DoubleBarrier {
     const leaveIn = (current: Session, signal: AbortSignal): Promise<void> =>
       (gathering = new BarrierRound(current, this.#path)).leave(own, round, signal);
     const leave = async (options?: WaitOptions): Promise<void> => {
-      checkedWait(options, this.#path);
+      checkOptions(ANY_WAIT, options, this.#path);
       leaving ??= this.#calls
         .run(options, leaveIn, () => gathering?.waitingFor)
         .catch((error: unknown) => {

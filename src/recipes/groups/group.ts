@@ -1,7 +1,7 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import { LiveList } from './live-list.ts';
 import { type MemberLayout, memberLayoutOf } from './member-layouts.ts';
 import { Membership, type MembershipOptions } from './membership.ts';
@@ -27,7 +27,7 @@ export class Group extends LiveList<Member> {
 
   constructor(source: Session | KeptSession, path: string, options: GroupOptions = {}) {
     const layout = memberLayoutOf(options.layout);
-    warnOfOptions(source, 'Group', options, ['layout', 'clock']);
+    checkOptions({ call: 'Group', takes: ['layout', 'clock'] }, options, path, source);
     super(source, path, options.clock);
     this.#source = source;
     this.#options = { layout: options.layout, clock: options.clock };

@@ -3,9 +3,9 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { clockOf } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import { childPath, uniqueId } from '../runtime/znodes/own-znode.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { type GroupLayout, memberLayoutOf } from './member-layouts.ts';
@@ -28,7 +28,7 @@ export class Membership extends KeptZnode {
 
   constructor(source: Session | KeptSession, path: string, id: string, options: MembershipOptions = {}) {
     const { data, layout, clock = clockOf(source) } = options;
-    warnOfOptions(source, 'Membership', options, ['data', 'layout', 'clock']);
+    checkOptions({ call: 'Membership', takes: ['data', 'layout', 'clock'] }, options, path, source);
     const { nameOf, isIdData, hasContainers } = memberLayoutOf(layout);
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`);
     if (isIdData && data !== undefined) throw badArgument('option data is not supported in the layout kazoo');

@@ -2,8 +2,8 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { checkedLength } from '../runtime/options.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 
 /** Announces this process to others through an ephemeral znode at `path`. Missing parents are created. */
@@ -12,7 +12,7 @@ export class Registration extends KeptZnode {
 
   constructor(source: Session | KeptSession, path: string, data: DataInput = '', options: RegistrationOptions = {}) {
     checkedTarget(checkedLength('a path', path));
-    warnOfOptions(source, 'Registration', options, ['clock']);
+    checkOptions({ call: 'Registration', takes: ['clock'] }, options, path, source);
     super(source, () => path, data, options.clock, { path });
     this.path = path;
   }

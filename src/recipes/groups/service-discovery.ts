@@ -1,9 +1,9 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { clockOf, withWaitOptions } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
 import { type NewService, ServiceRegistration } from './service-registration.ts';
@@ -23,7 +23,7 @@ export class ServiceDiscovery<Payload = unknown> {
 
   constructor(source: Session | KeptSession, basePath: string, options: ServiceDiscoveryOptions = {}) {
     checkSession(source);
-    warnOfOptions(source, 'ServiceDiscovery', options, ['clock', 'random']);
+    checkOptions({ call: 'ServiceDiscovery', takes: ['clock', 'random'] }, options, basePath, source);
     this.#source = source;
     this.#basePath = recipePath(basePath);
     this.#options = { clock: options.clock, random: options.random };

@@ -2,10 +2,10 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import type { Random } from '../../seams/random.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { randomOf } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { type Choice, type ChoiceName, choiceOf } from './choices.ts';
 import type { RegistrationOptions } from './kept-znode.ts';
@@ -41,7 +41,7 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     name: string,
     options: ServiceInstancesOptions<Payload> = {},
   ) {
-    warnOfOptions(source, 'ServiceInstances', options, ['choice', 'random', 'clock']);
+    checkOptions({ call: 'ServiceInstances', takes: ['choice', 'random', 'clock'] }, options, basePath, source);
     const choice = choiceOf(options.choice ?? 'round-robin', options.random ?? randomOf(source));
     super(source, childPath(basePath, checkedName('name', name)), options.clock);
     this.name = name;

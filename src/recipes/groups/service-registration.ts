@@ -1,10 +1,10 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { isRefusal } from '../runtime/retry.ts';
 import { clockOf } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { checkedName, encodeInstance, type ServiceDetails, type ServiceInstance } from './service-instance.ts';
@@ -28,7 +28,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     options: RegistrationOptions = {},
   ) {
     const { clock = clockOf(source) } = options;
-    warnOfOptions(source, 'ServiceRegistration', options, ['clock']);
+    checkOptions({ call: 'ServiceRegistration', takes: ['clock'] }, options, basePath, source);
     const { name, id } = service;
     const path = checkedTarget(
       childPath(childPath(checkedLength('a path', basePath), checkedName('name', name)), checkedName('id', id)),

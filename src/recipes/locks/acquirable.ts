@@ -2,34 +2,29 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import type { WaitUsage } from '../../client/session/call-options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { admitted } from '../runtime/call-admission.ts';
 import { awaitCleanupBriefly } from '../runtime/cleanup.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
+import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { currentJob } from '../runtime/job.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
 import { checkSession } from '../runtime/options.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
-import {
-  clockOf,
-  onAbort,
-  type Usage,
-  Wait,
-  type WaitSubject,
-  WRITE_OPTIONS,
-  withWaitOptions,
-} from '../runtime/waits.ts';
+import { clockOf, onAbort, Wait, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 import { DeletedError } from '../runtime/watches/presence.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, type Hold, ZnodeHold } from './hold.ts';
 import type { Report } from './ticket.ts';
 import { Tie } from './tie.ts';
 
-const ACQUIRING: Usage = {
+const ACQUIRING: WaitUsage = {
   call: 'Acquiring',
   takes: WRITE_OPTIONS,
   advice: { ttl: 'a hold lasts until it is released' },
+  checks: 'wait',
 };
 
 /** The base class of locks and semaphores: something that clients wait for, hold and release. */

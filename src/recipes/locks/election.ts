@@ -1,18 +1,22 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { checkOptions, type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { awaitCleanupBriefly } from '../runtime/cleanup.ts';
-import { fenceIn, type WriteOptions } from '../runtime/fence.ts';
+import { fenceIn, WRITE_OPTIONS, type WriteOptions } from '../runtime/fence.ts';
 import { delayShutdown, isShuttingDown } from '../runtime/shutdown.ts';
-import { checkedWait, clockOf, WAIT_OPTIONS, WRITE_OPTIONS } from '../runtime/waits.ts';
+import { clockOf } from '../runtime/waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';
 import { LeaderObserver, type Leadership } from './leader-observer.ts';
 import { QueuedLock } from './lock.ts';
 import { type LockOptions, layoutOf, lockOptions } from './wait-queue.ts';
+
+const LEAD: Usage = { call: 'Election.lead', takes: WRITE_OPTIONS, checks: 'wait' };
+const OBSERVE: Usage = { call: 'Election.observe', takes: WAIT_OPTIONS, checks: 'wait' };
 
 /** Options of {@link Election}. */
 export interface ElectionOptions extends Omit<LockOptions, 'layout'> {
@@ -59,12 +63,7 @@ export class Election {
    * wait for the first term. With a `fence`, this rejects with ENDED_HOLD once the signal of that is aborted.
    */
   async lead<T>(work: (term: Term) => T | Promise<T>, options: WriteOptions = {}): Promise<T> {
-    const { signal, timeout } = checkedWait(
-      options,
-      this.#path,
-      { call: 'Election.lead', takes: WRITE_OPTIONS },
-      this.#source,
-    );
+    const { signal, timeout } = checkOptions(LEAD, options, this.#path, this.#source);
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     const tied = fenceIn(options, this.#source, this.#path) && { fence: options.fence };
     for (let limit = timeout; ; ) {
@@ -103,8 +102,6 @@ export class Election {
    */
   observe(options?: WaitOptions): AsyncIterableIterator<Leadership> {
     const observer = new LeaderObserver(this.#source, this.#path, this.#mark, this.#clock);
-    return observer.states(
-      checkedWait(options, this.#path, { call: 'Election.observe', takes: WAIT_OPTIONS }, this.#source),
-    );
+    return observer.states(checkOptions(OBSERVE, options, this.#path, this.#source));
   }
 }

@@ -1,21 +1,23 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import type { WaitUsage } from '../../client/session/call-options.ts';
 import { until } from '../../io/async/waits.ts';
 import { refusal } from '../runtime/errors.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
+import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { confirming, mayHold } from '../runtime/lease.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { isEnding, isGoneAnyway, retried, sentOnce, synced } from '../runtime/retry.ts';
-import { clockOf, type Usage, WRITE_OPTIONS, withWaitOptions } from '../runtime/waits.ts';
+import { clockOf, withWaitOptions } from '../runtime/waits.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
 import { statAt } from '../runtime/znodes/reads.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
 import { Tie } from './tie.ts';
 
-const HOLDING: Usage = { call: 'holdZnode', takes: WRITE_OPTIONS };
+const HOLDING: WaitUsage = { call: 'holdZnode', takes: WRITE_OPTIONS, checks: 'wait' };
 
 /**
  * Makes a {@link Hold} of an ephemeral znode that the session has created, for example in a procedure. Its `signal` is

@@ -1,11 +1,11 @@
 import type Long from 'long';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { ANY_OBJECT, checkOptions } from '../../client/session/call-options.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { awaitCleanup, cleanUpInBackground } from '../runtime/cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
 import { fenceOf, registerFence } from '../runtime/fence.ts';
-import { checkedOptions } from '../runtime/options.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, HOLD_PARTS, ZnodeHold } from './hold.ts';
@@ -25,7 +25,7 @@ export class MultiLock extends Acquirable<MultiHold> {
   readonly #queues: readonly WaitQueue[];
 
   constructor(source: Session | KeptSession, paths: readonly string[], options: LockOptions = {}) {
-    super(source, checkedOptions(options).clock, Array.isArray(paths) ? paths[0] : undefined);
+    super(source, checkOptions(ANY_OBJECT, options).clock, Array.isArray(paths) ? paths[0] : undefined);
     const checked = lockOptions(source, 'MultiLock', options);
     if (!Array.isArray(paths) || paths.length === 0)
       throw refusal('BAD_ARGUMENTS', 'the paths must be a non-empty array');

@@ -1,9 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { ANY_OBJECT, checkOptions } from '../../client/session/call-options.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
 import { awaitCleanup, cleanUpInBackground } from '../runtime/cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
-import { checkedOptions, recipePath } from '../runtime/options.ts';
+import { recipePath } from '../runtime/options.ts';
 import { Presence } from '../runtime/watches/presence.ts';
 import { childPath, remove } from '../runtime/znodes/own-znode.ts';
 import { Acquirable } from './acquirable.ts';
@@ -24,7 +25,7 @@ export class Semaphore extends Acquirable {
   readonly #pool: LeasePool;
 
   constructor(source: Session | KeptSession, path: string, limit: number, options: LockOptions = {}) {
-    super(source, checkedOptions(options).clock, path);
+    super(source, checkOptions(ANY_OBJECT, options).clock, path);
     if (!Number.isInteger(limit) || limit < 1) {
       throw refusal('BAD_ARGUMENTS', `the limit must be a positive integer, not ${String(limit)}`, path);
     }

@@ -1,10 +1,10 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { refusal } from '../runtime/errors.ts';
-import { checkedOptions, recipePath } from '../runtime/options.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
+import { recipePath } from '../runtime/options.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import { type Contender, contenderOf, inTurn, kindOf, readAll } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
@@ -35,16 +35,19 @@ export interface LockOptions {
   readonly clock?: Clock | undefined;
 }
 
+const CONSTRUCTOR: Usage = {
+  takes: ['label', 'layout', 'clock'],
+  advice: { timeout: 'pass it to each call' },
+  checks: 'object',
+};
+
 /** Validates the options of a constructor. */
 export function lockOptions<Options extends Omit<LockOptions, 'layout'>>(
   source: object,
   recipe: string,
   options: Options,
 ): Options {
-  warnOfOptions(source, recipe, checkedOptions(options), ['label', 'layout', 'clock'], {
-    timeout: 'pass it to each call',
-  });
-  return checkedOptions(options);
+  return checkOptions({ call: recipe, ...CONSTRUCTOR }, options, undefined, source);
 }
 
 /** The naming scheme of a layout. Throws BAD_ARGUMENTS for an unknown layout. */

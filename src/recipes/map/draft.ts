@@ -4,7 +4,7 @@ import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
-import { checkedOptions, refuseLookalikes } from '../runtime/options.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';
@@ -14,6 +14,7 @@ import { addExpiry, addPut, type Put } from './entry-writes.ts';
 import type { Footprint } from './footprint.ts';
 import { immutable, readable } from './immutable.ts';
 import { checkKey, counterIndexOf, type Layout } from './layout.ts';
+import { MAP_USAGES } from './usages.ts';
 
 /** What the transactions of one map share. */
 export interface MapParts<T, Input> {
@@ -32,16 +33,11 @@ export interface Lifetime {
   readonly keepTtl?: boolean;
 }
 
-const LOOKALIKES = Object.freeze({ ttlMs: 'ttl', expiresIn: 'ttl', expires: 'ttl' } as const);
-
 export const versionOf = (revision: Revision | undefined): string | undefined => revision?.mzxid.toString(16);
 
 /** The data of the expiry znode for these options. Throws BAD_ARGUMENTS. */
 export function expiryOf(options: Lifetime | undefined, path: string): string | undefined {
-  if (options === undefined) return undefined;
-  const checked = checkedOptions(options, path);
-  refuseLookalikes(checked, LOOKALIKES, path);
-  const { ttl = Number.POSITIVE_INFINITY } = checked;
+  const { ttl = Number.POSITIVE_INFINITY } = checkOptions(MAP_USAGES.lifetime, options, path);
   if (ttl === Number.POSITIVE_INFINITY) return undefined;
   if (!(typeof ttl === 'number' && ttl > 0))
     throw badArgument(`the ttl must be a positive number of ms, not ${show(ttl)}`, path);

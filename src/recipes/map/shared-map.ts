@@ -5,6 +5,7 @@ import { ZabError } from '../../base/model/errors.ts';
 import { bound } from '../../base/util/detached.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { ANY_OBJECT, checkOptions } from '../../client/session/call-options.ts';
 import { stoppedError } from '../../client/session/calls.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
@@ -15,19 +16,12 @@ import type { TreeMirror } from '../mirror/mirror-view.ts';
 import { NodeMirror } from '../mirror/node-mirror.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
-import { checkedOptions, recipePath } from '../runtime/options.ts';
+import { recipePath } from '../runtime/options.ts';
 import { repeatably } from '../runtime/repeatable.ts';
 import { synced } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
-import {
-  clockOf,
-  type Usage,
-  WAIT_OPTIONS,
-  type WaitSubject,
-  WRITE_OPTIONS,
-  withWaitOptions,
-} from '../runtime/waits.ts';
-import { listenerErrorsOf, warn, warnOfOptions, warnOfUnheard } from '../runtime/warnings.ts';
+import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
+import { listenerErrorsOf, warn, warnOfUnheard } from '../runtime/warnings.ts';
 import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
 import { bytesOf, type Codec, definiteCodec, isThenable, roundTrip } from '../values/codecs.ts';
@@ -42,20 +36,7 @@ import { MapPlanner } from './planner.ts';
 import { PutAnswers } from './put-answers.ts';
 import { Sweeper } from './sweeper.ts';
 import { MAP_PARTS, type MapTransaction, type MapWriteOptions, requiredExpiry, Transaction } from './transaction.ts';
-
-const OPEN: Usage = {
-  call: 'SharedMap.open',
-  takes: ['codec', 'clock', ...WAIT_OPTIONS],
-  advice: { ttl: 'pass it to each write' },
-};
-const SET_OPTIONS: readonly string[] = ['ttl', 'keepTtl', ...WRITE_OPTIONS];
-const SET_ADVICE = Object.freeze({
-  version: 'use trySet',
-  NX: 'use trySet',
-  nx: 'use trySet',
-  EX: 'use ttl, in ms',
-  PX: 'use ttl',
-});
+import { MAP_USAGES } from './usages.ts';
 
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
 export interface SharedMapOptions<T, Input = T> extends WaitOptions {
@@ -164,9 +145,9 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     options: SharedMapOptions<T, Input>,
   ): Promise<SharedMap<T, Input>> {
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a node or a session');
-    const map = new this(source, path, checkedOptions(options, path));
+    const map = new this(source, path, checkOptions(ANY_OBJECT, options, path));
     try {
-      await withWaitOptions({ ...map.#subject, usage: OPEN }, options, ({ signal }) => map.#load(signal));
+      await withWaitOptions({ ...map.#subject, usage: MAP_USAGES.open }, options, ({ signal }) => map.#load(signal));
       return map;
     } catch (error) {
       await map.close();
@@ -296,7 +277,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Creates or replaces an entry. A key is any string of up to 1024 UTF-16 code units. */
   async set(key: string, value: Input, options?: MapWriteOptions): Promise<void> {
     const put = putOf(this.#parts, key, value, options);
-    warnOfOptions(this.#source(), 'SharedMap.set', options, SET_OPTIONS, SET_ADVICE);
+    checkOptions(MAP_USAGES.set, options, this.path, this.#source());
     const keepsExpiry = options?.keepTtl === true;
     const body = (attempt: Attempt): void => attempt.draftOf(this.#parts).set(key, put, keepsExpiry);
     await this.#submit({ key, isBlind: !keepsExpiry, bytes: put.data.length, put, body }, options, key);
@@ -305,14 +286,14 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
   /** Deletes an entry, and resolves to whether it existed. Rejects with NOT_EMPTY if its znode has children. */
   async delete(key: string, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
-    warnOfOptions(this.#source(), 'SharedMap.delete', options, WRITE_OPTIONS);
+    checkOptions(MAP_USAGES.delete, options, this.path, this.#source());
     return this.#submit({ key, body: (attempt) => attempt.draftOf(this.#parts).discard(key) }, options);
   }
 
   /** Makes a key expire `ttl` ms from now, or never with `Infinity`. Resolves to false if it does not exist. */
   async expire(key: string, ttl: number, options?: WriteOptions): Promise<boolean> {
     checkKey(key, this.path);
-    warnOfOptions(this.#source(), 'SharedMap.expire', options, WRITE_OPTIONS);
+    checkOptions(MAP_USAGES.expire, options, this.path, this.#source());
     const expiry = requiredExpiry(ttl, this.path);
     return this.#submit({ key, body: (attempt) => attempt.draftOf(this.#parts).expire(key, expiry) }, options);
   }
@@ -323,7 +304,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    */
   async trySet(key: string, value: Input, version: string | undefined, options?: MapWriteOptions): Promise<boolean> {
     const put = putOf(this.#parts, key, value, options);
-    warnOfOptions(this.#source(), 'SharedMap.trySet', options, SET_OPTIONS);
+    checkOptions(MAP_USAGES.trySet, options, this.path, this.#source());
     if (version !== undefined && typeof version !== 'string')
       throw badArgument(`the version must be a result of versionOf, not ${show(version)}`, this.path);
     const keepsExpiry = options?.keepTtl === true;
@@ -358,7 +339,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     this.#checkFunction(change);
     const parts = this.#parts;
     const [expiry, keepsExpiry] = [expiryOf(options, this.path), options?.keepTtl ?? options?.ttl === undefined];
-    warnOfOptions(this.#source(), 'SharedMap.update', options, SET_OPTIONS);
+    checkOptions(MAP_USAGES.update, options, this.path, this.#source());
     const inContext = bound(change);
     const body = (attempt: Attempt): T | undefined => {
       const draft = attempt.draftOf(parts);
@@ -380,7 +361,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
    */
   async transaction<Result>(body: (tx: MapTransaction<T, Input>) => Result, options?: WriteOptions): Promise<Result> {
     this.#checkFunction(body);
-    warnOfOptions(this.#source(), 'SharedMap.transaction', options, WRITE_OPTIONS, { ttl: 'pass it to tx.set' });
+    checkOptions(MAP_USAGES.transaction, options, this.path, this.#source());
     const inContext = bound(body);
     const answers = new PutAnswers();
     const run = (attempt: Attempt): Result =>

@@ -4,19 +4,20 @@ import { acrossCopies } from '../../base/util/across-copies.ts';
 import { show } from '../../base/validation/values.ts';
 import { currentPayer } from '../../client/session/announcements.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { isSameSession } from '../../client/session/internals.ts';
 import type { Claim } from '../queues/claim.ts';
 import type { Completion, Delivery } from '../queues/delivery.ts';
 import type { PutWithIdOptions, Queue } from '../queues/queue.ts';
 import { QUEUE_PARTS } from '../queues/transacted.ts';
-import { PUT_ADVICE } from '../queues/usages.ts';
+import { QUEUE_USAGES } from '../queues/usages.ts';
 import { checkFence, fenceIn, fenceOf, type WriteOptions } from '../runtime/fence.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import type { Attempt } from './attempt.ts';
 import { type Draft, expiryOf, type MapParts, putOf } from './draft.ts';
 import { checkKey } from './layout.ts';
 import { checkRoomForResult } from './memory-guards.ts';
 import type { PutAnswers } from './put-answers.ts';
+import { MAP_USAGES } from './usages.ts';
 
 /** Options of a write to a {@link SharedMap}. */
 export interface MapWriteOptions extends WriteOptions {
@@ -131,7 +132,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
 
   set(key: string, value: Input, options?: MapWriteOptions): void {
     this.#refuseFence(options);
-    warnOfOptions(this.#parts.source(), 'tx.set', options, ['ttl', 'keepTtl']);
+    checkOptions(MAP_USAGES.txSet, options, undefined, this.#parts.source());
     this.#draftFor(key).set(key, putOf(this.#parts, key, value, options), options?.keepTtl);
     if (this.#parts.contents.has(key)) return;
     this.#life.grown = this.#parts.layout.path;
@@ -163,7 +164,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     this.#refuseFence(options);
     const part = this.#partOf(QUEUE_PARTS.get(queue), 'a Queue', queue);
     this.#checkSource(part.source, part.path);
-    warnOfOptions(this.#parts.source(), 'tx.put', options, ['priority', 'delay', 'id', 'keepId'], PUT_ADVICE);
+    checkOptions(QUEUE_USAGES.txPut, options, undefined, this.#parts.source());
     const batch = part.batchOf(element, options);
     if (batch.id === undefined) return void this.#attempt.put(part, batch);
     const answer = this.#life.answers.ask(part, batch.id.id);

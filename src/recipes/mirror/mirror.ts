@@ -1,10 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { refusal } from '../runtime/errors.ts';
 import { clockOf } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import { CopiedMirror } from './copied-mirror.ts';
 import type { TreeMirror } from './mirror-view.ts';
 import { NodeMirror } from './node-mirror.ts';
@@ -33,7 +33,7 @@ export function mirrorTree(
   options: MirrorOptions = {},
 ): TreeMirror {
   const { maxDelay = 1000, clock = clockOf(source) } = options;
-  warnOfOptions(source, 'mirrorTree', options, ['maxDelay', 'clock']);
+  checkOptions({ call: 'mirrorTree', takes: ['maxDelay', 'clock'] }, options, path, source);
   if (typeof source?.on !== 'function') {
     throw refusal('BAD_ARGUMENTS', 'the first argument must be a node or a session');
   }

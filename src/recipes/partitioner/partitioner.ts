@@ -2,19 +2,22 @@ import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
 import { shutdownNotice } from '../runtime/job.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
-import { checkedLength, checkedOptions, checkSession, recipePath } from '../runtime/options.ts';
+import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
-import { checkedWait, clockOf } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
+import { clockOf } from '../runtime/waits.ts';
 import { uniqueId } from '../runtime/znodes/own-znode.ts';
 import { Division, lockBytes } from './division.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
 import { SLOTS, slotWork } from './slots.ts';
+
+const USAGE: Usage = { call: 'Partitioner', takes: ['id', 'clock'], checks: 'object' };
+const RUN: Usage = { call: 'Partitioner.run', takes: ['signal'], checks: 'wait' };
 
 /** Options of {@link Partitioner}. */
 export interface PartitionerOptions {
@@ -49,8 +52,7 @@ export class Partitioner {
   /** All processes should pass the same `items`. If they differ, the oldest process's list applies. */
   constructor(source: Session | KeptSession, path: string, items: readonly string[], options: PartitionerOptions = {}) {
     checkSession(source);
-    const { id, clock = clockOf(source) } = checkedOptions(options, path);
-    warnOfOptions(source, 'Partitioner', options, ['id', 'clock']);
+    const { id, clock = clockOf(source) } = checkOptions(USAGE, options, path, source);
     this.#source = source;
     this.#path = recipePath(path);
     this.#items = checkedItems(items);
@@ -75,7 +77,7 @@ export class Partitioner {
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
-    const { signal } = checkedWait(options, this.#path, { call: 'Partitioner.run', takes: ['signal'] }, this.#source);
+    const { signal } = checkOptions(RUN, options, this.#path, this.#source);
     const failure = new AbortController();
     using shutdown = shutdownNotice(this.#source);
     const end = anySignal([signal, failure.signal, shutdown.signal]);

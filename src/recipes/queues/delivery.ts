@@ -1,14 +1,15 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
-import { warnOnce } from '../../base/util/unknown-options.ts';
+import { warnOnce } from '../../base/util/warn-once.ts';
 import { show } from '../../base/validation/values.ts';
+import { observerOf } from '../../client/session/activity.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { argumentLogOf, checkOptions } from '../../client/session/call-options.ts';
 import { copyOfOperation } from '../../client/session/copies.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { goneError, type Hold } from '../locks/hold.ts';
-import { observerOf } from '../runtime/activity.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
 import { awaitRecord } from '../runtime/cleanup.ts';
 import { errorAt, refusal } from '../runtime/errors.ts';
@@ -18,10 +19,9 @@ import { runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { isTransient, isUnknown } from '../runtime/retry.ts';
 import { delayShutdown, overdueSignal } from '../runtime/shutdown.ts';
-import { checkedWait, clockOf, isUnusable, onAbort } from '../runtime/waits.ts';
-import { argumentLogOf } from '../runtime/warnings.ts';
+import { clockOf, isUnusable, onAbort } from '../runtime/waits.ts';
 import type { Claim } from './claim.ts';
-import { USAGES } from './usages.ts';
+import { QUEUE_USAGES } from './usages.ts';
 
 /**
  * An element held by one consumer until `done()`, `release()` or `setAside()`. If the consumer's session ends first,
@@ -202,12 +202,7 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   async release(options?: { readonly delay?: number }): Promise<void> {
     const claim = this.#claim;
-    const { delay = 0 } = checkedWait<{ readonly delay?: number; readonly timeout?: never }>(
-      options,
-      claim.path,
-      USAGES.release,
-      claim.context.session,
-    );
+    const { delay = 0 } = checkOptions(QUEUE_USAGES.release, options, claim.path, claim.context.session);
     const pause = checkedDelay(delay);
     if (this.#isOver || this.#claim.isLost) return;
     try {

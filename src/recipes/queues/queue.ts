@@ -4,6 +4,7 @@ import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
 import { until } from '../../io/async/waits.ts';
@@ -17,8 +18,8 @@ import { mayHold } from '../runtime/lease.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { retried } from '../runtime/retry.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
-import { checkedWait, clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
-import { listenerErrorsOf, warn, warnOfException, warnOfOptions, warnOfUnheard } from '../runtime/warnings.ts';
+import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
+import { listenerErrorsOf, warn, warnOfException, warnOfUnheard } from '../runtime/warnings.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import { type Codec, checkedCodec, decoded, encoded, isMalformed, type SchemaCodec } from '../values/codecs.ts';
@@ -45,11 +46,11 @@ import type { Batch, PutResult, QueuePart } from './puts.ts';
 import { Rejections } from './rejections.ts';
 import { removeElement } from './removal.ts';
 import { QUEUE_PARTS } from './transacted.ts';
-import { USAGES } from './usages.ts';
+import { QUEUE_USAGES } from './usages.ts';
 import { type Decoding, Worker, type WorkerHost, type WorkOptions } from './worker.ts';
 
 /** For a call that a shutdown finishes. */
-const WRITE = Object.freeze({ isWrite: true, usage: USAGES.write });
+const WRITE = Object.freeze({ isWrite: true, usage: QUEUE_USAGES.write });
 
 /** Options of {@link Queue}. */
 export interface QueueOptions<T, Input = T> {
@@ -166,8 +167,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
     super(listenerErrorsOf(source));
     const { codec, limit = Number.POSITIVE_INFINITY, label, clock = clockOf(source) } = options ?? {};
     checkSession(source);
-    const advice = { keepId: 'pass it to put', attempts: 'pass it to work', concurrency: 'pass it to work' };
-    warnOfOptions(source, 'Queue', options, ['codec', 'limit', 'unreadableTimeout', 'label', 'clock'], advice);
+    checkOptions(QUEUE_USAGES.new, options, path, source);
     if (limit !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(limit) && limit > 0)) {
       throw badArgument(`the limit must be a positive integer, not ${show(limit)}`, path);
     }
@@ -209,7 +209,12 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /** Appends all elements in one transaction, in order. Waits until all of them fit. */
   async putAll(elements: readonly Input[], options?: PutOptions & WriteOptions): Promise<void> {
-    const { priority, delay, signal, timeout, fence } = checkedWait(options, this.#path, USAGES.putAll, this.#source);
+    const { priority, delay, signal, timeout, fence } = checkOptions(
+      QUEUE_USAGES.putAll,
+      options,
+      this.#path,
+      this.#source,
+    );
     const fenced = fenceIn(options, this.#source, this.#path) && { fence };
     await this.#put(elements, { priority, delay, signal, timeout, ...fenced }, true);
   }
@@ -363,7 +368,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
 
   /** Throws BAD_ARGUMENTS. */
   #batchOf(elements: readonly Input[], options: (Partial<PutWithIdOptions> & WriteOptions) | undefined): Batch {
-    const { priority = 100, delay = 0, id, keepId } = checkedWait(options, this.#path);
+    const { priority = 100, delay = 0, id, keepId } = checkOptions(ANY_WAIT, options, this.#path);
     if (id !== undefined && typeof id !== 'string')
       throw badArgument(`the id must be a string, not ${show(id)}`, this.#path);
     if (id === undefined && keepId !== undefined) throw badArgument('keepId requires an id', this.#path);
@@ -483,7 +488,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   ): Promise<R> {
     const fence = subject.isWrite ? options?.fence : undefined;
     const checked = subject.isWrite ? fenceIn(options, this.#source, this.#path) : undefined;
-    const whole = { clock: this.#clock, source: this.#source, path: this.#path, usage: USAGES.wait, ...subject };
+    const whole = { clock: this.#clock, source: this.#source, path: this.#path, usage: QUEUE_USAGES.wait, ...subject };
     return withWaitOptions(whole, options, ({ signal }) => {
       const run = async (session: Session): Promise<R> => {
         const context = await this.#part.contextIn(session, signal);

@@ -1,10 +1,12 @@
-import { type Usage, WAIT_OPTIONS, WRITE_OPTIONS } from '../runtime/waits.ts';
+import { type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
+import { ATTEMPTS_LOOKALIKES } from '../runtime/attempts.ts';
+import { WRITE_OPTIONS } from '../runtime/fence.ts';
 
 /* The options of a queue's calls, and where those of BullMQ belong. */
 
 const OF_WORKERS = 'pass it to work';
 
-export const PUT_ADVICE: Readonly<Record<string, string>> = Object.freeze({
+const PUT_ADVICE: Readonly<Record<string, string>> = Object.freeze({
   jobId: 'it is called id',
   callerId: 'it is called id',
   attempts: OF_WORKERS,
@@ -14,15 +16,25 @@ export const PUT_ADVICE: Readonly<Record<string, string>> = Object.freeze({
 
 const EACH = 'call put for each element';
 
-export const USAGES = Object.freeze({
-  put: { call: 'put', takes: ['priority', 'delay', 'id', 'keepId', ...WRITE_OPTIONS], advice: PUT_ADVICE },
+const OF_ELEMENTS = ['priority', 'delay', 'id', 'keepId'];
+
+export const QUEUE_USAGES = Object.freeze({
+  new: {
+    call: 'Queue',
+    takes: ['codec', 'limit', 'unreadableTimeout', 'label', 'clock'],
+    advice: { keepId: 'pass it to put', attempts: OF_WORKERS, concurrency: OF_WORKERS },
+  },
+  put: { call: 'put', takes: [...OF_ELEMENTS, ...WRITE_OPTIONS], advice: PUT_ADVICE, checks: 'wait' },
+  txPut: { call: 'tx.put', takes: OF_ELEMENTS, advice: PUT_ADVICE },
   putAll: {
     call: 'putAll',
     takes: ['priority', 'delay', ...WRITE_OPTIONS],
     advice: { ...PUT_ADVICE, id: EACH, ids: EACH, keepId: EACH, jobId: EACH, callerId: EACH },
+    checks: 'wait',
   },
-  write: { call: 'A write of a queue', takes: WRITE_OPTIONS },
-  wait: { call: 'A call of a queue', takes: WAIT_OPTIONS },
-  work: { call: 'Queue.work', takes: ['concurrency', 'attempts', 'backoff', ...WAIT_OPTIONS] },
-  release: { call: 'release', takes: ['delay'] },
+  write: { call: 'A write of a queue', takes: WRITE_OPTIONS, checks: 'wait' },
+  wait: { call: 'A call of a queue', takes: WAIT_OPTIONS, checks: 'wait' },
+  work: { call: 'Queue.work', takes: ['concurrency', 'attempts', 'backoff', ...WAIT_OPTIONS], checks: 'wait' },
+  attemptsOfWork: { lookalikes: Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'attempts'])) },
+  release: { call: 'release', takes: ['delay'], checks: 'wait' },
 } satisfies Record<string, Usage>);

@@ -2,25 +2,25 @@ import PQueue from 'p-queue';
 import { TransientMap } from '../../base/util/transient-map.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, isTooLarge } from '../../client/session/arguments.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { anySignal, sleep } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout, delayAfter, timeLimit } from '../runtime/attempts.ts';
+import { checkedRetries, checkedTimeout, delayAfter, timeLimit } from '../runtime/attempts.ts';
 import { awaitRecord } from '../runtime/cleanup.ts';
 import { messageOf, storedStackOf } from '../runtime/exceptions.ts';
 import { isDueToShutdown, shutdownNotice } from '../runtime/job.ts';
 import { mayHold, mayHoldNow } from '../runtime/lease.ts';
-import { refuseLookalikes } from '../runtime/options.ts';
 import { isDueToSpace, MAX_REFUNDS } from '../runtime/refunds.ts';
 import { isEnding, isTransient, isUnknown } from '../runtime/retry.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
-import { checkedWait, onAbort } from '../runtime/waits.ts';
+import { onAbort } from '../runtime/waits.ts';
 import { warn } from '../runtime/warnings.ts';
 import type { Claim } from './claim.ts';
 import { awaitOutcome, type Delivery, ElementDelivery, type SetAside } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
 import { refundAttempt } from './refund-writes.ts';
 import { Shortage } from './shortage.ts';
-import { USAGES } from './usages.ts';
+import { QUEUE_USAGES } from './usages.ts';
 
 /*
  * A worker is the loop behind `Queue.work`. It claims as many elements as it has free *slots*, of which there are
@@ -115,10 +115,9 @@ export class Worker<T> {
 
   constructor(host: WorkerHost<T>, handler: Handler<T>, options: WorkOptions | undefined) {
     const { path } = host;
-    const { signal, concurrency = 1, timeout } = checkedWait(options, path, USAGES.work, host.source);
+    const { signal, concurrency = 1, timeout } = checkOptions(QUEUE_USAGES.work, options, path, host.source);
     if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
-    refuseLookalikes(options ?? {}, Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'attempts'])), path);
-    const { attempts, backoff } = checkedRetries(options ?? {}, 5, path);
+    const { attempts, backoff } = checkedRetries(checkOptions(QUEUE_USAGES.attemptsOfWork, options, path), 5, path);
     if (!Number.isSafeInteger(concurrency) || concurrency < 1) {
       throw badArgument(`the concurrency must be a positive integer, not ${show(concurrency)}`, path);
     }

@@ -1,5 +1,5 @@
+import { observerOf } from '../../client/session/activity.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { observerOf } from './activity.ts';
 import { orElse } from './errors.ts';
 
 /* Turns whatever the application throws into text, without throwing in turn. */

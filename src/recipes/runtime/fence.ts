@@ -4,14 +4,14 @@ import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { acrossCopies } from '../../base/util/across-copies.ts';
-import { warnOnce } from '../../base/util/unknown-options.ts';
+import { warnOnce } from '../../base/util/warn-once.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { argumentLogOf, WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import type { Drain } from '../../client/session/drain.ts';
 import { isSameSession } from '../../client/session/internals.ts';
 import { MultiError } from '../../client/session/results.ts';
 import { isUnknown } from './retry.ts';
-import { argumentLogOf } from './warnings.ts';
 
 /** Options of a recipe's write, and of a call that acquires a hold. */
 export interface WriteOptions extends WaitOptions {
@@ -23,6 +23,8 @@ export interface WriteOptions extends WaitOptions {
    */
   readonly fence?: { readonly token: Long } | { readonly tokens: ReadonlyMap<string, Long> } | undefined;
 }
+
+export const WRITE_OPTIONS: readonly string[] = Object.freeze([...WAIT_OPTIONS, 'fence']);
 
 /** What makes a transaction conditional on a hold. */
 export interface Fence {

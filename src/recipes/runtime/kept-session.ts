@@ -3,9 +3,9 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { detached } from '../../base/util/detached.ts';
 import type { MemoryAccount } from '../../base/util/memory-account.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { ANY_OBJECT, checkOptions } from '../../client/session/call-options.ts';
 import { Drain, ShutdownError } from '../../client/session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../../client/session/internals.ts';
 import { GuardedEmitter, type ListenerErrors, unlessSilent } from '../../client/session/listeners.ts';
@@ -16,9 +16,8 @@ import type { Random } from '../../seams/random.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { refusal } from './errors.ts';
-import { checkedOptions } from './options.ts';
 import { SessionClock } from './session-clock.ts';
-import { checkedWait, isUnusable, onAbort, PLAIN_WAIT, whenOver, withWaitOptions } from './waits.ts';
+import { isUnusable, onAbort, PLAIN_WAIT, whenOver, withWaitOptions } from './waits.ts';
 import { listenerErrorsOf } from './warnings.ts';
 
 /** An attempt that fails after this many ms has waited itself. A longer pause after it would only prolong an outage. */
@@ -52,9 +51,9 @@ export function keepSession<Procedures = any>(
 ): KeptSession<Procedures> {
   if (typeof open !== 'function')
     throw badArgument(`keepSession takes a function that opens a session, not ${show(open)}`);
-  warnOfUnknown('keepSession', options, ['backoff', 'clock']);
-  warnOfUnknown('The backoff of keepSession', options?.backoff, ['min', 'max']);
-  return new SessionLoop(open, checkedOptions(options));
+  checkOptions({ call: 'keepSession', takes: ['backoff', 'clock'] }, options);
+  checkOptions({ call: 'The backoff of keepSession', takes: ['min', 'max'] }, options?.backoff);
+  return new SessionLoop(open, checkOptions(ANY_OBJECT, options));
 }
 
 /** What the kept session of a node shares with that node. */
@@ -124,7 +123,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
   }
 
   async ready(options?: WaitOptions): Promise<Session> {
-    const { signal } = checkedWait(options, undefined, PLAIN_WAIT, this);
+    const { signal } = checkOptions(PLAIN_WAIT, options, undefined, this);
     return (!signal?.aborted && this.#usable) || this.#next(options);
   }
 

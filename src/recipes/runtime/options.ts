@@ -1,23 +1,4 @@
-import { isSignal, show } from '../../base/validation/values.ts';
 import { badArgument, checkedPath } from '../../client/session/arguments.ts';
-
-/**
- * Throws BAD_ARGUMENTS if `options` is a value that would be silently ignored, such as a number or a signal. Missing
- * options are treated as empty.
- */
-export function checkedOptions<O extends object>(options: O | undefined, path?: string): O {
-  if (options === undefined || options === null) return {} as O;
-  if (typeof options === 'object' && !Array.isArray(options) && !isSignal(options)) return options;
-  throw badArgument(`the options must be an object, not ${show(options)}`, path);
-}
-
-/** Throws BAD_ARGUMENTS for an option passed under another library's name. `names` maps those names to ours. */
-export function refuseLookalikes(options: object, names: Readonly<Record<string, string>>, path?: string): void {
-  for (const name in names) {
-    if (name in options && !(names[name] in options))
-      throw badArgument(`the option is called ${names[name]}, not ${name}`, path);
-  }
-}
 
 /** The longest path of a recipe, and the longest id or name that becomes part of a path, in UTF-16 code units. */
 export const MAX_NAME_LENGTH = 65_536;

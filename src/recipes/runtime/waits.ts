@@ -2,8 +2,7 @@ import type { WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { Listeners } from '../../base/util/chain.ts';
-import { isSignal, show } from '../../base/validation/values.ts';
-import { badArgument } from '../../client/session/arguments.ts';
+import { checkOptions, WAIT_OPTIONS, type WaitUsage } from '../../client/session/call-options.ts';
 import { Deadline, timeoutMessage } from '../../client/session/deadline.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
@@ -12,10 +11,8 @@ import type { Clock } from '../../seams/clock.ts';
 import type { Random } from '../../seams/random.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
 import { refusal } from './errors.ts';
-import { checkedOptions, refuseLookalikes } from './options.ts';
 import { runtimeOf } from './runtime.ts';
 import { acceptWrite } from './shutdown.ts';
-import { warnOfOptions } from './warnings.ts';
 
 /** Describes a wait. Its timeout error names the path and the cause, if one is known. */
 export interface WaitSubject {
@@ -30,42 +27,10 @@ export interface WaitSubject {
   /** Whether the shutdown of `source` finishes the call instead of ending it. */
   readonly isWrite?: boolean;
   /** The call and its options, for the warning about others. @default a call that takes only those of a wait */
-  readonly usage?: Usage;
+  readonly usage?: WaitUsage;
 }
 
-export interface Usage {
-  readonly call: string;
-  readonly takes: readonly string[];
-  readonly advice?: Readonly<Record<string, string>>;
-}
-
-export const WAIT_OPTIONS: readonly string[] = Object.freeze(['signal', 'timeout']);
-export const WRITE_OPTIONS: readonly string[] = Object.freeze([...WAIT_OPTIONS, 'fence']);
-export const PLAIN_WAIT: Usage = { call: 'A call of a recipe', takes: WAIT_OPTIONS };
-
-/** Other libraries' names for the options of a wait. */
-const LOOKALIKES = Object.freeze({ timeoutMs: 'timeout', timeoutMillis: 'timeout', abortSignal: 'signal' } as const);
-
-/**
- * Throws BAD_ARGUMENTS for options that would be ignored, so that the call would wait forever. With `usage`, warns of
- * any other that is unknown, through the logger of `source`.
- */
-export function checkedWait<O extends WaitOptions>(
-  options: O | undefined,
-  path?: string,
-  usage?: Usage,
-  source?: object,
-): Partial<O> {
-  const checked = checkedOptions(options, path);
-  const { signal, timeout } = checked;
-  if (signal && !isSignal(signal)) throw badArgument(`the signal must be an AbortSignal, not ${show(signal)}`, path);
-  if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0)) {
-    throw badArgument(`the timeout must be a non-negative number of ms, not ${show(timeout)}`, path);
-  }
-  refuseLookalikes(checked, LOOKALIKES, path);
-  if (usage !== undefined) warnOfOptions(source, usage.call, checked, usage.takes, usage.advice);
-  return checked;
-}
+export const PLAIN_WAIT: WaitUsage = { call: 'A call of a recipe', takes: WAIT_OPTIONS, checks: 'wait' };
 
 export function timeoutError({ source, path, cause: causeOf }: WaitSubject, timeout: number): ZabError {
   const cause = (source && internalsOf(source).unavailableReason?.()) ?? causeOf?.();
@@ -85,7 +50,7 @@ export function explainAbort(error: unknown, reason: unknown): unknown {
 export class Wait extends Deadline {
   constructor(subject: WaitSubject, options?: WaitOptions) {
     const { clock, path, interrupt, usage = PLAIN_WAIT } = subject;
-    const { signal, timeout = Number.POSITIVE_INFINITY } = checkedWait(options, path, usage, subject.source);
+    const { signal, timeout = Number.POSITIVE_INFINITY } = checkOptions(usage, options, path, subject.source);
     super(clock, timeout, () => timeoutError(subject, timeout), signal, interrupt);
     this.start();
   }

@@ -1,11 +1,8 @@
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { type ListenerErrors, logListenerErrors, silent } from '../../client/session/listeners.ts';
-import type { Logger } from '../../seams/logger.ts';
 import { systemClock } from '../../seams/system-clock.ts';
-import { observerOf } from './activity.ts';
 import { orElse } from './errors.ts';
 import { framesIn, messageOf, stackOf } from './exceptions.ts';
 import { runtimeOf } from './runtime.ts';
@@ -56,23 +53,6 @@ export function warnOfException(
   const text = `${path}: ${what}: ${messageOf(error).slice(0, MAX_MESSAGE)}`;
   if (logger === undefined) emitHostWarning(stack === undefined ? text : `${text}\n${stack}`);
   else logger('warn', text, stack === undefined ? undefined : { stack });
-}
-
-/** Where warnings about a call's arguments go. A simulated logger is passed over, because it would hide them in a trace. */
-export function argumentLogOf(source: object | undefined): Logger | undefined {
-  const { logger, clock } = internalsOf(source ?? {});
-  return clock !== undefined && observerOf(clock) !== undefined ? undefined : logger;
-}
-
-/** {@link warnOfUnknown} for a recipe on a node, a session or a kept session. */
-export function warnOfOptions(
-  source: object | undefined,
-  call: string,
-  options: object | undefined,
-  known: readonly string[],
-  advice?: Readonly<Record<string, string>>,
-): void {
-  if (options !== undefined) warnOfUnknown(call, options, known, advice, argumentLogOf(source));
 }
 
 /** Takes the errors of a recipe's listeners that have no handler of their own: the session or node does. */

@@ -1,11 +1,11 @@
 import type { Session } from '../../api/session.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
+import { observerOf } from '../../client/session/activity.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
-import { observerOf } from '../runtime/activity.ts';
 import { timeLimit } from '../runtime/attempts.ts';
 import { type Fence, fenceOf, registerFence } from '../runtime/fence.ts';
 import { isDueToShutdown, runJob } from '../runtime/job.ts';

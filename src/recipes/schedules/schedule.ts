@@ -3,6 +3,7 @@ import type { Session } from '../../api/session.ts';
 import { SCHEDULE } from '../../base/model/recipe-names.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { argumentLogOf, checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { GuardedEmitter } from '../../client/session/listeners.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -11,10 +12,10 @@ import { ATTEMPTS_LOOKALIKES, checkedRetries, checkedTimeout } from '../runtime/
 import { inSession } from '../runtime/in-session.ts';
 import { shutdownNotice } from '../runtime/job.ts';
 import { sessionOf } from '../runtime/kept-session.ts';
-import { checkedOptions, recipePath, refuseLookalikes } from '../runtime/options.ts';
+import { recipePath } from '../runtime/options.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
-import { checkedWait, clockOf, type Usage, withWaitOptions } from '../runtime/waits.ts';
-import { argumentLogOf, listenerErrorsOf, warnOfException, warnOfOptions, warnOfUnheard } from '../runtime/warnings.ts';
+import { clockOf, withWaitOptions } from '../runtime/waits.ts';
+import { listenerErrorsOf, warnOfException, warnOfUnheard } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { Occurrence } from './attempt.ts';
 import { ClockPoll } from './clock-poll.ts';
@@ -86,11 +87,18 @@ export interface ScheduleEvents {
 }
 
 const OPTIONS = ['every', 'offset', 'cron', 'timeZone', 'attempts', 'backoff', 'timeout', 'keep', 'label', 'clock'];
-const ADVICE = Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'it is called attempts']));
+const PERIODIC: Usage = {
+  call: 'Schedule',
+  takes: OPTIONS,
+  advice: Object.fromEntries(ATTEMPTS_LOOKALIKES.map((name) => [name, 'it is called attempts'])),
+  checks: 'object',
+};
+const CRON: Usage = { ...PERIODIC, lookalikes: { timezone: 'timeZone', tz: 'timeZone' } };
 const RUN: Usage = {
   call: 'Schedule.run',
   takes: ['signal'],
   advice: Object.fromEntries(OPTIONS.map((name) => [name, 'pass it to the constructor'])),
+  checks: 'wait',
 };
 
 function lossOf(event: 'interrupted' | 'missed', { due, lastDue, status }: ScheduledRun): string {
@@ -112,10 +120,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
 
   constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
     super(listenerErrorsOf(source));
-    const checked = checkedOptions(options, path);
+    const checked = checkOptions('cron' in Object(options) ? CRON : PERIODIC, options, path, source);
     const { label, keep = 20, clock = clockOf(source) } = checked;
-    if ('cron' in checked) refuseLookalikes(checked, { timezone: 'timeZone', tz: 'timeZone' }, path);
-    warnOfOptions(source, 'Schedule', checked, OPTIONS, ADVICE);
     if ('cron' in checked) warnOfBothDays(checked.cron, argumentLogOf(source));
     const timeout = checkedTimeout(checked.timeout, path);
     if (!Number.isInteger(keep) || keep < 1 || keep > MAX_KEPT)
@@ -157,7 +163,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   ): Promise<void> {
     const { path } = this.#terms;
     if (typeof job !== 'function') throw badArgument('the job must be a function');
-    const { signal } = checkedWait(options, path, RUN, this.#source);
+    const { signal } = checkOptions(RUN, options, path, this.#source);
     const over = new AbortController();
     const end = anySignal([signal, over.signal]);
     using shutdown = shutdownNotice(this.#source);

@@ -1,5 +1,5 @@
 import { Cron } from 'croner';
-import { warnOnce } from '../../base/util/unknown-options.ts';
+import { warnOnce } from '../../base/util/warn-once.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Logger } from '../../seams/logger.ts';

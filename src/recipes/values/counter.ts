@@ -2,15 +2,16 @@ import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
-import { checkedOptions } from '../runtime/options.ts';
 import { clockOf } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { SharedValue } from './shared-value.ts';
 import { submitChange } from './updates.ts';
 import { ValueZnode } from './value-znode.ts';
+
+const USAGE: Usage = { call: 'Counter', takes: ['codec', 'initial', 'clock'], checks: 'object' };
 
 /** Options of {@link Counter}. */
 export interface CounterOptions {
@@ -35,8 +36,7 @@ export class Counter {
   readonly #znode: ValueZnode<number>;
 
   constructor(source: Session | KeptSession, path: string, options: CounterOptions = {}) {
-    const { codec = decimal, initial = 0, clock = clockOf(source) } = checkedOptions(options, path);
-    warnOfOptions(source, 'Counter', options, ['codec', 'initial', 'clock']);
+    const { codec = decimal, initial = 0, clock = clockOf(source) } = checkOptions(USAGE, options, path, source);
     this.#source = source;
     this.#value = new SharedValue(source, path, { codec, initial, clock });
     this.#znode = new ValueZnode(path, codec, initial, clock);

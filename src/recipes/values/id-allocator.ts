@@ -4,12 +4,12 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { checkedOptions, checkSession } from '../runtime/options.ts';
+import { checkSession } from '../runtime/options.ts';
 import { unlessUnknown } from '../runtime/retry.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import type { Plan } from '../runtime/writer/plan.ts';
 import type { Planner } from '../runtime/writer/round.ts';
@@ -17,6 +17,8 @@ import { WriteCall } from '../runtime/writer/write-call.ts';
 import { Writer } from '../runtime/writer/writer.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
+
+const USAGE: Usage = { call: 'IdAllocator', takes: ['block', 'codec', 'clock'], checks: 'object' };
 
 /** Options of {@link IdAllocator}. */
 export interface IdAllocatorOptions {
@@ -54,8 +56,7 @@ export class IdAllocator {
 
   constructor(source: Session | KeptSession, path: string, options: IdAllocatorOptions = {}) {
     checkSession(source);
-    const { block = 1000, codec = decimal, clock = clockOf(source) } = checkedOptions(options, path);
-    warnOfOptions(source, 'IdAllocator', options, ['block', 'codec', 'clock']);
+    const { block = 1000, codec = decimal, clock = clockOf(source) } = checkOptions(USAGE, options, path, source);
     if (!Number.isSafeInteger(block) || block < 1)
       throw badArgument(`option block must be a positive integer, not ${show(block)}`, path);
     this.#znode = new ValueZnode(path, codec, 0, clock);

@@ -3,16 +3,18 @@ import type { Session } from '../../api/session.ts';
 import { bound } from '../../base/util/detached.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
-import { checkedOptions, checkSession } from '../runtime/options.ts';
+import { checkSession } from '../runtime/options.ts';
 import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
-import { warnOfOptions } from '../runtime/warnings.ts';
 import type { Codec, SchemaCodec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
 import { submitChange } from './updates.ts';
 import { ValueZnode, type Versioned } from './value-znode.ts';
+
+const USAGE: Usage = { call: 'SharedValue', takes: ['codec', 'initial', 'clock'], checks: 'object' };
 
 /** Options of {@link SharedValue}. */
 export interface SharedValueOptions<T, Input = T> {
@@ -52,8 +54,7 @@ export class SharedValue<T, Input = T> {
   );
   constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T, Input>) {
     checkSession(source);
-    const { codec, initial, clock = clockOf(source) } = checkedOptions(options, path);
-    warnOfOptions(source, 'SharedValue', options, ['codec', 'initial', 'clock']);
+    const { codec, initial, clock = clockOf(source) } = checkOptions(USAGE, options, path, source);
     this.#source = source;
     this.#subject = { clock, source, path };
     this.#znode = new ValueZnode(path, codec, initial, clock);

@@ -1,9 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import type { WaitUsage } from '../../client/session/call-options.ts';
 import { abortable } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
-import { type Usage, WRITE_OPTIONS } from '../runtime/waits.ts';
+import { WRITE_OPTIONS } from '../runtime/fence.ts';
 import { CONFLICT, queueUnder } from '../runtime/writer/compare-and-set.ts';
 import type { MarkerLocation } from '../runtime/writer/markers.ts';
 import type { Next } from '../runtime/writer/plan.ts';
@@ -19,7 +20,7 @@ type Call = WriteCall<PendingUpdate>;
 /** How long a batch waits for async functions, in ms. */
 const BATCH_TIMEOUT = 250;
 
-const USAGE: Usage = { call: 'A write of a value', takes: WRITE_OPTIONS };
+const USAGE: WaitUsage = { call: 'A write of a value', takes: WRITE_OPTIONS, checks: 'wait' };
 
 /** Resolves to the value after an update, and otherwise to whether the data was written. */
 export function submitChange<T, Input, Result>(

@@ -13,8 +13,8 @@ import type { Id, Request, Txn } from '../../base/model/records.ts';
 import { frozenLong, ZXID_NONE } from '../../base/model/zxid.ts';
 import { detached } from '../../base/util/detached.ts';
 import { Access } from '../../client/session/access.ts';
-import { warnOfOthers } from '../../client/session/arguments.ts';
 import { Authentication } from '../../client/session/authentication.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import { CallSettler } from '../../client/session/call-settler.ts';
 import {
   abortError,
@@ -35,6 +35,7 @@ import { ReadyCalls } from '../../client/session/ready.ts';
 import { SessionIds } from '../../client/session/session-id.ts';
 import { INSPECT, nodeSummary } from '../../client/session/summary.ts';
 import { TreeEvents } from '../../client/session/tree-events.ts';
+import { USAGES } from '../../client/session/usages.ts';
 import { WatchOwner, watchOf } from '../../client/session/watch-owner.ts';
 import { Watches } from '../../client/session/watches.ts';
 import { eachChild } from '../../tree/each-child.ts';
@@ -498,7 +499,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   // ---- calls ----
 
   sync(options?: CallOptions): Promise<Long> {
-    warnOfOthers('node.sync', options);
+    checkOptions(USAGES.nodeSync, options);
     return inSteps(options, this.#options.clock, undefined, (steps) => this.#sync(steps?.signal));
   }
 
@@ -583,7 +584,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   async leave(options?: CallOptions): Promise<void> {
-    warnOfOthers('node.leave', options);
+    checkOptions(USAGES.nodeLeave, options);
     const configChanged = (): void => {
       this.#port.isLeaving = !this.#members.servers.some(({ id }) => id === this.id);
     };

@@ -1,5 +1,5 @@
 import { printable } from '../../base/util/printable.ts';
-import { warnOfUnknown } from '../../base/util/unknown-options.ts';
+import { checkOptions } from '../../client/session/call-options.ts';
 import type { Logger, LogLevel } from '../../seams/logger.ts';
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
@@ -27,7 +27,7 @@ export interface LineLoggerOptions {
 /** Creates a {@link Logger} that writes lines with time, level, message and fields. Control characters are escaped. */
 export function lineLogger(options: LineLoggerOptions = {}): Logger {
   const { level: lowest = 'info', format = 'text', write = toConsole } = options;
-  warnOfUnknown('lineLogger', options, ['level', 'format', 'write']);
+  checkOptions({ call: 'lineLogger', takes: ['level', 'format', 'write'] }, options);
   const minLevelIndex = LEVELS.indexOf(lowest);
   const lineOf = format === 'json' ? jsonLine : textLine;
   return (level, message, fields = {}) => {

@@ -1,16 +1,19 @@
+import type { WaitOptions } from '../../api/kept-session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import type { Warn } from '../../base/validation/rules.ts';
 import { badArgument } from '../../client/session/arguments.ts';
+import { checkOptions, type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
 import { silent } from '../../client/session/listeners.ts';
 import { abortable, until } from '../../io/async/waits.ts';
 import { awaitCleanup } from '../../recipes/runtime/cleanup.ts';
-import { checkedWait, onState, WAIT_OPTIONS } from '../../recipes/runtime/waits.ts';
+import { onState } from '../../recipes/runtime/waits.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { Service } from './service.ts';
 import type { LocalSession } from './sessions/session.ts';
 import type { Sessions } from './sessions/sessions.ts';
 
+const USAGE: Usage = { call: 'shutdown', takes: WAIT_OPTIONS, checks: 'wait' };
 const DEFAULT_TIMEOUT = 5000;
 /** The time that is reserved for the steps after the recipes, in ms: the larger of these, up to a quarter of all. */
 const RESERVE = 1000;
@@ -53,11 +56,7 @@ export class Shutdown {
 
   /** Rejects only for invalid options. */
   async run(options: { readonly timeout?: number } | undefined): Promise<void> {
-    const { timeout = DEFAULT_TIMEOUT, signal } = checkedWait<{ timeout?: number; signal?: AbortSignal }>(
-      options,
-      undefined,
-      { call: 'shutdown', takes: WAIT_OPTIONS },
-    );
+    const { timeout = DEFAULT_TIMEOUT, signal } = checkOptions<WaitOptions>(USAGE, options);
     if (signal !== undefined) throw badArgument('a shutdown cannot be cancelled: bound it with timeout');
     // An abort listener can call this again before the sequence has returned its promise.
     if (this.#done === null && this.#host.sessions.drain.signal.aborted) await null;

@@ -5,7 +5,7 @@ import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import type { HostMemory } from '../../base/util/memory-account.ts';
-import { checkedOptions, type Warn } from '../../base/validation/rules.ts';
+import { checkedCopy, type Warn } from '../../base/validation/rules.ts';
 import { badOption } from '../../base/validation/values.ts';
 import { type ClientAddress, parseConnectString } from '../../client/remote/address.ts';
 import type { Sockets } from '../../seams/sockets.ts';
@@ -114,7 +114,7 @@ const SOLE_MEMBER: FoundOptions = {
 
 /** For `createNode`, whose caller supplies the seams. */
 export function planPortableNode(given: PortableNodeOptions, warn: Warn): ResolvedOptions {
-  const checked = checkedOptions(given, NODE_RULES, warn);
+  const checked = checkedCopy(given, NODE_RULES, warn);
   warnIfSecretHasNoPort(checked, warn);
   return resolveOptions(checked);
 }
@@ -171,7 +171,7 @@ export function planReplicaThread(given: EnsembleNodeOptions, form: Form, platfo
 /** Step 2. Returns a copy without the options that are unknown or undefined. */
 function check<T extends AnyOptions>(given: T, platform: Platform, warn: Warn): T {
   const required = given?.join === undefined ? [] : (['self'] as const);
-  const options = checkedOptions<AnyOptions>(given, ENSEMBLE_NODE_RULES, warn, required);
+  const options = checkedCopy<AnyOptions>(given, ENSEMBLE_NODE_RULES, warn, required);
   warnOfCombinations(options, given, warn);
   return platform.withAbsolutePaths(options as T);
 }

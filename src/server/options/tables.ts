@@ -44,7 +44,7 @@ const backupTarget: OptionRule = (value, name, warn) =>
 
 /*
  * Every option of the public functions, with the rule for its type. The compiler compares a table with its type of
- * options: by `satisfies`, or else where `checkedOptions` is called.
+ * options: by `satisfies`, or else where `checkedCopy` is called.
  */
 
 // ---- TLS and SASL ----

@@ -2,7 +2,7 @@ import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import {
   boolean,
-  checkedOptions,
+  checkedCopy,
   checkedWithRange,
   fields,
   type OptionRule,
@@ -86,7 +86,7 @@ export async function createTestEnsemble<Procedures = any>(
 ): Promise<TestEnsemble<Procedures>> {
   const given = typeof options === 'number' ? { size: options } : options;
   const warn = warnerOf(given);
-  const checked = checkedOptions(withoutUnusable(given, 'createTestEnsemble', OWN_OPTIONS, warn), RULES, warn);
+  const checked = checkedCopy(withoutUnusable(given, 'createTestEnsemble', OWN_OPTIONS, warn), RULES, warn);
   const { size = 3, observers = 0, clientPorts = false, fleet: form, ...shared } = checked;
   integerOption('size', size, 1, 31);
   integerOption('observers', observers, 0, 100);

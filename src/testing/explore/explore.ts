@@ -4,7 +4,7 @@ import { saveText } from '../../base/util/host-files.ts';
 import {
   boolean,
   callback,
-  checkedOptions,
+  checkedCopy,
   checkedWithRange,
   type OptionRules,
   typed,
@@ -118,7 +118,7 @@ const summary = ({ faults }: RunResult): string =>
  * A process warning says if a run has passed without any fault being injected.
  */
 export async function explore(options: ExploreOptions): Promise<Exploration> {
-  checkedOptions(options, RULES, warnOnce, ['seeds']);
+  checkedCopy(options, RULES, warnOnce, ['seeds']);
   const { seeds, stopAtFirst = true, onRun } = options;
   const failures: RunResult[] = [];
   const blindSpots = new BlindSpots(options);

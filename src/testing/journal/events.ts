@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { ACTIVITY_OBSERVER, type Activity, type ActivityClock } from '../../recipes/runtime/activity.ts';
+import { ACTIVITY_OBSERVER, type Activity, type ActivityClock } from '../../client/session/activity.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
 

@@ -3,7 +3,7 @@ import { Op } from '../../base/model/codes.ts';
 import type { Txn } from '../../base/model/records.ts';
 import { compareZxid } from '../../base/model/zxid.ts';
 import { InvariantError } from '../../base/util/assert.ts';
-import type { Activity } from '../../recipes/runtime/activity.ts';
+import type { Activity } from '../../client/session/activity.ts';
 import { outer, parentOf, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { Violation } from '../probes/probe.ts';

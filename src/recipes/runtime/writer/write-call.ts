@@ -1,10 +1,11 @@
 import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { currentPayer } from '../../../client/session/announcements.ts';
+import { ANY_WAIT, checkOptions } from '../../../client/session/call-options.ts';
 import { abortError } from '../../../client/session/calls.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
 import { countWrite, type Fence, fencedError, fenceIn, type WriteOptions } from '../fence.ts';
-import { checkedWait, explainAbort, onAbort, Wait, type WaitSubject } from '../waits.ts';
+import { explainAbort, onAbort, Wait, type WaitSubject } from '../waits.ts';
 import type { Key } from './lane.ts';
 
 /** What a call returns or throws. */
@@ -64,9 +65,9 @@ export class WriteCall<Write extends CallTerms = CallTerms> implements Abortable
     subject: WaitSubject,
     options?: WriteOptions,
   ) {
-    const checked =
-      options === undefined ? undefined : checkedWait(options, subject.path, subject.usage, subject.source);
-    this.fence = checked && fenceIn(checked, subject.source, subject.path);
+    const { usage = ANY_WAIT, path, source } = subject;
+    const checked = options === undefined ? undefined : checkOptions(usage, options, path, source);
+    this.fence = checked && fenceIn(checked, source, path);
     this.payer = write.isBackground ? undefined : (this.fence?.payer ?? currentPayer()?.path);
     this.key = write.key;
     this.isAlone = write.isAlone === true;

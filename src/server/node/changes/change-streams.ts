@@ -2,7 +2,9 @@ import type { ChangeSet, ChangesOptions } from '../../../api/changes.ts';
 import { Op } from '../../../base/model/codes.ts';
 import type { Txn, TxnHeader } from '../../../base/model/records.ts';
 import { show } from '../../../base/validation/values.ts';
-import { badArgument, checkedPath, checkOptions } from '../../../client/session/arguments.ts';
+import { badArgument, checkedPath } from '../../../client/session/arguments.ts';
+import { checkOptions } from '../../../client/session/call-options.ts';
+import { USAGES } from '../../../client/session/usages.ts';
 import { listedIn } from '../../../tree/closed-paths.ts';
 import { outer } from '../../../tree/paths.ts';
 import { ChangeStream, type StreamHost } from './change-stream.ts';
@@ -30,7 +32,7 @@ export class ChangeStreams {
 
   open(path: string, options: ChangesOptions | undefined): AsyncIterableIterator<ChangeSet> {
     const root = outer(checkedPath(path));
-    checkOptions('changes', options, path);
+    checkOptions(USAGES.changes, options, path);
     const unknown = Object.keys(options ?? {}).find((name) => !OPTIONS.includes(name));
     if (unknown !== undefined) throw badArgument(`${unknown} is not an option, only ${OPTIONS.join(', ')}`, path);
     const { since = null, copyIfLost = null } = options ?? {};

@@ -9,17 +9,11 @@ import { frozenLong } from '../../../base/model/zxid.ts';
 import { octetsFromBytes, octetsFromText } from '../../../base/util/bytes.ts';
 import type { MemoryAccount } from '../../../base/util/memory-account.ts';
 import type { Access } from '../../../client/session/access.ts';
-import {
-  type CallName,
-  checkedList,
-  checkedPath,
-  checkedPrefix,
-  checkedString,
-  checkOptions,
-} from '../../../client/session/arguments.ts';
+import { checkedList, checkedPath, checkedPrefix, checkedString } from '../../../client/session/arguments.ts';
 import type { Audit } from '../../../client/session/audit.ts';
 import { type Authentication, namesOf } from '../../../client/session/authentication.ts';
 import { BaseSession, DETACHED, TAKEN_OVER } from '../../../client/session/base-session.ts';
+import { checkOptions, type Usage } from '../../../client/session/call-options.ts';
 import {
   Call,
   CallKind,
@@ -33,6 +27,7 @@ import type { Drain } from '../../../client/session/drain.ts';
 import type { ListenerErrors } from '../../../client/session/listeners.ts';
 import { checkSize, sizeBound } from '../../../client/session/operations.ts';
 import { sessionPassword } from '../../../client/session/session-id.ts';
+import { USAGES } from '../../../client/session/usages.ts';
 import { WatchOwner } from '../../../client/session/watch-owner.ts';
 import type { Watches } from '../../../client/session/watches.ts';
 import { requestBody } from '../../../io/wire/requests.ts';
@@ -323,7 +318,7 @@ export class LocalSession extends BaseSession {
 
   exists(path: string, options?: ReadOptions): Promise<Stat | null> {
     const watch = options?.watch;
-    return this.runLocally('exists', path, options, () => {
+    return this.runLocally(USAGES.exists, path, options, () => {
       const { access, control } = this.#host;
       if (access.permits(path, Perms.READ, this.#auth) === false) throw ZabError.fromNumber(Err.noAuth, path);
       const stat = control.tree.exists(path);
@@ -335,7 +330,7 @@ export class LocalSession extends BaseSession {
 
   getData(path: string, options?: ReadOptions): Promise<ZnodeData> {
     const watch = options?.watch;
-    return this.runLocally('getData', path, options, () => {
+    return this.runLocally(USAGES.getData, path, options, () => {
       const data = this.#dataOf(path);
       this.#watch('data', path, watch);
       return data;
@@ -344,7 +339,7 @@ export class LocalSession extends BaseSession {
 
   getChildren(path: string, options?: ReadOptions): Promise<{ children: string[]; stat: Stat }> {
     const watch = options?.watch;
-    return this.runLocally('getChildren', path, options, () => {
+    return this.runLocally(USAGES.getChildren, path, options, () => {
       this.#requirePermission(path, Perms.READ);
       const { tree } = this.#host.control;
       const result = { children: tree.getChildren(path)!, stat: tree.exists(path)! };
@@ -354,20 +349,20 @@ export class LocalSession extends BaseSession {
   }
 
   getAllChildrenNumber(path: string, options?: CallOptions): Promise<number> {
-    return this.runLocally('getAllChildrenNumber', path, options, () => {
+    return this.runLocally(USAGES.getAllChildrenNumber, path, options, () => {
       this.#requirePermission(path, Perms.READ);
       return this.#host.control.tree.getAllChildrenNumber(path)!;
     });
   }
 
   getEphemerals(prefix = '/', options?: CallOptions): Promise<string[]> {
-    return this.runLocally('getEphemerals', prefix, options, () =>
+    return this.runLocally(USAGES.getEphemerals, prefix, options, () =>
       this.#host.control.tree.getEphemerals(this.id, checkedPrefix(prefix)),
     );
   }
 
   getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }> {
-    return this.runLocally('getAcl', path, options, () => {
+    return this.runLocally(USAGES.getAcl, path, options, () => {
       this.#requirePermission(path, Perms.READ | Perms.ADMIN);
       const { tree } = this.#host.control;
       const slot = tree.table.find(inner(path));
@@ -378,14 +373,14 @@ export class LocalSession extends BaseSession {
   multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]> {
     try {
       const copy = checkedList('multiRead', operations).map(({ type, path }) => ({ type, path: checkedString(path) }));
-      return this.runLocally('multiRead', '', options, () => copy.map((operation) => this.#readOne(operation)));
+      return this.runLocally(USAGES.multiRead, '', options, () => copy.map((operation) => this.#readOne(operation)));
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
   protected readConfigZnode(options: CallOptions | undefined): Promise<ZnodeData> {
-    return this.runLocally('getConfig', CONFIG_PATH, options, () => this.#dataOf(CONFIG_PATH));
+    return this.runLocally(USAGES.getConfig, CONFIG_PATH, options, () => this.#dataOf(CONFIG_PATH));
   }
 
   #readOne({ type, path }: ReadOperation): ReadResult {
@@ -417,12 +412,12 @@ export class LocalSession extends BaseSession {
   }
 
   /** Runs a read immediately, or after the calls in flight. The path is validated only if the lookup misses. */
-  protected runLocally<T>(name: CallName, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
+  protected runLocally<T>(usage: Usage, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
     let signal: AbortSignal | undefined;
     try {
-      if (options !== undefined) checkOptions(name, options, path);
+      checkOptions(usage, options, path);
       signal = this.signalOf(options);
-      if (this.sets.claimsCall()) return this.#readAfterSets(name, path, signal, run);
+      if (this.sets.claimsCall()) return this.#readAfterSets(usage, path, signal, run);
       const refusal = this.refusal(path, signal, this.#failover !== null);
       if (refusal !== null) return Promise.reject(refusal);
       if ((this.#calls.length === 0 || this.readsAtOnce) && !this.#failover?.isBlocked) return this.settler.now(run());
@@ -433,8 +428,8 @@ export class LocalSession extends BaseSession {
     return excess === null ? this.#queueRead(path, run, signal) : Promise.reject(excess);
   }
 
-  #readAfterSets<T>(name: CallName, path: string, signal: AbortSignal | undefined, run: () => T): Promise<T> {
-    return this.sets.add(path, signal, 0, () => this.runLocally(name, path, { signal }, run));
+  #readAfterSets<T>(usage: Usage, path: string, signal: AbortSignal | undefined, run: () => T): Promise<T> {
+    return this.sets.add(path, signal, 0, () => this.runLocally(usage, path, { signal }, run));
   }
 
   #queueRead<T>(path: string, run: () => T, signal: AbortSignal | undefined): Promise<T> {
@@ -475,7 +470,7 @@ export class LocalSession extends BaseSession {
   }
 
   whoAmI(options?: CallOptions): Promise<Id[]> {
-    return this.runLocally('whoAmI', '', options, () => namesOf(this.#auth).map((id) => ({ ...id })));
+    return this.runLocally(USAGES.whoAmI, '', options, () => namesOf(this.#auth).map((id) => ({ ...id })));
   }
 
   // ---- replica events, forwarded by Sessions ----
