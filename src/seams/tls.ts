@@ -46,7 +46,8 @@ export interface TlsClientOptions extends TlsOptions {
    * Verifies the name in the server's certificate; returning an error rejects it.
    * @default the check of Node.js
    */
-  checkServerIdentity?(host: string, certificate: ShownCertificate): Error | undefined;
+  // The type is that of a method, so that a check can narrow the certificate to the `PeerCertificate` of Node.js.
+  checkServerIdentity?: { check(host: string, certificate: ShownCertificate): Error | undefined }['check'] | undefined;
   /**
    * If false, every certificate is accepted, which gives no protection against a man in the middle.
    * @default true
@@ -64,7 +65,9 @@ export interface TlsServerOptions extends TlsOptions {
    */
   readonly clientAuth?: 'need' | 'want' | 'none' | undefined;
   /** Verifies a client's certificate against its source address; returning an error rejects it. */
-  checkClientIdentity?(address: string, certificate: ShownCertificate): Error | undefined;
+  checkClientIdentity?:
+    | { check(address: string, certificate: ShownCertificate): Error | undefined }['check']
+    | undefined;
 }
 
 /**

@@ -65,7 +65,7 @@ export interface MapTransaction<T, Input = T> {
   put<Element, ElementInput>(
     queue: Queue<Element, ElementInput>,
     element: [ElementInput][ElementInput extends unknown ? 0 : never],
-    options?: Partial<PutWithIdOptions>,
+    options?: Omit<PutWithIdOptions, 'id'> & { readonly id?: string | undefined },
   ): void;
   /** Completes a delivery, as its `done` does. */
   done(delivery: Delivery<unknown>): void;

@@ -200,7 +200,10 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   /** Appends an element unless its id is in use, and resolves to whether it did. Waits while the queue is full. */
   put(element: Input, options: PutWithIdOptions & WriteOptions): Promise<boolean>;
   /** Appends an element. Waits while the queue is full. */
-  put(element: Input, options?: Partial<PutWithIdOptions> & WriteOptions): Promise<void>;
+  put(
+    element: Input,
+    options?: Omit<PutWithIdOptions, 'id'> & { readonly id?: string | undefined } & WriteOptions,
+  ): Promise<void>;
   async put(element: Input, options?: Partial<PutWithIdOptions> & WriteOptions): Promise<unknown> {
     const id = options?.id;
     const result = await this.#put([element], options, true);
@@ -220,7 +223,10 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   }
 
   /** Appends an element unless the queue is full. Resolves to true if it was stored, or if its id is in use. */
-  async tryPut(element: Input, options?: Partial<PutWithIdOptions> & WriteOptions): Promise<boolean> {
+  async tryPut(
+    element: Input,
+    options?: Omit<PutWithIdOptions, 'id'> & { readonly id?: string | undefined } & WriteOptions,
+  ): Promise<boolean> {
     // Without a limit nothing waits, and all puts keep their order.
     return (await this.#put([element], options, this.#limit === Number.POSITIVE_INFINITY)) !== 'full';
   }

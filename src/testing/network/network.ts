@@ -236,7 +236,11 @@ export class SimNetwork implements Switchboard, NetworkSettings {
    * Sets the speed and loss of one direction until {@link heal}. Null restores the network's
    * settings.
    */
-  slow(from: number, to: number, settings: Partial<PathSettings> | null): void {
+  slow(
+    from: number,
+    to: number,
+    settings: { [Key in keyof PathSettings]?: PathSettings[Key] | undefined } | null,
+  ): void {
     if (settings !== null) this.#count('slow path');
     this.#path(from, to).override(settings ?? {});
   }

@@ -13,7 +13,7 @@ export interface Owner {
   /** Simulated ms before which none of its events happens. */
   readonly pausedUntil: number;
   /** Runs an event in the async context of the process, if it has one. */
-  readonly inScope?: (event: () => void) => void;
+  readonly inScope?: ((event: () => void) => void) | undefined;
 }
 
 /** A future event. */
