@@ -38,7 +38,10 @@ export interface Transaction extends ProcedureTree {
 
 /** The session that calls a procedure, and the time of the call. */
 export interface ProcedureCaller {
-  /** The session id. */
+  /**
+   * The session id. The caller owns an ephemeral znode if `stat.ephemeralOwner.equals(caller.session)`. `===` compares
+   * the objects, and is false even for the owner.
+   */
   readonly session: Long;
   /** The authenticated identities of the session. The ACL checks of the procedure's writes use them. */
   readonly identities: readonly Id[];

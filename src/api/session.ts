@@ -101,7 +101,7 @@ export interface SessionEvents {
 export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, AsyncDisposable {
   /**
    * The session id. It changes only for a network session that was opened on a read-only server and then reaches a
-   * server with a quorum.
+   * server with a quorum. Compare it with `equals`, because `===` compares the objects.
    */
   readonly id: Long;
   /** The 16-byte session password. Any program that has it and the id can take over the session. */

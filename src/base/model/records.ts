@@ -29,7 +29,10 @@ export interface Stat {
   readonly version: number;
   readonly cversion: number;
   readonly aversion: number;
-  /** Session that owns an ephemeral znode; 0 for every other kind. */
+  /**
+   * The id of the session that owns an ephemeral znode, or 0 for every other kind. Compare it with `equals`, as in
+   * `ephemeralOwner.equals(session.id)`. `===` compares the objects, and is false even for the owner.
+   */
   readonly ephemeralOwner: Long;
   /** Bytes of data; 0 for null data. */
   readonly dataLength: number;
