@@ -19,6 +19,9 @@ const pages = files.filter((path) => path.endsWith('.md'));
 const PRELUDE = "import type { EnsembleNode, Session } from 'zab-ensemble';\ndeclare const node: EnsembleNode;\n";
 const SESSION = 'declare const session: Session;\n';
 
+/** The module that docs/guides/threads.md imports. */
+const PROCEDURES = [join(root, 'procedures.ts'), 'export const procedures = { next: () => [] };'] as const;
+
 function complete(block: string): string {
   if (/createEnsembleNode[(<]/.test(block)) return block;
   return PRELUDE + (block.includes('const session =') ? '' : SESSION) + block;
@@ -33,7 +36,7 @@ function compile(blocks: readonly string[]): string[] {
   const { config } = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile);
   const { options } = ts.parseJsonConfigFileContent(config, ts.sys, root);
   const files = new Map(blocks.map((block, i) => [join(root, `block-${i}.ts`), complete(block)]));
-  const host = hostFor(options, files);
+  const host = hostFor(options, new Map([...files, PROCEDURES]));
   const program = ts.createProgram(
     [...files.keys()],
     { ...options, noUnusedLocals: false, exactOptionalPropertyTypes: true },
