@@ -5,6 +5,7 @@
  */
 
 export type { KeptSession, KeptSessionEvents, WaitOptions } from '../api/kept-session.ts';
+export { type KeepOptions, keepSession } from '../client/kept/kept-session.ts';
 export * from './barriers/index.ts';
 export * from './groups/index.ts';
 export * from './locks/index.ts';
@@ -13,6 +14,5 @@ export * from './mirror/index.ts';
 export * from './partitioner/index.ts';
 export * from './queues/index.ts';
 export type { WriteOptions } from './runtime/fence.ts';
-export { type KeepOptions, keepSession } from './runtime/kept-session.ts';
 export * from './schedules/index.ts';
 export * from './values/index.ts';

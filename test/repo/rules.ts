@@ -28,13 +28,13 @@ const LAYERS: readonly (readonly string[])[] = [
   ['api', 'io/async', 'io/wire', 'io/auth', 'io/tls'],
   ['io/transport', 'io/storage'],
   ['client/session'],
-  ['client/remote', 'recipes'],
+  ['client/remote', 'client/kept'],
   ['server/membership'],
   ['server/options'],
   ['server/replica'],
   ['server/client-port'],
   ['server/node'],
-  ['server/thread', 'operations/fleet', 'operations/archive', 'operations/zoo-cfg'],
+  ['server/thread', 'operations/fleet', 'operations/archive', 'operations/zoo-cfg', 'recipes'],
   ['operations/admin', 'assembly'],
   ['nodejs'],
   ['index', 'worker'],
@@ -44,6 +44,15 @@ const LAYERS: readonly (readonly string[])[] = [
 const RANKS: Readonly<Record<string, number>> = Object.fromEntries(
   LAYERS.flatMap((row, rank) => row.map((layer) => [layer, rank])),
 );
+
+/** The recipes stand above the server, which must not import them. They use any session, so they need no more than this. */
+const HIGHEST_FOR_RECIPES = 'client/kept';
+
+function mayImport(own: string, other: string): boolean {
+  if (own === other) return true;
+  if (own === 'recipes') return mayImport(HIGHEST_FOR_RECIPES, other);
+  return RANKS[other] < RANKS[own];
+}
 
 const ENTRIES = [
   'src/index.ts',
@@ -69,9 +78,7 @@ export const layers: Rule = (files) => {
   const breaches = sourceImports(files).flatMap(({ from, target }) => {
     if (target === undefined) return [];
     const [own, other] = [layerOf(from) ?? '', layerOf(target) ?? ''];
-    return own === other || RANKS[other] < RANKS[own]
-      ? []
-      : [`${from} (${own}) imports ${target} (${other || 'outside src'})`];
+    return mayImport(own, other) ? [] : [`${from} (${own}) imports ${target} (${other || 'outside src'})`];
   });
   return [...unknown, ...breaches];
 };

@@ -43,6 +43,16 @@ const cases: Record<string, Case> = {
     bad: { 'src/tree/t.ts': "export * from '../zab/run.ts';" },
     says: /\(tree\) imports .*\(zab\)/,
   },
+  'the server does not import the recipes': {
+    rule: rules.layers,
+    bad: { 'src/server/thread/t.ts': "export { r } from '../../recipes/r.ts';" },
+    says: /\(server\/thread\) imports .*\(recipes\)/,
+  },
+  'the recipes do not import the server': {
+    rule: rules.layers,
+    bad: { 'src/recipes/r.ts': "export { m } from '../server/membership/m.ts';" },
+    says: /\(recipes\) imports .*\(server\/membership\)/,
+  },
   'nobody imports testing': {
     rule: rules.layers,
     bad: { 'src/server/node/n.ts': "export { a } from '../../testing/index.ts';" },

@@ -31,6 +31,10 @@ export function logListenerErrors(logger: Logger): ListenerErrors {
   return (error, listener) => logger('error', LISTENER_FAILED, { listener, error });
 }
 
+/** Takes the errors of a recipe's listeners that have no handler of their own: the session or node does. */
+export const listenerErrorsOf = (source: object | undefined): ListenerErrors =>
+  (source as { readonly listenerFailed?: ListenerErrors } | undefined)?.listenerFailed ?? logListenerErrors(silent);
+
 /**
  * Calls an application listener, outside the async context of whoever caused the event. If it throws or its promise
  * rejects, the error goes only to `failed`.

@@ -125,3 +125,11 @@ export function unlistenToAbort(signal: AbortSignal | null | undefined, abortabl
   const watch = watches.get(signal);
   if (watch?.waiting.delete(abortable) && watch.waiting.size === 0) signal.removeEventListener('abort', watch);
 }
+
+/** Calls `aborted` when `signal` is aborted, or at once if it already is. Returns a function that stops listening. */
+export function onAbort(signal: AbortSignal | undefined, aborted: () => void): () => void {
+  const listener = { aborted };
+  if (signal?.aborted) aborted();
+  else listenToAbort(signal, listener);
+  return () => unlistenToAbort(signal, listener);
+}

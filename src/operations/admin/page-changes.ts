@@ -4,10 +4,10 @@ import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
 import type { Acl, Id } from '../../base/model/records.ts';
 import { formatZxid } from '../../base/model/zxid.ts';
 import { allocBytes, writeOctets } from '../../base/util/bytes.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { checkedPath } from '../../client/session/arguments.ts';
 import { checkedId, discardDeadLetter, retryDeadLetter } from '../../recipes/queues/dead-letters.ts';
 import { parentsOf } from '../../recipes/queues/layout.ts';
-import { clockOf } from '../../recipes/runtime/waits.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import { PageError } from './page-error.ts';
 

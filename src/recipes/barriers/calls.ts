@@ -1,12 +1,13 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { type CallSubject, withWaitOptions } from '../runtime/call.ts';
 import { admitted } from '../runtime/call-admission.ts';
 import { type Fence, fenceIn, WRITE_OPTIONS, type WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { checkSession } from '../runtime/options.ts';
-import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 
 /** Options of all barriers. */
 export interface BarrierOptions {
@@ -50,7 +51,7 @@ export class BarrierCalls {
     });
   }
 
-  #run<T>(options: WaitOptions | undefined, work: Work<T>, subject: Partial<WaitSubject>): Promise<T> {
+  #run<T>(options: WaitOptions | undefined, work: Work<T>, subject: Partial<CallSubject>): Promise<T> {
     const [source, path] = [this.#source, this.#path];
     return withWaitOptions({ clock: this.clock, source, path, ...subject }, options, (wait) => {
       const run = (): Promise<T> => inSession(source, wait.signal, (session) => work(session, wait.signal), true);

@@ -7,7 +7,7 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
 import { ZnodeHold } from '../locks/hold.ts';
-import { cleanUpInBackground } from '../runtime/cleanup.ts';
+import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { recipePath } from '../runtime/options.ts';
 import { DeletedError, Presence } from '../runtime/watches/presence.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';

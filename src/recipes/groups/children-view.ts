@@ -1,9 +1,9 @@
 import type { Session } from '../../api/session.ts';
+import { connected, onState } from '../../client/kept/session-state.ts';
 import { abortable } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { hasCode } from '../runtime/retry.ts';
-import { connected, onState } from '../runtime/waits.ts';
 import { ChildTracker, type ReadReply } from '../runtime/watches/child-tracker.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';

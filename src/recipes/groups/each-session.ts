@@ -1,10 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
+import { isOver, pause, sessionEndedError } from '../../client/kept/session-state.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { hasCode, isEnding } from '../runtime/retry.ts';
-import { isOver, pause, sessionEndedError } from '../runtime/waits.ts';
 
 /** Work that is repeated in each successive session. */
 export interface SessionWork {

@@ -1,9 +1,10 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { sessionOf } from '../../client/kept/kept-session.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
-import { sessionOf } from '../runtime/kept-session.ts';
+import { withWaitOptions } from '../runtime/call.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
-import { clockOf, withWaitOptions } from '../runtime/waits.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
 import { type NewService, ServiceRegistration } from './service-registration.ts';

@@ -1,11 +1,11 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
+import { randomOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
 import type { Random } from '../../seams/random.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { randomOf } from '../runtime/waits.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { type Choice, type ChoiceName, choiceOf } from './choices.ts';
 import type { RegistrationOptions } from './kept-znode.ts';

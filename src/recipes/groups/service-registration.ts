@@ -1,10 +1,10 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { checkedTarget } from '../../client/session/arguments.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
 import { checkedLength } from '../runtime/options.ts';
 import { isRefusal } from '../runtime/retry.ts';
-import { clockOf } from '../runtime/waits.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { checkedName, encodeInstance, type ServiceDetails, type ServiceInstance } from './service-instance.ts';

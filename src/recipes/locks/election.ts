@@ -1,13 +1,13 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { awaitCleanupBriefly } from '../../client/kept/cleanup.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { awaitCleanupBriefly } from '../runtime/cleanup.ts';
 import { fenceIn, WRITE_OPTIONS, type WriteOptions } from '../runtime/fence.ts';
 import { delayShutdown, isShuttingDown } from '../runtime/shutdown.ts';
-import { clockOf } from '../runtime/waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';

@@ -1,8 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { WaitUsage } from '../../client/session/call-options.ts';
 import { until } from '../../io/async/waits.ts';
+import { withWaitOptions } from '../runtime/call.ts';
 import { refusal } from '../runtime/errors.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
 import { WRITE_OPTIONS } from '../runtime/fence.ts';
@@ -10,7 +12,6 @@ import { inSession } from '../runtime/in-session.ts';
 import { confirming, mayHold } from '../runtime/lease.ts';
 import { checkSession, recipePath } from '../runtime/options.ts';
 import { isEnding, isGoneAnyway, retried, sentOnce, synced } from '../runtime/retry.ts';
-import { clockOf, withWaitOptions } from '../runtime/waits.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
 import { statAt } from '../runtime/znodes/reads.ts';

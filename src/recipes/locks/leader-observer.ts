@@ -1,11 +1,13 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { onState } from '../../client/kept/session-state.ts';
+import type { WaitSubject } from '../../client/kept/wait.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { withWaitOptions } from '../runtime/call.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { shutdownNotice } from '../runtime/job.ts';
 import { synced } from '../runtime/retry.ts';
-import { onState, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
 

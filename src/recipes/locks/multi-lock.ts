@@ -1,9 +1,10 @@
 import type Long from 'long';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
+import { awaitCleanup } from '../../client/kept/cleanup.ts';
 import { ANY_OBJECT, checkOptions } from '../../client/session/call-options.ts';
 import { anySignal, until } from '../../io/async/waits.ts';
-import { awaitCleanup, cleanUpInBackground } from '../runtime/cleanup.ts';
+import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
 import { fenceOf, registerFence } from '../runtime/fence.ts';
 import { Acquirable } from './acquirable.ts';

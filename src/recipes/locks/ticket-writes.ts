@@ -1,8 +1,8 @@
 import type { MultiOperation, MultiResult } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { refusal } from '../runtime/errors.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
-import { clockOf } from '../runtime/waits.ts';
 import type { SendOptions } from '../runtime/writer/at-most-once.ts';
 import { OPERATION_BYTES, operationsOf, type Plan } from '../runtime/writer/plan.ts';
 import type { Round } from '../runtime/writer/round.ts';

@@ -1,8 +1,9 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { awaitCleanup } from '../../client/kept/cleanup.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { until } from '../../io/async/waits.ts';
-import { awaitCleanup, cleanUpInBackground } from '../runtime/cleanup.ts';
+import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
 import { mayHoldNow } from '../runtime/lease.ts';
 import { synced } from '../runtime/retry.ts';

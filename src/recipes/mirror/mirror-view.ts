@@ -5,9 +5,8 @@ import type { TreeReader } from '../../api/tree.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import type { LongInput } from '../../base/model/zxid.ts';
 import { checkedPath } from '../../client/session/arguments.ts';
-import { GuardedEmitter } from '../../client/session/listeners.ts';
+import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
 import { errorAt, refusal } from '../runtime/errors.ts';
-import { listenerErrorsOf } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import type { MirrorChange } from './tree-copy.ts';
 

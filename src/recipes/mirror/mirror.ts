@@ -1,10 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { checkOptions } from '../../client/session/call-options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { refusal } from '../runtime/errors.ts';
-import { clockOf } from '../runtime/waits.ts';
 import { CopiedMirror } from './copied-mirror.ts';
 import type { TreeMirror } from './mirror-view.ts';
 import { NodeMirror } from './node-mirror.ts';

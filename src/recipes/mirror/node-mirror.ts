@@ -2,11 +2,12 @@ import type { WaitOptions } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { TreeReader } from '../../api/tree.ts';
 import type { WatchEvent } from '../../api/watches.ts';
+import { isCutOff, onContact } from '../../client/kept/session-state.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import type { Feed } from '../../client/session/watches.ts';
 import { Waiters } from '../../io/async/waiters.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { isCutOff, onContact, withWaitOptions } from '../runtime/waits.ts';
+import { withWaitOptions } from '../runtime/call.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 
 /** The mirror in a process that has a replica: the replica's own tree. */

@@ -1,16 +1,16 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
+import { sessionOf } from '../../client/kept/kept-session.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
 import { shutdownNotice } from '../runtime/job.ts';
-import { sessionOf } from '../runtime/kept-session.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
-import { clockOf } from '../runtime/waits.ts';
 import { uniqueId } from '../runtime/znodes/own-znode.ts';
 import { Division, lockBytes } from './division.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';

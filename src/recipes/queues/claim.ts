@@ -1,14 +1,14 @@
 import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { ZabError } from '../../base/model/errors.ts';
+import { isUnusable, onEnd, sessionEndedError } from '../../client/kept/session-state.ts';
 import { isTooLarge } from '../../client/session/arguments.ts';
-import { LightSignal } from '../../io/async/abort.ts';
+import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { goneError } from '../locks/hold.ts';
-import { cleanUpInBackground } from '../runtime/cleanup.ts';
+import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { hasCode, retried, synced } from '../runtime/retry.ts';
 import { timeOf } from '../runtime/time.ts';
-import { isUnusable, onAbort, onEnd, sessionEndedError } from '../runtime/waits.ts';
 import { HeldZnodes } from '../runtime/watches/held-znodes.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';

@@ -1,10 +1,10 @@
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import { awaitCleanup } from '../../client/kept/cleanup.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal } from '../../io/async/abort.ts';
 import { abortable } from '../../io/async/waits.ts';
-import { awaitCleanup } from '../runtime/cleanup.ts';
 import { synced } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import { nextSlice } from '../runtime/slices.ts';

@@ -1,10 +1,10 @@
+import { onState } from '../../client/kept/session-state.ts';
 import { NamedHeap } from '../../io/async/named-heap.ts';
 import { firstOf } from '../../io/async/waits.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import { untilAlarm } from '../runtime/alarms.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import { failWhenStopped } from '../runtime/stopped.ts';
-import { onState } from '../runtime/waits.ts';
 import { ChildCache } from './child-cache.ts';
 import type { QueueContext } from './context.ts';
 import { Delays } from './delays.ts';

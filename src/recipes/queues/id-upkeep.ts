@@ -1,9 +1,9 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { until } from '../../io/async/waits.ts';
+import { withWaitOptions } from '../runtime/call.ts';
 import { ignoring, retried } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import { nextSlice } from '../runtime/slices.ts';
-import { withWaitOptions } from '../runtime/waits.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import type { QueueContext } from './context.ts';

@@ -3,13 +3,15 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import { show } from '../../base/validation/values.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { ANY_WAIT, checkOptions } from '../../client/session/call-options.ts';
 import { copyOfData } from '../../client/session/copies.ts';
-import { GuardedEmitter } from '../../client/session/listeners.ts';
+import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { checkedDelay } from '../runtime/attempts.ts';
+import { type CallSubject, withWaitOptions } from '../runtime/call.ts';
 import { orElse } from '../runtime/errors.ts';
 import { checkFence, fenceIn, type WriteOptions } from '../runtime/fence.ts';
 import { inSession } from '../runtime/in-session.ts';
@@ -18,8 +20,7 @@ import { mayHold } from '../runtime/lease.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { retried } from '../runtime/retry.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
-import { clockOf, type WaitSubject, withWaitOptions } from '../runtime/waits.ts';
-import { listenerErrorsOf, warn, warnOfException, warnOfUnheard } from '../runtime/warnings.ts';
+import { warn, warnOfException, warnOfUnheard } from '../runtime/warnings.ts';
 import { split } from '../runtime/znodes/own-znode.ts';
 import { namesIn } from '../runtime/znodes/reads.ts';
 import { type Codec, checkedCodec, decoded, encoded, isMalformed, type SchemaCodec } from '../values/codecs.ts';
@@ -490,7 +491,7 @@ export class Queue<T, Input = T> extends GuardedEmitter<QueueEvents> {
   #work<R>(
     options: WriteOptions | undefined,
     work: (context: QueueContext, signal: AbortSignal) => Promise<R>,
-    { isIdempotent, ...subject }: Partial<WaitSubject> & { readonly isIdempotent?: boolean } = {},
+    { isIdempotent, ...subject }: Partial<CallSubject> & { readonly isIdempotent?: boolean } = {},
   ): Promise<R> {
     const fence = subject.isWrite ? options?.fence : undefined;
     const checked = subject.isWrite ? fenceIn(options, this.#source, this.#path) : undefined;

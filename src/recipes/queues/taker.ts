@@ -1,10 +1,10 @@
 import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import { Err } from '../../base/model/codes.ts';
+import { isOver, sessionEndedError } from '../../client/kept/session-state.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { cleanUpInBackground } from '../runtime/cleanup.ts';
+import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { hasCode, isRefusal } from '../runtime/retry.ts';
-import { isOver, sessionEndedError } from '../runtime/waits.ts';
 import { znodeWhen } from '../runtime/watches/watched-state.ts';
 import { operationsOf, type Plan, SHARED_BYTES } from '../runtime/writer/plan.ts';
 import type { Round } from '../runtime/writer/round.ts';

@@ -1,8 +1,8 @@
 import { Fifo } from '../../base/util/fifo.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
+import type { Wait } from '../../client/kept/wait.ts';
 import { until } from '../../io/async/waits.ts';
 import { runtimeOf } from './runtime.ts';
-import type { Wait } from './waits.ts';
 
 /*
  * A wait queue collapses under overload: the call at its head has no time left, and each one that gives up costs the

@@ -1,8 +1,8 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import { sessionOf } from './kept-session.ts';
+import { sessionOf } from '../../client/kept/kept-session.ts';
+import { isUnusable } from '../../client/kept/session-state.ts';
 import { isUnknown } from './retry.ts';
-import { isUnusable } from './waits.ts';
 
 /**
  * Runs `work` in the current session. If the session of a `KeptSession` ends first, retries in the next one. Work with

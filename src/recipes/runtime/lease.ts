@@ -1,13 +1,13 @@
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import { Listeners } from '../../base/util/chain.ts';
+import { clockOf, connected, isUnusable, onState, pause, sessionEndedError } from '../../client/kept/session-state.ts';
 import { HOLD_OBSERVER, internalsOf, type ObservingClock } from '../../client/session/internals.ts';
 import { until } from '../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
 import { refusal } from './errors.ts';
 import { retried } from './retry.ts';
 import { runtimeOf } from './runtime.ts';
-import { clockOf, connected, isUnusable, onState, pause, sessionEndedError } from './waits.ts';
 
 /*
  * A *hold*, such as a lock or a claimed element, rests on an ephemeral znode, which disappears when the leader expires

@@ -1,18 +1,18 @@
 import type { Session } from '../../api/session.ts';
 import { type ErrorCode, ZabError } from '../../base/model/errors.ts';
-import { internalsOf } from '../../client/session/internals.ts';
 import {
   clockOf,
   connected,
   isClosing,
   isOver,
   isUnusable,
-  onAbort,
   onState,
   pause,
   randomOf,
   whenOver,
-} from './waits.ts';
+} from '../../client/kept/session-state.ts';
+import { internalsOf } from '../../client/session/internals.ts';
+import { onAbort } from '../../io/async/abort.ts';
 
 /* The one rule for the requests of all recipes: a transient error never ends a call, a watch or a cleanup. */
 

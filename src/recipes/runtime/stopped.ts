@@ -1,6 +1,6 @@
 import type { Session } from '../../api/session.ts';
+import { connected, onState } from '../../client/kept/session-state.ts';
 import { abortable } from '../../io/async/waits.ts';
-import { connected, onState } from './waits.ts';
 
 /**
  * Rejects when the session has ended or its node has stopped. A wait that sends no requests would not notice a stop,

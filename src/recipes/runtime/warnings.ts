@@ -1,7 +1,6 @@
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { internalsOf } from '../../client/session/internals.ts';
-import { type ListenerErrors, logListenerErrors, silent } from '../../client/session/listeners.ts';
 import { systemClock } from '../../seams/system-clock.ts';
 import { orElse } from './errors.ts';
 import { framesIn, messageOf, stackOf } from './exceptions.ts';
@@ -54,7 +53,3 @@ export function warnOfException(
   if (logger === undefined) emitHostWarning(stack === undefined ? text : `${text}\n${stack}`);
   else logger('warn', text, stack === undefined ? undefined : { stack });
 }
-
-/** Takes the errors of a recipe's listeners that have no handler of their own: the session or node does. */
-export const listenerErrorsOf = (source: object | undefined): ListenerErrors =>
-  (source as { readonly listenerFailed?: ListenerErrors } | undefined)?.listenerFailed ?? logListenerErrors(silent);

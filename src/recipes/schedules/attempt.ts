@@ -2,7 +2,7 @@ import type { Session } from '../../api/session.ts';
 import { fencingToken } from '../../base/model/fencing-token.ts';
 import { observerOf } from '../../client/session/activity.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
-import { LightSignal } from '../../io/async/abort.ts';
+import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import { anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Term } from '../locks/election.ts';
@@ -11,7 +11,6 @@ import { type Fence, fenceOf, registerFence } from '../runtime/fence.ts';
 import { isDueToShutdown, runJob } from '../runtime/job.ts';
 import { onDoubt } from '../runtime/lease.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
-import { onAbort } from '../runtime/waits.ts';
 
 /** One run of a scheduled job. */
 export interface Occurrence extends Term {

@@ -1,11 +1,11 @@
 import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { show } from '../../base/validation/values.ts';
+import { clockOf } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { WriteOptions } from '../runtime/fence.ts';
-import { clockOf } from '../runtime/waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { SharedValue } from './shared-value.ts';
 import { submitChange } from './updates.ts';

@@ -2,12 +2,12 @@ import type { EventEmitter } from 'eventemitter3';
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
-import { GuardedEmitter } from '../../client/session/listeners.ts';
+import { isLive } from '../../client/kept/session-state.ts';
+import { GuardedEmitter, listenerErrorsOf } from '../../client/session/listeners.ts';
 import { until } from '../../io/async/waits.ts';
 import { inSession } from '../runtime/in-session.ts';
 import { hasCode } from '../runtime/retry.ts';
-import { isLive } from '../runtime/waits.ts';
-import { listenerErrorsOf, warnOfUnheard } from '../runtime/warnings.ts';
+import { warnOfUnheard } from '../runtime/warnings.ts';
 import { ChangeDetector } from '../runtime/watches/change-detector.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
 

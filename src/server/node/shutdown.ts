@@ -1,13 +1,13 @@
 import type { WaitOptions } from '../../api/kept-session.ts';
 import type { ZabError } from '../../base/model/errors.ts';
 import type { Warn } from '../../base/validation/rules.ts';
+import { awaitCleanup } from '../../client/kept/cleanup.ts';
+import { onState } from '../../client/kept/session-state.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { checkOptions, type Usage, WAIT_OPTIONS } from '../../client/session/call-options.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
 import { silent } from '../../client/session/listeners.ts';
 import { abortable, until } from '../../io/async/waits.ts';
-import { awaitCleanup } from '../../recipes/runtime/cleanup.ts';
-import { onState } from '../../recipes/runtime/waits.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 import type { Service } from './service.ts';
 import type { LocalSession } from './sessions/session.ts';

@@ -1,11 +1,11 @@
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { sessionOf } from '../../../src/client/kept/kept-session.ts';
 import { internalsOf } from '../../../src/client/session/internals.ts';
 import { compareZxid, type EnsembleNode } from '../../../src/index.ts';
 import { backupsAmong } from '../../../src/operations/archive/store/backup-names.ts';
 import { fleetOfHeartbeat } from '../../../src/operations/archive/store/heartbeat.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
-import { sessionOf } from '../../../src/recipes/runtime/kept-session.ts';
 import { runChild, runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { eventually } from '../../support/waiting.ts';

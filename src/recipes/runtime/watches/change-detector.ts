@@ -1,7 +1,7 @@
 import type { Session } from '../../../api/session.ts';
 import type { WatchEvent } from '../../../api/watches.ts';
+import { onEnd, sessionEndedError } from '../../../client/kept/session-state.ts';
 import { abortable } from '../../../io/async/waits.ts';
-import { onEnd, sessionEndedError } from '../waits.ts';
 
 /**
  * Detects whether any of several znodes changed since the last call. It uses persistent watches, so nothing has to be

@@ -1,11 +1,11 @@
 import type Long from 'long';
 import type { Session } from '../../../api/session.ts';
 import { Listeners } from '../../../base/util/chain.ts';
+import { clockOf } from '../../../client/kept/session-state.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
 import { runtimeOf } from '../runtime.ts';
-import { clockOf } from '../waits.ts';
 import { onZnode } from './watched-state.ts';
 
 /** How long the znodes of a hold stay unwatched at most, in ms. A deleted one must not delay a shutdown, for example. */

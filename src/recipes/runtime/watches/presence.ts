@@ -1,10 +1,10 @@
 import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
+import { onState } from '../../../client/kept/session-state.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import { anySignal } from '../../../io/async/waits.ts';
 import { mayHold } from '../lease.ts';
 import { synced } from '../retry.ts';
-import { onState } from '../waits.ts';
 import { statAt } from '../znodes/reads.ts';
 import { znodeWhen } from './watched-state.ts';
 

@@ -2,11 +2,11 @@ import type { Session } from '../../../api/session.ts';
 import type { WatchEvent, Watcher } from '../../../api/watches.ts';
 import type { Stat } from '../../../base/model/records.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { onEnd, sessionEndedError } from '../../../client/kept/session-state.ts';
 import { abortable } from '../../../io/async/waits.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
 import { hasCode, readNow } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
-import { onEnd, sessionEndedError } from '../waits.ts';
 
 interface Waiter<T> {
   readonly update: (value: T | null) => void;

@@ -1,10 +1,10 @@
 import type { Session } from '../../../api/session.ts';
 import { TURNS } from '../../../base/model/recipe-names.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { clockOf } from '../../../client/kept/session-state.ts';
 import { until } from '../../../io/async/waits.ts';
 import { synced } from '../retry.ts';
 import { runtimeOf } from '../runtime.ts';
-import { clockOf } from '../waits.ts';
 import { childPath } from '../znodes/own-znode.ts';
 import { LONGEST_TURN, WriteTurn } from './write-turn.ts';
 

@@ -1,4 +1,4 @@
-import type { Wait } from '../waits.ts';
+import type { Wait } from '../../../client/kept/wait.ts';
 
 /** How long a transaction takes, in ms. One slow one, as during an election, does not count. */
 export class Latency {

@@ -6,10 +6,10 @@ import { MARKER_PREFIX } from '../../../base/model/recipe-names.ts';
 import { octetsFromText } from '../../../base/util/bytes.ts';
 import { Fifo } from '../../../base/util/fifo.ts';
 import { getOrAdd } from '../../../base/util/get-or-add.ts';
+import { clockOf, onState } from '../../../client/kept/session-state.ts';
 import { abortable } from '../../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../../seams/clock.ts';
 import { retried } from '../retry.ts';
-import { clockOf, onState } from '../waits.ts';
 import { childPath, remove, uniqueId } from '../znodes/own-znode.ts';
 import { createParent } from '../znodes/parents.ts';
 

@@ -1,12 +1,12 @@
 import type { KeptSession } from '../../../api/kept-session.ts';
 import type { Session } from '../../../api/session.ts';
 import { Err } from '../../../base/model/codes.ts';
+import { isUnusable } from '../../../client/kept/session-state.ts';
 import { MultiError } from '../../../client/session/results.ts';
 import { LightSignal } from '../../../io/async/abort.ts';
 import { checkFence } from '../fence.ts';
 import { inSession } from '../in-session.ts';
 import { hasCode, isRefusal, synced } from '../retry.ts';
-import { isUnusable } from '../waits.ts';
 import { CONFLICT, compareAndSet } from './compare-and-set.ts';
 import type { Lane } from './lane.ts';
 import type { Latency } from './latency.ts';

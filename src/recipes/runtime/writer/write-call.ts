@@ -1,11 +1,11 @@
 import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
+import { explainAbort, Wait, type WaitSubject } from '../../../client/kept/wait.ts';
 import { currentPayer } from '../../../client/session/announcements.ts';
 import { ANY_WAIT, checkOptions } from '../../../client/session/call-options.ts';
 import { abortError } from '../../../client/session/calls.ts';
-import { type Abortable, listenToAbort, unlistenToAbort } from '../../../io/async/abort.ts';
+import { type Abortable, listenToAbort, onAbort, unlistenToAbort } from '../../../io/async/abort.ts';
 import { countWrite, type Fence, fencedError, fenceIn, type WriteOptions } from '../fence.ts';
-import { explainAbort, onAbort, Wait, type WaitSubject } from '../waits.ts';
 import type { Key } from './lane.ts';
 
 /** What a call returns or throws. */

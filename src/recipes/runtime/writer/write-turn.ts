@@ -1,9 +1,10 @@
 import type { MultiOperation } from '../../../api/operations.ts';
 import type { Session } from '../../../api/session.ts';
 import { ZabError } from '../../../base/model/errors.ts';
+import { clockOf } from '../../../client/kept/session-state.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
+import { withWaitOptions } from '../call.ts';
 import { hasCode, readNow, retried } from '../retry.ts';
-import { clockOf, withWaitOptions } from '../waits.ts';
 import { whenDeleted } from '../watches/watched-state.ts';
 import { childPath, createOnce, remove, split, uniqueId } from '../znodes/own-znode.ts';
 

@@ -5,7 +5,7 @@ import { idPrefixOf } from '../../../base/model/recipe-names.ts';
 import { acrossCopies } from '../../../base/util/across-copies.ts';
 import { internalsOf } from '../../../client/session/internals.ts';
 import { until } from '../../../io/async/waits.ts';
-import { cleanUpInBackground } from '../cleanup.ts';
+import { cleanUpInBackground } from '../background-cleanup.ts';
 import { hasCode, isGoneAnyway, isTransient, isUnknown, readNow, retried, synced } from '../retry.ts';
 import { atMostOnce } from '../writer/at-most-once.ts';
 import { statAt } from './reads.ts';

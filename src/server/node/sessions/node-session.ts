@@ -6,13 +6,13 @@ import type { Watcher, WatchKind, WatchOptions } from '../../../api/watches.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import { frozenLong, ZXID_NONE } from '../../../base/model/zxid.ts';
 import { detached } from '../../../base/util/detached.ts';
+import { SessionLoop } from '../../../client/kept/kept-session.ts';
+import { isUnusable } from '../../../client/kept/session-state.ts';
 import { overloaded, untilAborted } from '../../../client/session/calls.ts';
 import { copyOfData } from '../../../client/session/copies.ts';
 import { signalOf, withDeadline } from '../../../client/session/deadline.ts';
 import type { GuardedEmitter } from '../../../client/session/listeners.ts';
 import { WatchOwner, watchOf } from '../../../client/session/watch-owner.ts';
-import { SessionLoop } from '../../../recipes/runtime/kept-session.ts';
-import { isUnusable } from '../../../recipes/runtime/waits.ts';
 import type { AbandonedSessions } from './abandoned.ts';
 import type { Sessions } from './sessions.ts';
 

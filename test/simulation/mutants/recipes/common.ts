@@ -69,7 +69,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'cleanup: it is awaited for as long as it takes',
     why: 'a shutdown without a quorum never ends',
     rule: 'shutdown',
-    file: 'src/recipes/runtime/cleanup.ts',
+    file: 'src/client/kept/cleanup.ts',
     find: 'limit - clock.now(), () => resolve())',
     replace: 'limit - clock.now(), () => {})',
     seeds: 50,

@@ -11,7 +11,7 @@ const presence = 'src/recipes/runtime/watches/presence.ts';
 const multiLock = 'src/recipes/locks/multi-lock.ts';
 const layouts = 'src/recipes/locks/layouts.ts';
 const own = 'src/recipes/runtime/znodes/own-znode.ts';
-const kept = 'src/recipes/runtime/kept-session.ts';
+const kept = 'src/client/kept/kept-session.ts';
 
 /** Faults in the wait queue of a lock and in its ownership. */
 const inLocks: readonly LockMutant[] = [

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { keepSession } from '../../../../src/client/kept/kept-session.ts';
 import { tcpTransport } from '../../../../src/io/transport/tcp.ts';
-import { keepSession } from '../../../../src/recipes/runtime/kept-session.ts';
 import { MemberSearch } from '../../../../src/server/node/joining/member-search.ts';
 import { type ClientOptions, createSimulation, Machine, type Simulation } from '../../../../src/testing/index.ts';
 import { Side } from '../../testing/network-kit.ts';

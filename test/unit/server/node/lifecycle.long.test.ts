@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { EnsembleNode } from '../../../../src/api/node.ts';
 import type { Session } from '../../../../src/api/session.ts';
+import { sessionOf } from '../../../../src/client/kept/kept-session.ts';
 import { sleep } from '../../../../src/io/async/waits.ts';
 import { Membership } from '../../../../src/operations/fleet/membership.ts';
 import {
@@ -17,7 +18,6 @@ import {
   Semaphore,
   text,
 } from '../../../../src/recipes/index.ts';
-import { sessionOf } from '../../../../src/recipes/runtime/kept-session.ts';
 import { createSimulation, type Simulation } from '../../../../src/testing/index.ts';
 import { makeRig } from './fake-replica.ts';
 

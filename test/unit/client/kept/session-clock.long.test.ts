@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { keepSession, Lock, Schedule, ServiceDiscovery } from '../../../src/recipes/index.ts';
-import { createSimulation } from '../../../src/testing/index.ts';
+import { keepSession, Lock, Schedule, ServiceDiscovery } from '../../../../src/recipes/index.ts';
+import { createSimulation } from '../../../../src/testing/index.ts';
 
 /* The recipes are created outside the simulated processes, so only their session leads them to the simulated clock. */
 

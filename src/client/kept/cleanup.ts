@@ -1,12 +1,9 @@
 import type { Session } from '../../api/session.ts';
-import { asError } from '../../base/util/assert.ts';
-import { internalsOf } from '../../client/session/internals.ts';
+import { onAbort } from '../../io/async/abort.ts';
 import { abortable } from '../../io/async/waits.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
-import { isEnding } from './retry.ts';
-import { overdueSignal, shutdownSignal } from './shutdown.ts';
-import { clockOf, onAbort, onState } from './waits.ts';
-import { warn } from './warnings.ts';
+import { internalsOf } from '../session/internals.ts';
+import { clockOf, onState } from './session-state.ts';
 
 /*
  * Releasing something takes a write, which needs a quorum, but a shutdown must finish without one. So the caller waits
@@ -21,19 +18,19 @@ const AFTER_ABORT = 1000;
  * has expired it by then. After `stop` is aborted, and during a shutdown, one second of suspension is enough.
  */
 export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?: AbortSignal): Promise<void> {
-  return awaitWrite(session, cleanup, stop, shutdownSignal(session));
+  return awaitWrite(session, cleanup, stop, internalsOf(session).drain?.signal);
 }
 
 /** Like {@link awaitCleanup}, for what became of a job. A shutdown gives that as much time as it gives the job. */
 export function awaitRecord(session: Session, write: Promise<unknown>, stop: AbortSignal | undefined): Promise<void> {
-  return awaitWrite(session, write, stop, overdueSignal(session));
+  return awaitWrite(session, write, stop, internalsOf(session).drain?.overdue);
 }
 
 /** During a shutdown, `hurry` takes the place of `stop`. */
 function awaitWrite(session: Session, write: Promise<unknown>, stop?: AbortSignal, hurry?: AbortSignal): Promise<void> {
   return abortable<void>(undefined, (resolve, reject) => {
     const clock = clockOf(session);
-    const shutdown = shutdownSignal(session);
+    const shutdown = internalsOf(session).drain?.signal;
     let timer: TimerHandle | null = null;
     const clear = (): void => {
       if (timer !== null) clock.clearTimer(timer);
@@ -58,15 +55,6 @@ function awaitWrite(session: Session, write: Promise<unknown>, stop?: AbortSigna
       for (const unsubscribe of subscriptions) unsubscribe();
       clear();
     };
-  });
-}
-
-/** For a cleanup that nobody awaits. It only fails for good, as for lack of permission. */
-export function cleanUpInBackground(session: Session, cleanup: Promise<unknown>): void {
-  cleanup.catch((error: unknown) => {
-    if (isEnding(session, error)) return;
-    const result = 'a recipe could not delete its znode, which can block others until the session ends';
-    warn(session, 'cleanup', `${result}: ${asError(error).message}`);
   });
 }
 

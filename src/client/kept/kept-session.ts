@@ -4,21 +4,21 @@ import { ZabError } from '../../base/model/errors.ts';
 import { detached } from '../../base/util/detached.ts';
 import type { MemoryAccount } from '../../base/util/memory-account.ts';
 import { show } from '../../base/validation/values.ts';
-import { badArgument } from '../../client/session/arguments.ts';
-import { ANY_OBJECT, checkOptions } from '../../client/session/call-options.ts';
-import { Drain, ShutdownError } from '../../client/session/drain.ts';
-import { INTERNALS, internalsOf, type SessionInternals } from '../../client/session/internals.ts';
-import { GuardedEmitter, type ListenerErrors, unlessSilent } from '../../client/session/listeners.ts';
+import { onAbort } from '../../io/async/abort.ts';
 import { abortable, sleep, until } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Random } from '../../seams/random.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
+import { badArgument } from '../session/arguments.ts';
+import { ANY_OBJECT, checkOptions } from '../session/call-options.ts';
+import { Drain, ShutdownError } from '../session/drain.ts';
+import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
+import { GuardedEmitter, type ListenerErrors, listenerErrorsOf, unlessSilent } from '../session/listeners.ts';
 import { awaitCleanup } from './cleanup.ts';
-import { refusal } from './errors.ts';
 import { SessionClock } from './session-clock.ts';
-import { isUnusable, onAbort, PLAIN_WAIT, whenOver, withWaitOptions } from './waits.ts';
-import { listenerErrorsOf } from './warnings.ts';
+import { isUnusable, whenOver } from './session-state.ts';
+import { PLAIN_WAIT, Wait } from './wait.ts';
 
 /** An attempt that fails after this many ms has waited itself. A longer pause after it would only prolong an outage. */
 const SLOW_ATTEMPT = 1000;
@@ -127,21 +127,26 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     return (!signal?.aborted && this.#usable) || this.#next(options);
   }
 
-  #next(options: WaitOptions | undefined): Promise<Session> {
-    return withWaitOptions({ clock: this.#clock, source: this }, options, ({ signal }) =>
-      abortable<Session>(signal, (resolve, reject) => {
+  async #next(options: WaitOptions | undefined): Promise<Session> {
+    const wait = new Wait({ clock: this.#clock, source: this }, options);
+    try {
+      return await abortable<Session>(wait.signal, (resolve, reject) => {
         this.on('session', resolve);
         const unsubscribe = onAbort(this.#closing.signal, () => reject(this.#closing.signal.reason));
         return () => {
           this.off('session', resolve);
           unsubscribe();
         };
-      }),
-    );
+      });
+    } catch (error) {
+      throw wait.explain(error);
+    } finally {
+      wait.end();
+    }
   }
 
   close(): Promise<void> {
-    return this.end(refusal('SESSION_EXPIRED', 'the kept session was closed'));
+    return this.end(new ZabError('SESSION_EXPIRED', 'SESSION_EXPIRED: the kept session was closed', 'not-done'));
   }
 
   /** Like `close`. Waits for a session reject with `reason`. */

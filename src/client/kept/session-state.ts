@@ -1,84 +1,14 @@
-import type { WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
 import { Listeners } from '../../base/util/chain.ts';
-import { checkOptions, WAIT_OPTIONS, type WaitUsage } from '../../client/session/call-options.ts';
-import { Deadline, timeoutMessage } from '../../client/session/deadline.ts';
-import { internalsOf } from '../../client/session/internals.ts';
-import { listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
+import { listenToAbort } from '../../io/async/abort.ts';
 import { abortable, anySignal } from '../../io/async/waits.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Random } from '../../seams/random.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
-import { refusal } from './errors.ts';
-import { runtimeOf } from './runtime.ts';
-import { acceptWrite } from './shutdown.ts';
+import { internalsOf } from '../session/internals.ts';
 
-/** Describes a wait. Its timeout error names the path and the cause, if one is known. */
-export interface WaitSubject {
-  readonly clock: Clock;
-  /** The session or kept session. */
-  readonly source?: object;
-  readonly path?: string;
-  /** What the recipe is waiting for, as text, or its last error. A failure of `source` takes precedence. */
-  readonly cause?: () => unknown;
-  /** Ends the wait like the caller's signal: the shutdown, for a wait that would start new work. */
-  readonly interrupt?: AbortSignal;
-  /** Whether the shutdown of `source` finishes the call instead of ending it. */
-  readonly isWrite?: boolean;
-  /** The call and its options, for the warning about others. @default a call that takes only those of a wait */
-  readonly usage?: WaitUsage;
-}
-
-export const PLAIN_WAIT: WaitUsage = { call: 'A call of a recipe', takes: WAIT_OPTIONS, checks: 'wait' };
-
-export function timeoutError({ source, path, cause: causeOf }: WaitSubject, timeout: number): ZabError {
-  const cause = (source && internalsOf(source).unavailableReason?.()) ?? causeOf?.();
-  const message = timeoutMessage(path, timeout, cause);
-  return new ZabError('OPERATION_TIMEOUT', message, 'not-done', path, cause instanceof Error ? { cause } : undefined);
-}
-
-/** Replaces ABORTED with a typed `reason` of the abort, and keeps the outcome. */
-export function explainAbort(error: unknown, reason: unknown): unknown {
-  if (!(error instanceof ZabError) || error.code !== 'ABORTED' || !(reason instanceof ZabError)) return error;
-  if (error.outcome === 'not-done') return reason;
-  const message = `${reason.message}; a request in flight may still be applied`;
-  return new ZabError(reason.code, message, 'unknown', reason.path ?? error.path, { cause: error });
-}
-
-/** The deadline of a recipe's call, started with the caller's options. Call `end` when the wait is over. */
-export class Wait extends Deadline {
-  constructor(subject: WaitSubject, options?: WaitOptions) {
-    const { clock, path, interrupt, usage = PLAIN_WAIT } = subject;
-    const { signal, timeout = Number.POSITIVE_INFINITY } = checkOptions(usage, options, path, subject.source);
-    super(clock, timeout, () => timeoutError(subject, timeout), signal, interrupt);
-    this.start();
-  }
-
-  /** The error to report: the abort reason or the timeout if that caused `error`, otherwise `error`. */
-  explain(error: unknown): unknown {
-    return this.signal.aborted ? explainAbort(error, this.signal.reason) : error;
-  }
-}
-
-/** Runs `work` with the signal and timeout of a wait. */
-export async function withWaitOptions<T>(
-  subject: WaitSubject,
-  options: WaitOptions | undefined,
-  work: (wait: Wait) => Promise<T>,
-): Promise<T> {
-  const wait = new Wait(subject, options);
-  let finished: (() => void) | undefined;
-  try {
-    if (subject.isWrite) finished = acceptWrite(subject.source!);
-    return await work(wait);
-  } catch (error) {
-    throw wait.explain(error);
-  } finally {
-    finished?.();
-    wait.end();
-  }
-}
+/* Reads the state of any session, including one that the application has wrapped, and waits for it to change. */
 
 /** The clock of a session or a kept session. A recipe might not have validated `source` yet. */
 export const clockOf = (source: object): Clock => internalsOf(source ?? {}).clock ?? systemClock();
@@ -114,7 +44,8 @@ export const isUnusable = (session: Session): boolean => isFinal(session) || isC
 /** The error for a session that has ended. */
 export function sessionEndedError(session: Session): ZabError {
   const state = isFinal(session) ? session.state : 'being closed';
-  return refusal('SESSION_EXPIRED', `the session is ${state}, and its ephemeral znodes and watches are gone`);
+  const message = `SESSION_EXPIRED: the session is ${state}, and its ephemeral znodes and watches are gone`;
+  return new ZabError('SESSION_EXPIRED', message, 'not-done');
 }
 
 /** These listeners share one registration on the session, because removing one of thousands from its emitter is slow. */
@@ -128,12 +59,16 @@ class StateListeners extends Listeners {
   }
 }
 
+/** They are no property of their session, because an application can wrap a session or implement its own. */
+const listenersOf = new WeakMap<Session, StateListeners>();
+
 /**
  * Calls `listener` when the session's state or the terms of its lease change, and when `close()` is called. Returns a
  * function that removes the listener.
  */
 export function onState(session: Session, listener: () => void): () => void {
-  return runtimeOf(session).one(StateListeners).add(listener);
+  if (!listenersOf.has(session)) listenersOf.set(session, new StateListeners(session));
+  return listenersOf.get(session)!.add(listener);
 }
 
 /** Calls `listener` when the session has ended. Returns a function that removes the listener. */
@@ -176,12 +111,4 @@ export async function connected(session: Session, signal?: AbortSignal): Promise
   } finally {
     either.unsubscribe();
   }
-}
-
-/** Calls `aborted` when `signal` is aborted, or at once if it already is. Returns a function that stops listening. */
-export function onAbort(signal: AbortSignal | undefined, aborted: () => void): () => void {
-  const listener = { aborted };
-  if (signal?.aborted) aborted();
-  else listenToAbort(signal, listener);
-  return () => unlistenToAbort(signal, listener);
 }

@@ -1,6 +1,6 @@
 import { monotonicNow } from '../../base/util/host-timers.ts';
-import { ACTIVITY_OBSERVER, type ActivityObserver, observerOf } from '../../client/session/activity.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import { ACTIVITY_OBSERVER, type ActivityObserver, observerOf } from '../session/activity.ts';
 
 interface Timer {
   readonly due: number;
