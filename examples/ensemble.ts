@@ -22,7 +22,7 @@ interface Setup {
 
 /** What one process does. */
 async function instance({ dataDir, discover, secret }: Setup): Promise<void> {
-  const node = await createEnsembleNode({ dataDir, discover, secret });
+  const node = await createEnsembleNode({ name: 'hello', dataDir, discover, secret });
   console.log(`process ${process.pid} is ${node.role}`);
 
   const changes = node.watch('/hello', { recursive: true });

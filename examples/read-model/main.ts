@@ -18,7 +18,13 @@ const folder = mkdtempSync(join(tmpdir(), 'zab-read-model-'));
 const file = join(folder, 'orders.json');
 const [port, readerPort] = await freePortRanges(2, 3);
 // With one voter, the writes continue while the reader is down. The reader can join without being listed.
-const fleet = { discover: `127.0.0.1:${port}`, host: '127.0.0.1', secret: randomBytes(32).toString('hex'), voters: 1 };
+const fleet = {
+  name: 'orders',
+  discover: `127.0.0.1:${port}`,
+  host: '127.0.0.1',
+  secret: randomBytes(32).toString('hex'),
+  voters: 1,
+};
 const node = await createEnsembleNode({ ...fleet, dataDir: join(folder, 'writer') });
 
 async function startReader(): Promise<Child<Handlers>> {

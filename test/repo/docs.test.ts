@@ -113,6 +113,16 @@ test('the code in the manual compiles', () => {
   expect(compile(blocks)).toEqual([]);
 });
 
+test('every fleet in the manual and the examples has a name, so that a copy in another project does not join it', () => {
+  const programs = [
+    ...pages.flatMap((page) => read(page).match(/^```.*?^```$|`createEnsembleNode\(.*?`/gms) ?? []),
+    ...code.filter((path) => path.startsWith('examples/')).map(read),
+  ];
+  const fleets = programs.filter((text) => /createEnsembleNode[(<]/.test(text) && /\bdiscover(?:[,:]| })/.test(text));
+  expect(fleets.length).toBeGreaterThan(5);
+  expect(fleets.filter((text) => !/\bname: '/.test(text))).toEqual([]);
+});
+
 test('every page is linked from the index, and that from the README', () => {
   expect(read('README.md')).toContain('](docs/README.md)');
   const links = [...read('docs/README.md').matchAll(/\]\(([^)#]+\.md)/g)].map((match) => join('docs', match[1]));
