@@ -4,7 +4,7 @@ import type { Request } from '../base/model/records.ts';
 import { assert } from '../base/util/assert.ts';
 import type { StateMachine, ZabConfig, ZabContext } from './context.ts';
 import { BasicElection, claimedZxid } from './election/basic-election.ts';
-import type { Decision, Election } from './election/election.ts';
+import type { Decision, ElectionRun } from './election/election.ts';
 import { FastElection } from './election/fast-election.ts';
 import { notification } from './election/notification.ts';
 import { probePeriodOf, Reachability, slowdownOf } from './election/reachability.ts';
@@ -72,7 +72,7 @@ export interface Roles {
   observer(context: ZabContext, leaderId: number, dialTimeout?: number): Learner;
 }
 
-type PeerRole = { kind: 'looking'; election: Election } | { kind: 'stopped' } | Leader | Learner;
+type PeerRole = { kind: 'looking'; election: ElectionRun } | { kind: 'stopped' } | Leader | Learner;
 
 export class Peer implements ZabContext {
   now = 0;
@@ -229,7 +229,7 @@ export class Peer implements ZabContext {
     this.#settle();
   }
 
-  #probe(election: Election): void {
+  #probe(election: ElectionRun): void {
     const { id, quorum } = this.config;
     this.#probeAt = this.now + probePeriodOf(this.config) * slowdownOf(this.config);
     this.#source.tick();

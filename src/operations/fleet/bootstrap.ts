@@ -12,7 +12,7 @@ import { Domains } from './domains.ts';
 import type { InstanceRecord } from './instance-file.ts';
 import { abandoned, isLost, withoutReplaced } from './lost-ensemble.ts';
 import { noDataAdvice } from './outage.ts';
-import { type PeerInstance, type Round, withGaps } from './peers.ts';
+import { type PeerInstance, type QueryRound, withGaps } from './peers.ts';
 import { type InstanceState, isInstanceState, specOf } from './status.ts';
 
 /** How long no new address must have appeared before an ensemble is founded, in ms. */
@@ -43,7 +43,7 @@ export interface BootstrapView {
   /** All instances that it has heard from. */
   readonly peers: readonly PeerInstance[];
   /** The instance's last round of queries. */
-  readonly round: Round;
+  readonly round: QueryRound;
   /** The time since its start, in ms. */
   readonly waitedFor: number;
   readonly voters: number;

@@ -13,7 +13,7 @@ import type { InstanceHost } from './instance-host.ts';
 import { Resolver } from './resolver.ts';
 
 /** The result of the state `claiming`: a locked directory and an open discovery port. */
-export interface Claim {
+export interface InstanceClaim {
   readonly directory: InstanceDirectory;
   /** Whether the id comes from the directory, so that another running instance might have it too. */
   readonly hasStoredId: boolean;
@@ -59,7 +59,7 @@ export class Claimant {
   }
 
   /** Waits up to `releaseTimeout` for the previous process. {@link release} must be called even if it rejects. */
-  async claim(): Promise<Claim> {
+  async claim(): Promise<InstanceClaim> {
     const { clock, random, signal, releaseTimeout } = this.#host;
     const options = { clock, random, logger: this.#logger, releaseTimeout };
     const release = new ReleaseWait(options, (reason) => (this.waitReason = reason));
@@ -77,7 +77,7 @@ export class Claimant {
     await this.#file.unlock().catch((error: unknown) => this.#logger('warn', asError(error).message));
   }
 
-  async #openDirectory(release: ReleaseWait): Promise<Pick<Claim, 'directory' | 'hasStoredId'>> {
+  async #openDirectory(release: ReleaseWait): Promise<Pick<InstanceClaim, 'directory' | 'hasStoredId'>> {
     const { random, signal, backups } = this.#host;
     const { name } = this.#fleet;
     const [file, encryption] = [this.#file, this.#encryption];

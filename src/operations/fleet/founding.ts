@@ -2,7 +2,7 @@ import { DataError } from '../../base/model/errors.ts';
 import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import { backupToRestore, ensemblesIn, foundsEmpty, nextRecord } from './bootstrap.ts';
-import type { Claim } from './claim.ts';
+import type { InstanceClaim } from './claim.ts';
 import type { InstanceParts, Presence } from './presence.ts';
 
 /* The states of an instance before it has a node: `verifying`, `searching` and `restoring`. */
@@ -11,7 +11,7 @@ import type { InstanceParts, Presence } from './presence.ts';
 const TWIN_WAIT = 1500;
 
 /** What a start has after the state `claiming`. */
-export interface Start extends InstanceParts, Claim {
+export interface Start extends InstanceParts, InstanceClaim {
   readonly presence: Presence;
   /** Waits for something to happen. Rejects if the start is aborted. */
   next(): Promise<void>;

@@ -6,9 +6,9 @@ import type { EnsembleInfo } from './ballots.ts';
 import { shouldAbandon } from './bootstrap.ts';
 import type { Start } from './founding.ts';
 import type { InstanceOptions } from './instance-host.ts';
-import { Membership } from './membership.ts';
+import { FleetMembership } from './membership.ts';
 import { voterIds } from './policy.ts';
-import type { Member } from './presence.ts';
+import type { InstanceNode } from './presence.ts';
 import { specOf } from './status.ts';
 import { hindranceOf, outageReason } from './wait-reasons.ts';
 
@@ -18,14 +18,14 @@ const MANUAL_CHANGE =
   'the autopilot of a fleet undoes reconfigure() and leave(): use the option voters, and shutdown()';
 
 /** Creates the node, which calls `ended` when it stops. */
-export function createMember(start: Start, ensemble: EnsembleInfo, ended: () => Promise<void>): Member {
+export function createMember(start: Start, ensemble: EnsembleInfo, ended: () => Promise<void>): InstanceNode {
   const { fleet, host, logger, directory, slot, encryption, presence } = start;
   const { id, hasServed, forgotten } = directory.record;
   const { peers, place } = presence;
   const address = (): Address => peers.ownAddress ?? { host: '127.0.0.1', port: slot.port };
   const { node, guided } = host.create(optionsOf(start, ensemble, address()), serviceOf(start, ended));
   const isNew = !hasServed && !forgotten?.includes(ensemble.id) && voterIds(node.members.servers).includes(id);
-  const membership = new Membership({
+  const membership = new FleetMembership({
     fleet,
     peers,
     logger,
@@ -76,7 +76,7 @@ function serviceOf(start: Start, ended: () => Promise<void>): Service {
 }
 
 /** Starts the node, and resolves to the next state. `failed` must make `start.next` return. */
-export async function join(start: Start, member: Member, failed: () => void): Promise<'serving' | 'abandoning'> {
+export async function join(start: Start, member: InstanceNode, failed: () => void): Promise<'serving' | 'abandoning'> {
   const { directory, presence } = start;
   const { node, membership } = member;
   let failure: Error | undefined;
@@ -101,14 +101,17 @@ export async function join(start: Start, member: Member, failed: () => void): Pr
   }
 }
 
-async function mustAbandon({ directory, presence }: Start, { node }: Member): Promise<boolean> {
+async function mustAbandon({ directory, presence }: Start, { node }: InstanceNode): Promise<boolean> {
   if (node.role !== 'looking') return false;
   await directory.inspect();
   return presence.isEmpty && shouldAbandon(presence.view, presence.state.ensemble!);
 }
 
 /** Stops the node, and gives up its ensemble unless data has arrived in the meantime. */
-export async function abandon({ logger, directory, presence }: Start, { node, membership }: Member): Promise<void> {
+export async function abandon(
+  { logger, directory, presence }: Start,
+  { node, membership }: InstanceNode,
+): Promise<void> {
   const { id } = directory.record.ensemble!;
   const keepsSeed = directory.content === 'seed' && !presence.view.backup;
   membership.stop();

@@ -36,7 +36,7 @@ export interface MembershipHost extends DepartureHost {
 }
 
 /** The part of an instance that runs alongside the application's node: it connects discovery with the replica. */
-export class Membership {
+export class FleetMembership {
   readonly #host: MembershipHost;
   readonly #throttle = new LogThrottle();
   /** The statuses from other ensembles that have been counted. */

@@ -1,6 +1,6 @@
 import type { ServerSpec } from '../../api/members.ts';
 import { formatAddress } from '../../server/membership/instance-address.ts';
-import { type Round, withGaps } from './peers.ts';
+import { type QueryRound, withGaps } from './peers.ts';
 import { addressOf, type InstanceState } from './status.ts';
 
 const MANUAL = 'docs/operations/fleet.md#when-a-majority-is-lost';
@@ -24,7 +24,7 @@ export function noDataAdvice({ backup, ensembleId }: Pick<InstanceState, 'backup
 export function leaderlessReason(
   own: InstanceState,
   members: readonly ServerSpec[],
-  round: Round,
+  round: QueryRound,
   lostAdvice?: string,
 ): string {
   const voters = members.filter(({ role }) => role !== 'observer').sort((a, b) => a.id - b.id);
@@ -53,7 +53,7 @@ export function leaderlessReason(
   return withGaps(`${text}. ${restart}. ${scale}. ${force}`, round);
 }
 
-const isRefusing = (voter: ServerSpec, { gaps }: Round): boolean =>
+const isRefusing = (voter: ServerSpec, { gaps }: QueryRound): boolean =>
   gaps.some((gap) => gap.startsWith(`${formatAddress(addressOf(voter))} `) && gap.includes('authentication failed'));
 
 /** The id and the address remain, because several instances can run on one host. */

@@ -36,7 +36,7 @@ export interface PeerInstance {
 }
 
 /** The result of the last query of every known address. */
-export interface Round {
+export interface QueryRound {
   /** The other instances that have responded. */
   readonly peers: readonly PeerInstance[];
   /** What the round might have missed: discovery failures, and addresses without a response. */
@@ -48,7 +48,7 @@ export interface Round {
 }
 
 /** Appends the first gaps of a round to a line of the log, and then what the user can do. */
-export function withGaps(text: string, { gaps }: Round, advice?: string): string {
+export function withGaps(text: string, { gaps }: QueryRound, advice?: string): string {
   const more = gaps.length > MAX_LOGGED_GAPS ? [`and ${gaps.length - MAX_LOGGED_GAPS} more`] : [];
   const line = [text, ...gaps.slice(0, MAX_LOGGED_GAPS), ...more].join('; ');
   return advice === undefined ? line : `${line}. ${advice}`;
@@ -141,7 +141,7 @@ export class Peers {
     return this.#host.discovery.hasReturned && [...this.#entries.values()].every(({ last }) => last !== undefined);
   }
 
-  get round(): Round {
+  get round(): QueryRound {
     const { clock, discovery, run } = this.#host;
     const peers = new Map<number, PeerInstance>();
     const gaps = [...discovery.failures];

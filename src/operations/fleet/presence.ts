@@ -10,11 +10,11 @@ import type { ResolvedFleet } from '../../server/options/fleet.ts';
 import { serversIn } from '../../zab/ensemble-config.ts';
 import { BackupSearch } from './backup-search.ts';
 import { type BootstrapView, backupToRestore, hasOtherData, obstacleOf, seemsLost } from './bootstrap.ts';
-import type { Claim } from './claim.ts';
+import type { InstanceClaim } from './claim.ts';
 import { Discovery } from './discovery.ts';
 import type { InstanceHost } from './instance-host.ts';
 import type { InstanceLifecycle } from './instance-states.ts';
-import type { Membership } from './membership.ts';
+import type { FleetMembership } from './membership.ts';
 import type { Pace } from './pace.ts';
 import { Peers } from './peers.ts';
 import { voterIds } from './policy.ts';
@@ -34,9 +34,9 @@ export interface InstanceParts {
 }
 
 /** The node of an instance, and the part that connects it with discovery. */
-export interface Member {
+export interface InstanceNode {
   readonly node: LocalNode;
-  readonly membership: Membership;
+  readonly membership: FleetMembership;
 }
 
 /** An instance among the others, from its claim until it closes: it answers with its status, and polls theirs. */
@@ -44,9 +44,9 @@ export class Presence {
   readonly peers: Peers;
   readonly place: Place;
   /** Set in the states `joining` and `serving`, and in `abandoning` until the node has stopped. */
-  member: Member | null = null;
+  member: InstanceNode | null = null;
   readonly #parts: InstanceParts;
-  readonly #claim: Claim;
+  readonly #claim: InstanceClaim;
   readonly #changed: () => void;
   readonly #discovery: Discovery;
   /** Wakes the polling loop. */
@@ -59,7 +59,7 @@ export class Presence {
   #isHostChecked = false;
 
   /** @param changed called when another instance, the store or the node has changed */
-  constructor(parts: InstanceParts, claim: Claim, changed: () => void) {
+  constructor(parts: InstanceParts, claim: InstanceClaim, changed: () => void) {
     const { fleet, host, logger } = parts;
     const { clock, random } = host;
     const { directory, port, slot, resolver } = claim;

@@ -3,7 +3,7 @@ import { synchronising } from '../../server/replica/start-steps.ts';
 import { FIRST_VERSION, foundingStep, obstacleOf } from './bootstrap.ts';
 import type { Start } from './founding.ts';
 import { leaderlessReason, noDataAdvice } from './outage.ts';
-import type { Member } from './presence.ts';
+import type { InstanceNode } from './presence.ts';
 
 /** What an instance waits for after the state `claiming`, and what the user can do. */
 export function waitReason(start: Start): string {
@@ -20,7 +20,10 @@ export function waitReason(start: Start): string {
 }
 
 /** What holds back the start even if the node serves. */
-export function hindranceOf({ fleet, directory, encryption, presence }: Start, { node }: Member): string | undefined {
+export function hindranceOf(
+  { fleet, directory, encryption, presence }: Start,
+  { node }: InstanceNode,
+): string | undefined {
   // A rollout with a wrong secret must stop at its first instance.
   const mismatch = encryption.mismatchWith(presence.peers.round.peers);
   if (mismatch !== undefined) return mismatch;
@@ -33,7 +36,7 @@ export function hindranceOf({ fleet, directory, encryption, presence }: Start, {
 }
 
 /** Why the node does not serve as a member. */
-export function outageReason({ presence }: Start, { node, membership }: Member): string {
+export function outageReason({ presence }: Start, { node, membership }: InstanceNode): string {
   if (node.serving)
     return 'the leader has not added this instance yet. If this lasts, see the lines `autopilot:` in its log';
   if (node.role === 'stopped') return node.startStep;

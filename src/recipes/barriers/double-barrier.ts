@@ -9,7 +9,7 @@ import { copyOfData } from '../../client/session/copies.ts';
 import { ZnodeHold } from '../locks/hold.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { recipePath } from '../runtime/options.ts';
-import { DeletedError, Presence } from '../runtime/watches/presence.ts';
+import { DeletedError, ZnodePresence } from '../runtime/watches/presence.ts';
 import type { OwnZnode } from '../runtime/znodes/own-znode.ts';
 import { BarrierRound } from './barrier-round.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
@@ -59,7 +59,7 @@ export class DoubleBarrier {
       const current = (gathering = new BarrierRound(session, this.#path));
       for (;;) {
         const own = await current.join(this.#label, this.#calls.clock.wall(), signal);
-        using presence = new Presence(session, own.path);
+        using presence = new ZnodePresence(session, own.path);
         try {
           const round = await presence.during(signal, (limit) => current.opening(own, this.#size, limit));
           await presence.confirm(signal);

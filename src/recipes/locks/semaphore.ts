@@ -6,7 +6,7 @@ import { anySignal, until } from '../../io/async/waits.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
 import { recipePath } from '../runtime/options.ts';
-import { Presence } from '../runtime/watches/presence.ts';
+import { ZnodePresence } from '../runtime/watches/presence.ts';
 import { childPath, remove } from '../runtime/znodes/own-znode.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
@@ -90,7 +90,7 @@ export class Semaphore extends Acquirable {
     try {
       await until(signal, exchanged);
       ticket.forget();
-      using presence = new Presence(session, path);
+      using presence = new ZnodePresence(session, path);
       await presence.confirm(signal);
       return new ZnodeHold(session, { path, czxid: ticket.czxid });
     } catch (error) {

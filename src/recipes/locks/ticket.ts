@@ -7,7 +7,7 @@ import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
 import { refusal } from '../runtime/errors.ts';
 import { mayHoldNow } from '../runtime/lease.ts';
 import { synced } from '../runtime/retry.ts';
-import { DeletedError, Presence } from '../runtime/watches/presence.ts';
+import { DeletedError, ZnodePresence } from '../runtime/watches/presence.ts';
 import { watchedZnode, znodeWhen } from '../runtime/watches/watched-state.ts';
 import { childStats } from '../runtime/znodes/child-stats.ts';
 import { childPath, createOnce, type OwnZnode, remove, split } from '../runtime/znodes/own-znode.ts';
@@ -56,7 +56,7 @@ export class Ticket implements OwnZnode {
   readonly #queue: SharedWaitQueue;
   /** Only a listing requested after this logical time of the shared queue is valid. */
   #since: number;
-  #presence: Presence | undefined;
+  #presence: ZnodePresence | undefined;
   #asNeighbour: Neighbour | undefined;
   #hasLeft = false;
   /** Whether the ticket's transaction created the parent, so that nothing precedes it. */
@@ -122,8 +122,8 @@ export class Ticket implements OwnZnode {
   }
 
   /** Watches the znode from first use until the ticket is discarded. */
-  get presence(): Presence {
-    return (this.#presence ??= new Presence(this.#session, this.path, () => this.forget()));
+  get presence(): ZnodePresence {
+    return (this.#presence ??= new ZnodePresence(this.#session, this.path, () => this.forget()));
   }
 
   /**

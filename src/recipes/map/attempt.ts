@@ -8,7 +8,7 @@ import { lookupsIn, type QueueStep } from '../queues/transacted.ts';
 import { queueUnder } from '../runtime/writer/compare-and-set.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import type { Answer } from '../runtime/writer/write-call.ts';
-import { type Caller, Division, type Group } from './division.ts';
+import { CallDivision, type CallGroup, type KeyedCall } from './division.ts';
 import { Draft, type Journal, type KeyUse, type MapParts } from './draft.ts';
 import type { Footprint } from './footprint.ts';
 
@@ -23,7 +23,7 @@ export class Attempt implements Journal {
   /** The puts and completions in call order. A call's completion precedes its puts. */
   readonly steps: QueueStep[] = [];
   /** The call of each step. */
-  readonly #stepCallers: Caller[] = [];
+  readonly #stepCallers: KeyedCall[] = [];
   /** The size of the attempt before the call that ran last. */
   #stepsBefore = 0;
   #bytesBefore = 0;
@@ -57,7 +57,7 @@ export class Attempt implements Journal {
     }
   }
 
-  keepCall(call: Caller): void {
+  keepCall(call: KeyedCall): void {
     for (let use = this.touched.pop(); use !== undefined; use = this.touched.pop()) {
       use.isTouched = false;
       if (use.callers.at(-1)?.key !== call.key) use.callers.push(call);
@@ -66,8 +66,8 @@ export class Attempt implements Journal {
   }
 
   /** Divides the calls that were kept. There is no group if none of them changes anything. */
-  finish<Call extends Caller>(calls: readonly Call[], sparesExpired?: boolean): Group<Call>[] {
-    const division = new Division(calls);
+  finish<Call extends KeyedCall>(calls: readonly Call[], sparesExpired?: boolean): CallGroup<Call>[] {
+    const division = new CallDivision(calls);
     for (const draft of this.drafts.values()) draft.finish(division, sparesExpired);
     return division.hasChanges || this.steps.length > 0 ? division.finish(this.steps, this.#stepCallers) : [];
   }

@@ -15,7 +15,7 @@ import { type Codec, isThenable, octetsDecoder, undecodable } from '../values/co
 import { Deadlines } from './deadlines.ts';
 import { type CountedExpiry, ExpiryCounts } from './expiry-counts.ts';
 import { type Binary, immutable, readable } from './immutable.ts';
-import { deadlineIn, type Layout } from './layout.ts';
+import { deadlineIn, type MapLayout } from './layout.ts';
 import { MapMemory } from './memory-guards.ts';
 
 /** The change of one key of a {@link SharedMap}. */
@@ -143,12 +143,12 @@ export class Contents<T> {
    */
   readonly #index: Record<string, Slot<T>> = Object.create(null);
   readonly #mirror: TreeMirror;
-  readonly #layout: Layout;
+  readonly #layout: MapLayout;
   readonly #decode: (data: Octets) => T;
   #steps: Step[] = [];
   #isApplying = false;
 
-  constructor(mirror: TreeMirror, layout: Layout, codec: Codec<T, never>, time: TimeEstimate) {
+  constructor(mirror: TreeMirror, layout: MapLayout, codec: Codec<T, never>, time: TimeEstimate) {
     this.time = time;
     this.#mirror = mirror;
     this.#layout = layout;

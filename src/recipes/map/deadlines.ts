@@ -1,5 +1,5 @@
 import { NamedHeap } from '../../io/async/named-heap.ts';
-import type { Steps } from '../runtime/slices.ts';
+import type { SlicedWork } from '../runtime/slices.ts';
 
 interface Due {
   /** The key. */
@@ -42,7 +42,7 @@ export class Deadlines {
   }
 
   /** Moves renewed keys to their deadlines, until the first key is due or has its place after `now`. */
-  *skipRenewed(now: number): Steps {
+  *skipRenewed(now: number): SlicedWork {
     while (this.#heap.top !== undefined && this.#heap.top.time <= now && this.#moveIfRenewed(this.#heap.top.name, now))
       yield;
   }

@@ -3,12 +3,12 @@ import type { QueueStep } from '../queues/transacted.ts';
 import type { Key } from '../runtime/writer/lane.ts';
 
 /** A call, of which only its lane matters here. */
-export interface Caller {
+export interface KeyedCall {
   readonly key: Key;
 }
 
 /** Calls that succeed or fail together, with what they do. */
-export interface Group<Call> {
+export interface CallGroup<Call> {
   readonly calls: Call[];
   /** The operations on maps. The checks come first. */
   readonly operations: MultiOperation[];
@@ -16,13 +16,13 @@ export interface Group<Call> {
 }
 
 /** A member of a disjoint-set forest. The root of a tree is its earliest lane. */
-interface LaneGroup<Call> extends Group<Call> {
+interface LaneGroup<Call> extends CallGroup<Call> {
   readonly index: number;
   parent: LaneGroup<Call> | undefined;
 }
 
 interface Owned {
-  readonly callers: readonly Caller[];
+  readonly callers: readonly KeyedCall[];
   readonly operations: readonly MultiOperation[];
 }
 
@@ -33,7 +33,7 @@ const MAX_REPEATS = 256;
  * Divides the calls of an attempt into groups that do not depend on each other, each of which becomes a section of the
  * transaction. Calls belong together if they have the same lane, or if one changes a znode that the other uses.
  */
-export class Division<Call extends Caller> {
+export class CallDivision<Call extends KeyedCall> {
   readonly #calls: readonly Call[];
   readonly #lanes = new Map<Key, LaneGroup<Call>>();
   readonly #checks: Owned[] = [];
@@ -52,19 +52,19 @@ export class Division<Call extends Caller> {
   }
 
   /** Each group of these callers gets the operations. */
-  check(callers: readonly Caller[], operations: readonly MultiOperation[]): void {
+  check(callers: readonly KeyedCall[], operations: readonly MultiOperation[]): void {
     this.#repeats += callers.length - 1;
     if (this.#repeats > MAX_REPEATS) this.unite(callers);
     this.#checks.push({ callers, operations });
   }
 
-  change(callers: readonly Caller[], operations: readonly MultiOperation[]): void {
+  change(callers: readonly KeyedCall[], operations: readonly MultiOperation[]): void {
     if (operations.length === 0) return;
     this.unite(callers);
     this.#changes.push({ callers, operations });
   }
 
-  unite(callers: readonly Caller[]): void {
+  unite(callers: readonly KeyedCall[]): void {
     for (let i = 1; i < callers.length; i++) {
       const [a, b] = [this.#groupOf(callers[0]), this.#groupOf(callers[i])];
       if (a.index < b.index) b.parent = a;
@@ -73,7 +73,7 @@ export class Division<Call extends Caller> {
   }
 
   /** The groups in the order of their first calls. `callers` has the call of each step. */
-  finish(steps: readonly QueueStep[], callers: readonly Caller[]): Group<Call>[] {
+  finish(steps: readonly QueueStep[], callers: readonly KeyedCall[]): CallGroup<Call>[] {
     if (!this.#areIndependent(steps, callers)) this.unite(callers);
     for (const call of this.#calls) this.#groupOf(call).calls.push(call);
     for (const [i, step] of steps.entries()) this.#groupOf(callers[i]).steps.push(step);
@@ -83,7 +83,7 @@ export class Division<Call extends Caller> {
   }
 
   /** A put with an id or a limit depends on all earlier steps. Other puts must only keep their order. */
-  #areIndependent(steps: readonly QueueStep[], callers: readonly Caller[]): boolean {
+  #areIndependent(steps: readonly QueueStep[], callers: readonly KeyedCall[]): boolean {
     let latest = 0;
     return steps.every((step, i) => {
       if ('claim' in step) return true;
@@ -100,7 +100,7 @@ export class Division<Call extends Caller> {
     }
   }
 
-  #groupOf({ key }: Caller): LaneGroup<Call> {
+  #groupOf({ key }: KeyedCall): LaneGroup<Call> {
     let group = this.#lanes.get(key)!;
     while (group.parent !== undefined) group = group.parent = group.parent.parent ?? group.parent;
     return group;

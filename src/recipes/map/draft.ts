@@ -9,16 +9,16 @@ import type { Incarnation } from '../runtime/writer/exactly-once.ts';
 import { OPERATION_BYTES } from '../runtime/writer/plan.ts';
 import { bytesOf, type Codec, decoded, encoded } from '../values/codecs.ts';
 import { type Contents, isSame, type Revision, type Stamp } from './contents.ts';
-import type { Caller, Division } from './division.ts';
+import type { CallDivision, KeyedCall } from './division.ts';
 import { addExpiry, addPut, type Put } from './entry-writes.ts';
 import type { Footprint } from './footprint.ts';
 import { immutable, readable } from './immutable.ts';
-import { checkKey, counterIndexOf, type Layout } from './layout.ts';
+import { checkKey, counterIndexOf, type MapLayout } from './layout.ts';
 import { MAP_USAGES } from './usages.ts';
 
 /** What the transactions of one map share. */
 export interface MapParts<T, Input> {
-  readonly layout: Layout;
+  readonly layout: MapLayout;
   readonly contents: Contents<T>;
   readonly codec: Codec<T, Input>;
   source(): Session | KeptSession;
@@ -61,7 +61,7 @@ export function putOf<Input>(
 
 /** What the calls of an attempt have done with one key. */
 export class KeyUse {
-  readonly callers: Caller[] = [];
+  readonly callers: KeyedCall[] = [];
   isRead = false;
   /** Null deletes the key. */
   put: Put | null | undefined;
@@ -86,7 +86,7 @@ export class KeyUse {
 
 /** What the calls of an attempt need of one deletion counter. */
 interface CounterUse {
-  readonly callers: Caller[];
+  readonly callers: KeyedCall[];
   isRead: boolean;
   isIncremented: boolean;
 }
@@ -224,7 +224,7 @@ export class Draft<T, Input> {
   }
 
   /** Adds the operations that verify the reads, and those that make the changes. */
-  finish(division: Division<Caller>, sparesExpired = false): void {
+  finish(division: CallDivision<KeyedCall>, sparesExpired = false): void {
     const { layout, contents } = this.parts;
     const counters = new Map<string, CounterUse>();
     for (const use of this.#uses.values()) {
@@ -250,7 +250,7 @@ export class Draft<T, Input> {
     }
   }
 
-  #finishKey(division: Division<Caller>, use: KeyUse, put: Put | null | undefined): void {
+  #finishKey(division: CallDivision<KeyedCall>, use: KeyUse, put: Put | null | undefined): void {
     const { key, callers, revision } = use;
     const version = use.isRead ? revision?.version : undefined;
     const changes: MultiOperation[] = [];

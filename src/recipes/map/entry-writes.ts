@@ -1,6 +1,6 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Contents } from './contents.ts';
-import type { Layout } from './layout.ts';
+import type { MapLayout } from './layout.ts';
 
 /** The data of an entry, and that of its expiry znode if it has one. */
 export interface Put {
@@ -9,7 +9,7 @@ export interface Put {
 }
 
 interface MapState {
-  readonly layout: Layout;
+  readonly layout: MapLayout;
   readonly contents: Contents<unknown>;
 }
 

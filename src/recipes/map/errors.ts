@@ -1,5 +1,5 @@
 import { ZabError } from '../../base/model/errors.ts';
-import type { Layout } from './layout.ts';
+import type { MapLayout } from './layout.ts';
 
 /** For the entry at `path`, which is to be deleted. */
 export function hasChildrenError(path: string, cause?: ZabError): ZabError {
@@ -9,7 +9,7 @@ export function hasChildrenError(path: string, cause?: ZabError): ZabError {
 }
 
 /** The error of a write in the caller's terms: it names the entry, or the map for a transaction, and not a marker. */
-export function explained(error: unknown, layout: Layout, key: string | undefined): unknown {
+export function explained(error: unknown, layout: MapLayout, key: string | undefined): unknown {
   if (!(error instanceof ZabError)) return error;
   const path = key === undefined ? layout.path : layout.entryOf(key);
   // A network session refuses an oversized request without a path.

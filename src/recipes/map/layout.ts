@@ -58,7 +58,7 @@ export function deadlineIn(data: string | null, mtime: number): number {
   return Number(data) + (data[0] === '+' ? mtime : 0);
 }
 
-export class Layout {
+export class MapLayout {
   readonly path: string;
   /** The parent of everything but the entries. */
   readonly internal: string;

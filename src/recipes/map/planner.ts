@@ -27,7 +27,7 @@ import type { Writer } from '../runtime/writer/writer.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
 import { unlessMissing } from '../runtime/znodes/reads.ts';
 import { Attempt } from './attempt.ts';
-import type { Group } from './division.ts';
+import type { CallGroup } from './division.ts';
 import type { MapParts } from './draft.ts';
 import { addPut, type Put } from './entry-writes.ts';
 import { explained } from './errors.ts';
@@ -71,12 +71,12 @@ interface Prepared {
   readonly attempt: Attempt;
   readonly calls: readonly MapCall[];
   /** Empty if the calls change nothing. */
-  readonly groups: readonly Group<MapCall>[];
+  readonly groups: readonly CallGroup<MapCall>[];
   readonly incarnation: Incarnation | undefined;
 }
 
 interface MapSection extends Section<MapCall> {
-  readonly group?: Group<MapCall>;
+  readonly group?: CallGroup<MapCall>;
   readonly queues?: PlannedSteps;
 }
 

@@ -31,13 +31,19 @@ import { withUnknownFields } from '../values/unknown-fields.ts';
 import type { Attempt } from './attempt.ts';
 import { Contents, type MapChange } from './contents.ts';
 import { expiryOf, type MapParts, putOf, versionOf } from './draft.ts';
-import { checkKey, Layout } from './layout.ts';
+import { checkKey, MapLayout } from './layout.ts';
 import { checkRoomForResult } from './memory-guards.ts';
 import type { MapCall, MapWrite } from './planner.ts';
 import { MapPlanner } from './planner.ts';
 import { PutAnswers } from './put-answers.ts';
 import { Sweeper } from './sweeper.ts';
-import { MAP_PARTS, type MapTransaction, type MapWriteOptions, requiredExpiry, Transaction } from './transaction.ts';
+import {
+  DraftTransaction,
+  MAP_PARTS,
+  type MapTransaction,
+  type MapWriteOptions,
+  requiredExpiry,
+} from './transaction.ts';
 import { MAP_USAGES } from './usages.ts';
 
 /** Options of {@link SharedMap.open}. `signal` and `timeout` apply only to that call. */
@@ -96,7 +102,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const source = (): Session | KeptSession => (isNode ? from.session : from);
     const { clock = clockOf(source()) } = options;
     const closing = this.#closing.signal;
-    const layout = new Layout(this.path);
+    const layout = new MapLayout(this.path);
     const omits = (at: string): boolean => layout.isTransient(at);
     const mirror = isNode
       ? new NodeMirror(from, this.path, clock, (at, zxid, write) => contents.collect(at, zxid, write))
@@ -367,7 +373,7 @@ export class SharedMap<T, Input = T> extends GuardedEmitter<SharedMapEvents<T>> 
     const inContext = bound(body);
     const answers = new PutAnswers();
     const run = (attempt: Attempt): Result =>
-      this.#synchronous(repeatably(this.path, () => Transaction.run(attempt, this.#parts, answers, inContext)));
+      this.#synchronous(repeatably(this.path, () => DraftTransaction.run(attempt, this.#parts, answers, inContext)));
     return this.#submit({ key: undefined, body: run }, options);
   }
 

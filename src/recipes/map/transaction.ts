@@ -84,7 +84,7 @@ interface Life {
 }
 
 /** A {@link MapTransaction}, which is valid until its function returns. */
-export class Transaction<T, Input> implements MapTransaction<T, Input> {
+export class DraftTransaction<T, Input> implements MapTransaction<T, Input> {
   readonly #attempt: Attempt;
   readonly #parts: MapParts<T, Input>;
   readonly #life: Life;
@@ -101,7 +101,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     answers: PutAnswers,
     body: (tx: MapTransaction<T, Input>) => Result,
   ): Result {
-    const tx = new Transaction(attempt, parts, { answers, isOver: false });
+    const tx = new DraftTransaction(attempt, parts, { answers, isOver: false });
     answers.startRun();
     try {
       const result = body(tx);
@@ -155,7 +155,7 @@ export class Transaction<T, Input> implements MapTransaction<T, Input> {
     const twin = [this.#parts, ...this.#attempt.drafts.keys()].find(({ layout }) => layout.path === given.layout.path);
     if ((twin ?? given) !== given)
       throw badArgument('a transaction can use only one SharedMap for each path', given.layout.path);
-    return new Transaction(this.#attempt, given as MapParts<Other, OtherInput>, this.#life);
+    return new DraftTransaction(this.#attempt, given as MapParts<Other, OtherInput>, this.#life);
   }
 
   put(queue: object, element: unknown, options: PutWithIdOptions): boolean;

@@ -41,7 +41,7 @@ export function lockBytes(path: string, items: readonly string[]): number {
  * Items with one lock each. An elected planner writes the assignment of items to members, and each member takes the
  * locks of its items.
  */
-export class Division {
+export class ItemDivision {
   readonly plannerPath: string;
   readonly itemsPath: string;
   readonly #source: Session | KeptSession;

@@ -12,7 +12,7 @@ import { shutdownNotice } from '../runtime/job.ts';
 import { checkedLength, checkSession, recipePath } from '../runtime/options.ts';
 import { delayShutdown } from '../runtime/shutdown.ts';
 import { uniqueId } from '../runtime/znodes/own-znode.ts';
-import { Division, lockBytes } from './division.ts';
+import { ItemDivision, lockBytes } from './division.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
 import { SLOTS, slotWork } from './slots.ts';
 
@@ -90,7 +90,7 @@ export class Partitioner {
       const [source, path, clock] = [this.#source, this.#path, this.#clock];
       if (this.#hasSlots)
         await shareSlots(source, path, SLOTS, clock, { id, work: slotWork(this.#items, work, fail), fail }, end.signal);
-      else await new Division(source, path, this.#items, clock).participate({ id, work, fail }, end.signal);
+      else await new ItemDivision(source, path, this.#items, clock).participate({ id, work, fail }, end.signal);
     } catch (error) {
       if (failure.signal.aborted) throw failure.signal.reason;
       if (!signal?.aborted && !shutdown.signal.aborted) throw error;

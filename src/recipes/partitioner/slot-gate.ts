@@ -13,7 +13,7 @@ import { whenDeleted } from '../runtime/watches/watched-state.ts';
 import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../runtime/znodes/own-znode.ts';
 import { createParent } from '../runtime/znodes/parents.ts';
 import { namesIn, statAt } from '../runtime/znodes/reads.ts';
-import { Division, type Participant } from './division.ts';
+import { ItemDivision, type Participant } from './division.ts';
 
 /*
  * Processes that lock slots and processes that lock single items would not exclude each other, so only one kind can
@@ -34,7 +34,7 @@ const PARALLEL = 100;
 
 export const slotsPath = (path: string): string => childPath(path, PARTITIONER.slots);
 
-/** Participates in the division of the slots of the partitioner at `path`. Ends like `Division.participate`. */
+/** Participates in the division of the slots of the partitioner at `path`. Ends like `ItemDivision.participate`. */
 export async function shareSlots(
   source: Session | KeptSession,
   path: string,
@@ -46,8 +46,8 @@ export async function shareSlots(
   const share = (session: Session): Promise<void> => {
     // The end of the session also ends `excluding`, which a kept session recovers from.
     const fail = (error: unknown): void => (isUnusable(session) ? undefined : participant.fail(error));
-    const division = new Division(session, slotsPath(path), slots, clock);
-    const single = new Division(session, path, [], clock);
+    const division = new ItemDivision(session, slotsPath(path), slots, clock);
+    const single = new ItemDivision(session, path, [], clock);
     return excluding(single, session, clock, signal, (ending) =>
       division.participate({ ...participant, fail }, ending),
     );
@@ -60,7 +60,7 @@ export async function shareSlots(
  * Resolves when this process must become a candidate again.
  */
 async function excluding(
-  single: Division,
+  single: ItemDivision,
   session: Session,
   clock: Clock,
   signal: AbortSignal,

@@ -2,7 +2,7 @@ import { CLOCK_TOLERANCE } from '../../base/util/clock-skew.ts';
 import { NamedHeap } from '../../io/async/named-heap.ts';
 import { untilAlarm, WHEN_STALE } from '../runtime/alarms.ts';
 import { hasCode, isRefusal } from '../runtime/retry.ts';
-import { inSlices, type Steps } from '../runtime/slices.ts';
+import { inSlices, type SlicedWork } from '../runtime/slices.ts';
 import { timeOf } from '../runtime/time.ts';
 import { warn } from '../runtime/warnings.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
@@ -139,7 +139,7 @@ export class Delays {
     }
   }
 
-  *#reschedule(): Steps {
+  *#reschedule(): SlicedWork {
     this.#offset = this.#currentOffset;
     for (const { entry, seenAt } of this.#waiting.all()) {
       this.#schedule(entry, seenAt);

@@ -9,7 +9,7 @@ import { type ClockScope, oneIn } from './clock-scope.ts';
  */
 
 /** Work that yields after each item. Anything can change while it is suspended. */
-export type Steps = Generator<void, void>;
+export type SlicedWork = Generator<void, void>;
 
 class Budget {
   readonly #clock: Clock;
@@ -44,7 +44,11 @@ class Budget {
 export const nextSlice = (scope: ClockScope): Promise<void> | undefined => oneIn(scope, Budget).take();
 
 /** Runs `steps` to their end, unless `isWanted` is false after a pause. The first slice runs before this returns. */
-export async function inSlices(scope: ClockScope, steps: Steps, isWanted: () => boolean = () => true): Promise<void> {
+export async function inSlices(
+  scope: ClockScope,
+  steps: SlicedWork,
+  isWanted: () => boolean = () => true,
+): Promise<void> {
   do {
     for (let i = 0; i < THRESHOLDS.recipeSliceItems; i++) if (steps.next().done) return;
     await nextSlice(scope);

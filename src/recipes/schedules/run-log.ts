@@ -10,13 +10,13 @@ import { createParent } from '../runtime/znodes/parents.ts';
 import { dataAt } from '../runtime/znodes/reads.ts';
 import { recordCodec } from '../values/records.ts';
 import { SharedValue } from '../values/shared-value.ts';
-import { ABANDONED, type History, type OpenRun, parseHistory, withResult } from './runs.ts';
+import { ABANDONED, type OpenRun, parseHistory, type RunHistory, withResult } from './runs.ts';
 
 /** The state of a schedule, and the versions at which it was read. */
 export interface LogReading {
   /** The last time for which the job was started, in ms since the Unix epoch. 0 for a new schedule. */
   readonly last: number;
-  readonly history: History;
+  readonly history: RunHistory;
   readonly lastVersion: number;
   readonly historyVersion: number;
 }
@@ -80,7 +80,7 @@ export class RunLog {
    * Replaces both znodes if they are unchanged since `found`. Otherwise resolves to false when the change can be read.
    * It cannot be aborted, because the caller must learn the outcome.
    */
-  async write(found: LogReading, last: number, history: History): Promise<boolean> {
+  async write(found: LogReading, last: number, history: RunHistory): Promise<boolean> {
     const session = this.#session;
     try {
       if (found.lastVersion < 0) await createParent(session, this.#lastPath, undefined, '0');

@@ -16,8 +16,8 @@ import { type LogReading, RunLog } from './run-log.ts';
 import {
   ABANDONED,
   type AttemptResult,
-  type History,
   type OpenRun,
+  type RunHistory,
   type RunRecord,
   recordsOf,
   refunded,
@@ -43,7 +43,7 @@ export interface RunnerHost extends AttemptTerms, Retries {
 
 /** The next state of the log, and the event that its write causes. */
 interface Change {
-  readonly history: History;
+  readonly history: RunHistory;
   readonly last?: number;
   readonly event?: Parameters<RunnerHost['report']>;
 }
@@ -210,7 +210,7 @@ export class Runner {
   }
 
   /** A history that has no space to grow gives up its oldest records, because the job might be what frees space. */
-  async #write(found: LogReading, last: number, history: History): Promise<boolean> {
+  async #write(found: LogReading, last: number, history: RunHistory): Promise<boolean> {
     try {
       return await this.#log.write(found, last, history);
     } catch (error) {

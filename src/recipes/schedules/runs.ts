@@ -59,7 +59,7 @@ export interface OpenRun extends RunRecord {
   readonly refusals?: number;
 }
 
-export interface History {
+export interface RunHistory {
   /** Every due time up to this one is accounted for. It differs from `last` only after an earlier release has led. */
   readonly through: number;
   /** The definition of the timetable that has applied since then. */
@@ -85,7 +85,7 @@ export const MAX_LABEL = 100;
 const MAX_ERROR = 500;
 const MAX_STACKS = 5;
 
-const EMPTY: History = { through: 0, times: '', closed: [] };
+const EMPTY: RunHistory = { through: 0, times: '', closed: [] };
 
 /** The result of an attempt whose process can no longer report one. */
 export const ABANDONED: AttemptResult = {
@@ -96,10 +96,10 @@ export const ABANDONED: AttemptResult = {
 
 /** Ends the attempt of `open`, and with it the run unless another attempt follows. */
 export function withResult(
-  history: History,
+  history: RunHistory,
   open: OpenRun,
   { status, ended, error, stack, delay }: AttemptResult,
-): History {
+): RunHistory {
   const { due, attempts, label, started } = open;
   const result = { ended, error: error?.slice(0, MAX_ERROR), stack };
   if (delay !== undefined && attempts < open.limit)
@@ -111,7 +111,7 @@ export function withResult(
 export const refunded = (open: OpenRun, count: 'refunds' | 'refusals'): OpenRun =>
   open.limit > 1 ? { ...open, attempts: open.attempts - 1, [count]: (open[count] ?? 0) + 1 } : open;
 
-export const withOutcome = (history: History, record: RunRecord | undefined): History =>
+export const withOutcome = (history: RunHistory, record: RunRecord | undefined): RunHistory =>
   record === undefined ? history : { ...history, closed: [record, ...history.closed] };
 
 /** One record for the due times after `after`, up to and including `through`. Undefined if there are none. */
@@ -126,7 +126,7 @@ export function spanOf(
 }
 
 /** Retains `keep` successful runs and `keep` others, so that successes never displace a failure. */
-export function trimmed(history: History, keep: number): History {
+export function trimmed(history: RunHistory, keep: number): RunHistory {
   let [done, others, stacks] = [0, 0, 0];
   const closed = history.closed
     .filter(({ status }) => (status === 'done' ? ++done : ++others) <= keep)
@@ -135,7 +135,7 @@ export function trimmed(history: History, keep: number): History {
 }
 
 /** The newest comes first. */
-export const recordsOf = ({ open, closed }: History): readonly RunRecord[] =>
+export const recordsOf = ({ open, closed }: RunHistory): readonly RunRecord[] =>
   open === undefined ? closed : [open, ...closed];
 
 export function runOf(record: RunRecord): ScheduledRun {
@@ -155,9 +155,9 @@ export function runOf(record: RunRecord): ScheduledRun {
 }
 
 /** Omits whatever is corrupt, because a damaged history must not stop the job. */
-export function parseHistory(data: string): History {
+export function parseHistory(data: string): RunHistory {
   try {
-    const { through, times, closed, open } = parseRecord(data) as History;
+    const { through, times, closed, open } = parseRecord(data) as RunHistory;
     if (!isTime(through) || typeof times !== 'string') return EMPTY;
     return { through, times, closed: closed.filter(isRecord), open: isOpenRun(open) ? open : undefined };
   } catch {

@@ -16,14 +16,14 @@ const PATIENCE = 1000;
 const MAX_TEXT = 200;
 
 /** The contract of a method that has a callback. */
-export interface Call {
+export interface CallContract {
   /** The position of the callback among the arguments. */
   readonly done: number;
   /** Says what is wrong with a result, if anything. */
   readonly problemOf?: (result: unknown) => string | undefined;
   /** The contract of a result that has callbacks itself, or that is such a function. */
   readonly resultCalls?: Calls;
-  readonly resultCall?: Call;
+  readonly resultCall?: CallContract;
   /** Whether the first argument has the node's clock. */
   readonly bringsClock?: boolean;
   /** How long the call can be pending before it causes a warning, in ms of real time. */
@@ -38,7 +38,7 @@ export interface Call {
   readonly isUrgent?: boolean;
 }
 
-export type Calls = Readonly<Record<string, Call>>;
+export type Calls = Readonly<Record<string, CallContract>>;
 
 type Method = (...args: unknown[]) => unknown;
 type Answer = readonly [error: Error | null, ...results: unknown[]];
@@ -95,7 +95,7 @@ export class SeamGuard {
     return getOrAdd(this.#forwarders, method, () => forward);
   }
 
-  #call(name: string, call: Call, target: unknown, method: unknown, args: unknown[]): void {
+  #call(name: string, call: CallContract, target: unknown, method: unknown, args: unknown[]): void {
     if (call.bringsClock) this.#clock = (args[0] as { readonly clock: Clock }).clock;
     const done = args[call.done] as Method;
     let answer: Answer | undefined;
@@ -155,7 +155,7 @@ export class SeamGuard {
   }
 
   /** Returns what cancels the warning. Real time says nothing about a node on a simulated or manual clock. */
-  #watchOverdue(name: string, { overdueAfter }: Call): (() => void) | undefined {
+  #watchOverdue(name: string, { overdueAfter }: CallContract): (() => void) | undefined {
     if (overdueAfter === undefined || this.#time.now !== monotonicNow) return undefined;
     const message = `${name} has not called done after ${overdueAfter} ms; the node keeps waiting for it`;
     const timer = setTimeout(() => this.#warn(message), overdueAfter);
@@ -164,7 +164,7 @@ export class SeamGuard {
   }
 
   /** Turns the arguments that `done` has received into those that the contract promises. */
-  #answerOf(name: string, call: Call, [error, given, ...more]: readonly unknown[]): Answer {
+  #answerOf(name: string, call: CallContract, [error, given, ...more]: readonly unknown[]): Answer {
     if (call.cannotFail) return [null];
     if (isError(error)) return [error];
     if (error !== null && error !== undefined) {
@@ -181,7 +181,7 @@ export class SeamGuard {
     return [null, result, ...more];
   }
 
-  #repeated(mistake: string, { isWrite }: Call, error: Error | null, hadSucceeded: boolean): void {
+  #repeated(mistake: string, { isWrite }: CallContract, error: Error | null, hadSucceeded: boolean): void {
     if (error === null) return this.#warn(`${mistake}; only the first call counts`);
     const failure = this.#error(`${mistake}: ${error.message}`, error);
     this.#warn(failure.message);

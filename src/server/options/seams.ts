@@ -6,7 +6,7 @@ import type { FileSystem } from '../../seams/file-system.ts';
 import type { Sockets } from '../../seams/sockets.ts';
 import type { Storage } from '../../seams/storage.ts';
 import type { Transport } from '../../seams/transport.ts';
-import { type Call, type Calls, SeamGuard } from './seam-guard.ts';
+import { type CallContract, type Calls, SeamGuard } from './seam-guard.ts';
 
 /* The rules through which an application's seams enter. The seams that the platform supplies do not pass them. */
 
@@ -37,7 +37,7 @@ export function checkedClock(clock: Clock): Clock {
   return clock;
 }
 
-type ResultCheck = NonNullable<Call['problemOf']>;
+type ResultCheck = NonNullable<CallContract['problemOf']>;
 
 const result =
   (expected: string, accepts: (value: unknown) => boolean): ResultCheck =>
@@ -59,9 +59,9 @@ const recovered: ResultCheck = (value) => {
   return epoch && `needs a number as ${epoch}, not ${typeName(found[epoch])}`;
 };
 
-const OPEN: Omit<Call, 'done'> = { bringsClock: true, overdueAfter: 5000 };
-const WRITE: Call = { done: 1, isWrite: true };
-const CLOSE: Call = { done: 0, cannotFail: true };
+const OPEN: Omit<CallContract, 'done'> = { bringsClock: true, overdueAfter: 5000 };
+const WRITE: CallContract = { done: 1, isWrite: true };
+const CLOSE: CallContract = { done: 0, cannotFail: true };
 
 const STORAGE: Calls = {
   open: {

@@ -15,7 +15,7 @@ import type { Write } from '../../tree/procedure-runner.ts';
 import { BoundedTree, type Bounds } from './bounded-tree.ts';
 
 /** How a procedure writes. */
-export interface Writer {
+export interface ProcedureWriter {
   readonly write: Write;
   /** The caller's ACL for creates that name none. */
   readonly defaultAcl: readonly Acl[];
@@ -34,11 +34,11 @@ export class ProcedureTransaction extends BoundedTree implements Transaction {
   /** The procedure's refusal, if any. Like a rejected write, it decides the call even if it is caught. */
   refusal: Refusal | null = null;
   readonly #tree: PendingTree;
-  readonly #writer: Writer;
+  readonly #writer: ProcedureWriter;
   /** A lower bound on the size of the writes. */
   #bytes = 0;
 
-  constructor(tree: PendingTree, bounds: Bounds, writer: Writer) {
+  constructor(tree: PendingTree, bounds: Bounds, writer: ProcedureWriter) {
     super(tree, bounds);
     this.#tree = tree;
     this.#writer = writer;

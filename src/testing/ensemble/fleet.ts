@@ -4,7 +4,7 @@ import type { AssembledNode } from '../../assembly/assemble.ts';
 import { silent } from '../../client/session/listeners.ts';
 import type { EnsembleInfo } from '../../operations/fleet/ballots.ts';
 import { FIRST_VERSION } from '../../operations/fleet/bootstrap.ts';
-import { Membership, type MembershipHost } from '../../operations/fleet/membership.ts';
+import { FleetMembership, type MembershipHost } from '../../operations/fleet/membership.ts';
 import type { PeerInstance } from '../../operations/fleet/peers.ts';
 import { addressOf } from '../../operations/fleet/status.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -37,7 +37,7 @@ export class MemoryFleet {
   readonly #servers: readonly ServerSpec[];
   readonly #clock: Clock;
   readonly #ensemble: EnsembleInfo;
-  readonly #memberships = new Map<Presence, Membership>();
+  readonly #memberships = new Map<Presence, FleetMembership>();
   /** What each running instance has last announced. */
   #announced: (PeerInstance & { readonly from: Presence })[] = [];
   #isUpdateDue = false;
@@ -55,11 +55,11 @@ export class MemoryFleet {
   }
 
   /** Makes a node that has not started the current one of its instance. */
-  attach(instance: Presence, { node, guided }: AssembledNode): Membership {
+  attach(instance: Presence, { node, guided }: AssembledNode): FleetMembership {
     const spec = this.#specOf(instance);
     const former = this.#memberships.get(instance);
     former?.stop();
-    const membership = new Membership({
+    const membership = new FleetMembership({
       node,
       replica: guided!,
       fleet: this.#fleet,

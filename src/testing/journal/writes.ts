@@ -2,7 +2,7 @@ import { Op } from '../../base/model/codes.ts';
 import { MARKER_PREFIX } from '../../base/model/recipe-names.ts';
 import type { TxnBody } from '../../base/model/records.ts';
 import { octetsToText } from '../../base/util/bytes.ts';
-import { Layout } from '../../recipes/map/layout.ts';
+import { MapLayout } from '../../recipes/map/layout.ts';
 import { parentsOf as queueParentsOf } from '../../recipes/queues/layout.ts';
 import { outer, parentOf, parentsOf } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
@@ -38,13 +38,13 @@ function writeOf(step: TxnBody, tree: ZnodeTree): Write | undefined {
     text: data === undefined ? `deletes ${name}` : `sets ${name} to ${data}`,
   });
   for (const parent of parentsOf(path)) {
-    if (isIn(new Layout(parent).internal)) return undefined;
+    if (isIn(new MapLayout(parent).internal)) return undefined;
     const queue = queueParentsOf(parent);
     if (!Object.values(queue).some(isIn) || !tree.exists(queue.marks)) continue;
     const isPut = 'ephemeral' in step && [queue.entries, queue.delayed].includes(parentOf(path));
     return isPut ? { path, subject: data!, text: `puts job ${data} into ${parent}` } : undefined;
   }
-  const map = new Layout(outer(parentOf(path)));
+  const map = new MapLayout(outer(parentOf(path)));
   const key = tree.exists(map.internal) ? map.entryAt(path) : undefined;
   if (key !== undefined) return write(key, `key "${brief(key)}" of ${map.path}`);
   return 'ephemeral' in step

@@ -19,7 +19,7 @@ export const withoutReserve = (bytes: number): number =>
   Math.max(bytes / 4, Math.min(bytes / (1 + RESERVE), bytes - MIN_RESERVE));
 
 /** What each account has to itself, and the most that it can use, in {@link PARTS} of the reserve. */
-const SHARES = {
+const ALLOWANCES = {
   lock: { own: 3, most: 32 },
   claim: { own: 1, most: 10 },
   presence: { own: 1, most: 8 },
@@ -32,9 +32,9 @@ const SHARES = {
 } as const;
 const PARTS = 32;
 
-export type Account = keyof typeof SHARES;
+export type Account = keyof typeof ALLOWANCES;
 
-const ACCOUNTS = Object.keys(SHARES) as Account[];
+const ACCOUNTS = Object.keys(ALLOWANCES) as Account[];
 /** The accounts that are not transient, in the order of their repayment. */
 const LASTING = ACCOUNTS.slice(ACCOUNTS.indexOf('advance'));
 
@@ -84,7 +84,7 @@ export class Reserve {
     const bytes = Number.isFinite(budget) ? Math.max(MIN_RESERVE, RESERVE * budget) : MIN_RESERVE;
     const excess = Math.ceil(size - budget);
     // Otherwise each change of the leader would grant a further reserve.
-    if (!Number.isFinite(this.#start) && excess > 0 && excess <= (SHARES.inherited.most * bytes) / PARTS) {
+    if (!Number.isFinite(this.#start) && excess > 0 && excess <= (ALLOWANCES.inherited.most * bytes) / PARTS) {
       this.#start = budget;
       this.charge({ account: 'inherited', bytes: excess });
     }
@@ -108,7 +108,7 @@ export class Reserve {
     let promised = charges.reduce((sum, { margin = 0 }) => sum + margin * part, 0);
     let needsMore = false;
     for (const account of ACCOUNTS) {
-      const { own, most } = SHARES[account];
+      const { own, most } = ALLOWANCES[account];
       const added = charges.reduce((sum, charge) => sum + (charge.account === account ? neededBy(charge) : 0), 0);
       const debt = this.#debts[account] + added;
       if (added > 0 && debt > most * part) return false;

@@ -3,7 +3,7 @@ import { compareZxid, makeZxid, maxZxid } from '../../base/model/zxid.ts';
 import type { ZabContext } from '../context.ts';
 import type { History } from '../history.ts';
 import type { ElectionMessage } from '../messages.ts';
-import type { Decision, Election } from './election.ts';
+import type { Decision, ElectionRun } from './election.ts';
 import { NO_VOTE, type Vote } from './vote.ts';
 
 /** How long one round waits for responses, in ms. */
@@ -30,7 +30,7 @@ export function claimedZxid(history: History): Long {
  * connected server has responded, and the backoff before the next one starts at a few ms and depends on the id, because
  * all servers notice a lost leader at about the same time.
  */
-export class BasicElection implements Election {
+export class BasicElection implements ElectionRun {
   proposal: Vote;
   readonly round = 0;
   deadline = 0;

@@ -13,7 +13,7 @@ export interface Decision {
  * One election, created when a server starts looking for a leader and dropped when it ends. Each method is a step: it
  * writes to the outbox and returns the decision once there is one.
  */
-export interface Election {
+export interface ElectionRun {
   start(): Decision | undefined;
   message(from: number, message: ElectionMessage): Decision | undefined;
   linkChanged(peer: number, up: boolean): Decision | undefined;

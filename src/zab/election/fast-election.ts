@@ -2,7 +2,7 @@ import type { ZabContext } from '../context.ts';
 import { type ElectionMessage, type Notification, PeerState, type PeerStateCode } from '../messages.ts';
 import type { QuorumRules, VoterSet } from '../quorum.ts';
 import { Candidacy } from './candidacy.ts';
-import type { Decision, Election } from './election.ts';
+import type { Decision, ElectionRun } from './election.ts';
 import { notification } from './notification.ts';
 import { slowdownOf } from './reachability.ts';
 import { compareHistories, compareVotes, NO_VOTE, sameLeader, sameVote, type Vote, voteOf } from './vote.ts';
@@ -37,7 +37,7 @@ interface SettledVote extends Vote {
   readonly isEstablished: boolean;
 }
 
-export class FastElection implements Election {
+export class FastElection implements ElectionRun {
   proposal: Vote;
   round: number;
   /** Votes of this round, by server. */

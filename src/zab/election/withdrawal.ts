@@ -3,7 +3,7 @@ import { compareZxid, counterOf, epochOf, zxidEquals } from '../../base/model/zx
 import type { ZabConfig, ZabContext } from '../context.ts';
 import { PeerState } from '../messages.ts';
 import type { Leader } from '../roles/leader.ts';
-import type { Election } from './election.ts';
+import type { ElectionRun } from './election.ts';
 import { notification } from './notification.ts';
 import { NO_VOTE } from './vote.ts';
 
@@ -18,7 +18,7 @@ export const writeTimeoutOf = ({ syncTime, initTime }: Pick<ZabConfig, 'syncTime
  * Replaces the election while a write is overdue. The server could not persist a new epoch, so it neither stands for
  * election nor votes. To the others it looks like a stopped server, which is always safe.
  */
-export class Withdrawal implements Election {
+export class Withdrawal implements ElectionRun {
   readonly deadline = Number.POSITIVE_INFINITY;
   readonly proposal = NO_VOTE;
 

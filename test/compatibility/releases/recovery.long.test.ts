@@ -6,7 +6,7 @@ import { type EnsembleNode, type FleetOptions, systemClock } from '../../../src/
 import { nodeFileSystem } from '../../../src/nodejs/disk/file-system.ts';
 import { ownBoot } from '../../../src/nodejs/disk/process-lock.ts';
 import { backupsAmong } from '../../../src/operations/archive/store/backup-names.ts';
-import { Catalogue } from '../../../src/operations/archive/store/catalogue.ts';
+import { StoreCatalogue } from '../../../src/operations/archive/store/catalogue.ts';
 import { directoryStore } from '../../../src/operations/archive/store/directory-store.ts';
 import { StoreClient } from '../../../src/operations/archive/store/store-client.ts';
 import { Lock, Queue, SharedMap, text } from '../../../src/recipes/index.ts';
@@ -110,7 +110,7 @@ it.runIf(has('tar')).each(versions.filter((name) => name !== '37cbb266'))(
     const [to, clock] = [join(folder, 'backups'), systemClock()];
     const store = new StoreClient(directoryStore(to, nodeFileSystem(), clock), clock, () => {}, undefined);
     const { ensembleId, time } = backupsAmong(readdirSync(to))[0].origin!;
-    expect(await new Catalogue(store, 'shop').heartbeats(readdirSync(to))).toEqual([
+    expect(await new StoreCatalogue(store, 'shop').heartbeats(readdirSync(to))).toEqual([
       { ensembleId, period: 5000, time: expect.closeTo(time, -5) },
     ]);
   },

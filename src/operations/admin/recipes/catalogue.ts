@@ -1,6 +1,6 @@
 import { SCHEDULE } from '../../../base/model/recipe-names.ts';
 import { monotonicNow } from '../../../base/util/host-timers.ts';
-import { Layout } from '../../../recipes/map/layout.ts';
+import { MapLayout } from '../../../recipes/map/layout.ts';
 import { parentsOf } from '../../../recipes/queues/layout.ts';
 import { childPath, split } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { electionPath, historyPath, lastPath } from '../../../recipes/schedules/run-log.ts';
@@ -39,7 +39,7 @@ export class Catalogue {
 /** A recipe whose children have fixed names, with those of them that contain no further recipes. */
 export function structureAt(path: string, reader: Reader): { kind: RecipeKind; own?: readonly string[] } | undefined {
   const has = (at: string): boolean => reader.stat(at) !== undefined;
-  if (has(new Layout(path).internal)) return { kind: 'map' };
+  if (has(new MapLayout(path).internal)) return { kind: 'map' };
   const queue = parentsOf(path);
   if ([queue.entries, queue.taken, queue.delayed, queue.marks, queue.consumers].filter(has).length > 1)
     return { kind: 'queue', own: Object.values(queue) };

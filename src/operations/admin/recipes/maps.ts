@@ -1,5 +1,5 @@
 import { isSame } from '../../../recipes/map/contents.ts';
-import { deadlineIn, keyOf, Layout } from '../../../recipes/map/layout.ts';
+import { deadlineIn, keyOf, MapLayout } from '../../../recipes/map/layout.ts';
 import { excerptOf, type Reader } from './reader.ts';
 import type { EntryView, MapSummary, MapView } from './views.ts';
 
@@ -12,7 +12,7 @@ export const mapSummaryAt = (path: string, reader: Reader): MapSummary => ({
 
 /** Shows the first `count` keys that contain `text`. */
 export async function mapAt(path: string, count: number, text: string, reader: Reader): Promise<MapView> {
-  const layout = new Layout(path);
+  const layout = new MapLayout(path);
   const wanted = (name: string): string | undefined => [keyOf(name)].find((key) => key?.toLowerCase().includes(text));
   const { total, items } = await reader.least(path, count, wanted, (a, b) => (a < b ? -1 : 1));
   const entryOf = (key: string): EntryView => {

@@ -1,7 +1,7 @@
 import { childPath } from '../../../recipes/runtime/znodes/own-znode.ts';
 import { nextDue } from '../../../recipes/schedules/pacer.ts';
 import { electionPath, historyPath, lastPath } from '../../../recipes/schedules/run-log.ts';
-import { ABANDONED, type History, parseHistory, recordsOf, withResult } from '../../../recipes/schedules/runs.ts';
+import { ABANDONED, parseHistory, type RunHistory, recordsOf, withResult } from '../../../recipes/schedules/runs.ts';
 import { storedTimetable } from '../../../recipes/schedules/timetable.ts';
 import { contendersAt } from './locks.ts';
 import type { Reader } from './reader.ts';
@@ -44,7 +44,7 @@ export async function scheduleAt(path: string, count: number, reader: Reader): P
 }
 
 /** An attempt whose process is gone is shown as the next runner will record it. */
-async function historyAt(path: string, reader: Reader): Promise<History> {
+async function historyAt(path: string, reader: Reader): Promise<RunHistory> {
   const history = parseHistory(reader.data(historyPath(path))?.text() ?? '');
   const { open } = history;
   if (open?.status !== 'running') return history;

@@ -11,7 +11,7 @@ import { ExactSnapshot } from '../../../tree/exact-snapshot.ts';
 import type { ZnodeTree } from '../../../tree/tree.ts';
 import { restorePoint } from '../../../tree/tree-diff.ts';
 import { backupName, backupsAmong, parseBackupName } from './backup-names.ts';
-import { Catalogue } from './catalogue.ts';
+import { StoreCatalogue } from './catalogue.ts';
 import { BadBackup, download } from './download.ts';
 import { chooseBackup } from './histories.ts';
 import { LabelSink } from './label.ts';
@@ -49,7 +49,7 @@ export interface BackupHost {
 /** Takes a backup in steps. An attempt continues where the ledger says, so repeating it leaves no further file. */
 export class BackupSteps {
   readonly #pruning: Pruning;
-  readonly #catalogue: Catalogue;
+  readonly #catalogue: StoreCatalogue;
   /** Monotonic ms. */
   readonly #firstAt: number;
 
@@ -58,7 +58,7 @@ export class BackupSteps {
     private readonly host: BackupHost,
   ) {
     this.#pruning = new Pruning(host.store, plan.keep);
-    this.#catalogue = new Catalogue(host.store, plan.fleet);
+    this.#catalogue = new StoreCatalogue(host.store, plan.fleet);
     this.#firstAt = host.clock.now() + Math.min(FIRST_DELAY, plan.every - (host.clock.wall() % plan.every));
   }
 

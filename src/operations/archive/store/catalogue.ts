@@ -1,17 +1,17 @@
 import { backupsAmong, type Origin, type StoredBackup } from './backup-names.ts';
 import { BadBackup, download } from './download.ts';
 import { fleetOfHeartbeat, type Heartbeat, readHeartbeat } from './heartbeat.ts';
-import type { Contents } from './histories.ts';
+import type { StoreContents } from './histories.ts';
 import { LabelSink } from './label.ts';
 import type { StoreClient } from './store-client.ts';
 
-export interface Inventory extends Contents {
+export interface Inventory extends StoreContents {
   /** By name: why a backup that was made by hand has no readable label. These are not among `backups`. */
   readonly faults: ReadonlyMap<string, string>;
 }
 
 /** Finds out what the entries of a store are, for one fleet. It reads each label only once. */
-export class Catalogue {
+export class StoreCatalogue {
   readonly #origins = new Map<string, Origin | undefined>();
 
   constructor(

@@ -9,14 +9,14 @@ import type { Heartbeat } from './heartbeat.ts';
 const MAX_LISTED = 10;
 
 /** What a store holds. */
-export interface Contents {
+export interface StoreContents {
   /** By descending zxid. Those made by hand have the origin that their label names. */
   readonly backups: readonly StoredBackup[];
   /** Those of the fleet's name. */
   readonly heartbeats: readonly Heartbeat[];
 }
 
-export interface Choice {
+export interface BackupChoice {
   /** Undefined if the store has no backup that could be the fleet's. */
   readonly backup?: StoredBackup;
   /** Set if `backup` is only one of the candidates. It is a clause that lists them. */
@@ -30,7 +30,7 @@ interface History {
   readonly lastSeen: number;
 }
 
-export function chooseBackup(fleet: string | undefined, contents: Contents): Choice {
+export function chooseBackup(fleet: string | undefined, contents: StoreContents): BackupChoice {
   const { backups } = contents;
   const backup = backups.find(({ origin }) => origin === undefined || origin.fleet === fleet);
   if (backup === undefined) return {};
@@ -45,7 +45,7 @@ export function chooseBackup(fleet: string | undefined, contents: Contents): Cho
 }
 
 /** By descending zxid. */
-function historiesOf(fleet: string | undefined, { backups, heartbeats }: Contents): History[] {
+function historiesOf(fleet: string | undefined, { backups, heartbeats }: StoreContents): History[] {
   const histories = new Map<string, History>();
   for (const backup of backups) {
     const { origin } = backup;

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../seams/clock.ts';
 import { MIN_PERIOD } from './heartbeat.ts';
-import type { Contents } from './histories.ts';
+import type { StoreContents } from './histories.ts';
 
 /** How many periods without a sign of life show that an ensemble has ended. They cover an election, and the lag. */
 const MISSED_PERIODS = 3;
@@ -26,7 +26,7 @@ export class LifeWatch {
   }
 
   /** Returns why no ensemble may be founded yet, if there is a reason. */
-  observe({ backups, heartbeats }: Contents): string | undefined {
+  observe({ backups, heartbeats }: StoreContents): string | undefined {
     const signs = [...backups.flatMap(({ origin }) => (origin?.fleet === this.fleet ? origin : [])), ...heartbeats];
     const now = this.clock.now();
     // While the store did not respond to this instance, it might not have accepted writes either.

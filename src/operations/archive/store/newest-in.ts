@@ -2,7 +2,7 @@ import { badArgument } from '../../../client/session/arguments.ts';
 import { silent } from '../../../client/session/listeners.ts';
 import type { ArchiveOptions } from '../data-files.ts';
 import { backupsAmong, type StoredBackup } from './backup-names.ts';
-import { Catalogue } from './catalogue.ts';
+import { StoreCatalogue } from './catalogue.ts';
 import { directoryStore } from './directory-store.ts';
 import { chooseBackup } from './histories.ts';
 import { StoreClient } from './store-client.ts';
@@ -21,7 +21,7 @@ export async function newestIn(
     throw badArgument(`${directory} holds backups of the fleets ${fleets.join(' and ')}: specify the file itself`);
   };
   const store = new StoreClient(directoryStore(directory, fs, clock), clock, silent, signal);
-  const { backups, heartbeats, faults } = await new Catalogue(store, onlyFleet(all)).inventory(names);
+  const { backups, heartbeats, faults } = await new StoreCatalogue(store, onlyFleet(all)).inventory(names);
   // The caller decompresses a compressed file, and reports a corrupt one.
   const unread = faults.has(all[0].name) ? [all[0]] : [];
   const { backup, doubt } = chooseBackup(onlyFleet(backups), { backups: [...unread, ...backups], heartbeats });

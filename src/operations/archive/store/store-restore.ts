@@ -9,7 +9,7 @@ import { putState, restoredZxid } from '../restore.ts';
 import { runToCompletion } from '../run-steps.ts';
 import { StateSink } from '../state-sink.ts';
 import { backupsAmong } from './backup-names.ts';
-import { Catalogue, type Inventory } from './catalogue.ts';
+import { type Inventory, StoreCatalogue } from './catalogue.ts';
 import { BadBackup, download, judged } from './download.ts';
 import { chooseBackup } from './histories.ts';
 import { LifeWatch } from './life-watch.ts';
@@ -28,7 +28,7 @@ export interface RestorePlan {
 
 /** What a store means for an instance that has no ensemble. Methods reject if the store fails. */
 export class StoreRestore {
-  readonly #catalogue: Catalogue;
+  readonly #catalogue: StoreCatalogue;
   readonly #prefixes: PrefixCheck;
   readonly #watch: LifeWatch;
   #inventory: Inventory = { backups: [], heartbeats: [], faults: new Map() };
@@ -41,7 +41,7 @@ export class StoreRestore {
     private readonly alarm: Warn,
   ) {
     this.#prefixes = new PrefixCheck(store, plan.fleet);
-    this.#catalogue = new Catalogue(store, plan.fleet);
+    this.#catalogue = new StoreCatalogue(store, plan.fleet);
     // A restore loses writes, so it gives the instances of a fleet that is only restarting the time to return.
     this.#watch = new LifeWatch(plan.fleet, options.clock, !plan.restore);
   }

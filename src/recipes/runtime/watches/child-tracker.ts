@@ -3,7 +3,7 @@ import type { WatchEvent } from '../../../api/watches.ts';
 import type { Clock } from '../../../seams/clock.ts';
 import type { ZnodeData } from '../../../tree/znode-data.ts';
 import { hasCode, retried } from '../retry.ts';
-import { inSlices, type Steps } from '../slices.ts';
+import { inSlices, type SlicedWork } from '../slices.ts';
 import { childPath, split } from '../znodes/own-znode.ts';
 
 /*
@@ -216,7 +216,7 @@ export abstract class ChildTracker {
   }
 
   /** Removes the children that are gone, and reports the new ones, or all of them in a scan. */
-  *#compare(parent: string, children: readonly string[], pending: PendingRead): Steps {
+  *#compare(parent: string, children: readonly string[], pending: PendingRead): SlicedWork {
     const { isScan } = pending;
     const names = new Set<string>();
     const exists = (name: string): boolean => pending.meanwhile?.get(name) ?? names.has(name);

@@ -20,7 +20,7 @@ export class DeletedError extends ZabError {
  * that happened later, and no request is needed to rule one out. That does not hold across a reconnect, or among the
  * events of one transaction.
  */
-export class Presence implements Disposable {
+export class ZnodePresence implements Disposable {
   readonly #session: Session;
   readonly #path: string;
   readonly #deletion = new LightSignal();

@@ -11,7 +11,7 @@ import { CONFLICT, compareAndSet } from './compare-and-set.ts';
 import type { Lane } from './lane.ts';
 import type { Latency } from './latency.ts';
 import type { Next, Plan, Refusal } from './plan.ts';
-import { Transaction, type TransactionTerms } from './transaction.ts';
+import { PlanTransaction, type TransactionTerms } from './transaction.ts';
 import type { WriteCall } from './write-call.ts';
 import { occupiedQueues } from './write-turn.ts';
 
@@ -229,7 +229,7 @@ export class Round<Call extends WriteCall> {
     // The other answers can depend on a call that was cancelled during the planning.
     if (calls.some(({ isOver }) => isOver)) return undefined;
     if (operations.length > 0 || calls.some(({ fence }) => fence !== undefined)) {
-      const transaction = new Transaction(this.session, this.#planner, plan, this.#sending);
+      const transaction = new PlanTransaction(this.session, this.#planner, plan, this.#sending);
       try {
         await transaction.outcome;
         await plan.applied?.(transaction.results);

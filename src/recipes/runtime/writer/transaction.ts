@@ -38,7 +38,7 @@ export interface TransactionTerms {
   readonly markers?: MarkerLocation;
 }
 
-export class Transaction<Call extends WriteCall> {
+export class PlanTransaction<Call extends WriteCall> {
   /** Resolves when the transaction is applied, apart from {@link refusals}. */
   readonly outcome: Promise<void>;
   refusals: readonly Refusal<Call>[] = [];

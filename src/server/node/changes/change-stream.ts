@@ -17,7 +17,7 @@ import { restorePoint } from '../../../tree/tree-diff.ts';
 import type { ResolvedOptions } from '../../options/resolve.ts';
 import type { ReplicaControl } from '../../replica/hooks.ts';
 import { type LogBatch, txnsIn } from '../../replica/log-batches.ts';
-import { LiveBuffer, type Selection, sizeOf } from './live-buffer.ts';
+import { LiveBuffer, type SelectedWrites, sizeOf } from './live-buffer.ts';
 import { formatPosition, type Position } from './position.ts';
 
 /** The wait before a failed sync or read is repeated, in ms. */
@@ -180,14 +180,14 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
     if (batch.skipped >= THRESHOLDS.changeProgressTxns) yield this.#element(batch.last, false, []);
   }
 
-  #select({ header, body }: Txn): Selection {
+  #select({ header, body }: Txn): SelectedWrites {
     if (body.type !== Op.closeSession) return { header, writes: writesOf(body, [], this.#filter) };
     if (isComplete(body.paths, this.#host.options.maxRequestBytes))
       return { header, writes: writesOf(body, body.paths, this.#filter) };
     throw this.#lost(`the log does not list all ephemeral znodes that ${formatZxid(header.zxid)} deleted`);
   }
 
-  #elementOf(selection: Selection): ChangeSet {
+  #elementOf(selection: SelectedWrites): ChangeSet {
     const { header, writes } = selection;
     this.#work += sizeOf(selection);
     const changes = writes.map((write) => changeOf(header, write));

@@ -10,12 +10,12 @@ import type { PathFilter } from '../../../tree/path-filter.ts';
 const OVERHEAD = 200;
 
 /** The part of a transaction that a stream delivers. */
-export interface Selection {
+export interface SelectedWrites {
   readonly header: TxnHeader;
   readonly writes: readonly Write[];
 }
 
-export const sizeOf = ({ writes }: Selection): number =>
+export const sizeOf = ({ writes }: SelectedWrites): number =>
   writes.reduce((sum, write) => sum + OVERHEAD + write.path.length + dataLength(write), OVERHEAD);
 
 const dataLength = (write: Write): number => ('data' in write ? (write.data?.length ?? 0) : 0);
@@ -31,7 +31,7 @@ export class LiveBuffer {
   to: Long = ZXID_NONE;
   readonly #filter: PathFilter;
   readonly #fits: (bytes: number) => boolean;
-  readonly #selections = new Fifo<Selection>();
+  readonly #selections = new Fifo<SelectedWrites>();
   #bytes = 0;
   #skipped = 0;
 
@@ -64,7 +64,7 @@ export class LiveBuffer {
   }
 
   /** Removes the next transaction, or all skipped ones if there is none. `from` advances past what is removed. */
-  take(): Selection | undefined {
+  take(): SelectedWrites | undefined {
     const selection = this.#selections.shift();
     this.from = selection?.header.zxid ?? this.to;
     if (selection !== undefined) this.#bytes -= sizeOf(selection);

@@ -3,7 +3,7 @@ import type { EnsembleNode } from '../../../../src/api/node.ts';
 import type { Session } from '../../../../src/api/session.ts';
 import { sessionOf } from '../../../../src/client/kept/kept-session.ts';
 import { sleep } from '../../../../src/io/async/waits.ts';
-import { Membership } from '../../../../src/operations/fleet/membership.ts';
+import { FleetMembership } from '../../../../src/operations/fleet/membership.ts';
 import {
   Counter,
   Election,
@@ -246,7 +246,7 @@ test.each(inEachMode(['hangs', 'fails']))(
     const node = await sim.run(new Promise((resolve) => sim.spawn(sim.leader, (program) => resolve(program.node))));
     const session = await sim.run(node.session.ready());
     const seen: string[] = [];
-    const step = vi.spyOn(Membership.prototype, 'handOver').mockImplementation(() => {
+    const step = vi.spyOn(FleetMembership.prototype, 'handOver').mockImplementation(() => {
       seen.push(`${session.state} ${node.role}`);
       return fault === 'hangs' ? forever() : Promise.reject(new Error('planted'));
     });
