@@ -138,7 +138,10 @@ export class Autopilot {
     this.#shortOfSpace = short;
   }
 
-  /** A fleet that is all in one place is meant to be, so it gets no warning. */
+  /**
+   * Reports whether one machine or zone has a majority of the votes. It adds a warning only if that lasts while other
+   * instances run elsewhere, because a fleet that runs entirely in one place cannot spread its votes.
+   */
   #concentration(
     found: Concentration | undefined,
     { members }: FleetView,

@@ -226,7 +226,8 @@ export class FleetMembership {
     const { node, peers, fleet, clock, logger, alarm } = this.#host;
     // An instance without data is no second ensemble.
     if (node.ensembleId === undefined || this.#host.isEmpty?.()) return;
-    // An earlier status can be the last one of the lost ensemble that this one replaces.
+    // Only statuses received since this node started count. An older one can describe the lost ensemble that this one
+    // replaces, which would be mistaken for a second ensemble.
     const foreign = peers.all
       .filter(({ heardAt }) => heardAt >= this.#startedAt)
       .filter(({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId && !status.isEmpty);

@@ -24,7 +24,10 @@ export class ReplicationLimits {
     this.#options = options;
   }
 
-  /** The most that any leader keeps uncommitted. A backlog of this size does not show that its reader lags. */
+  /**
+   * The most that any leader keeps uncommitted. One burst of writes can queue this much for a healthy learner or disk,
+   * so only a larger backlog counts as lag.
+   */
   get inFlight(): number {
     return THRESHOLDS.proposalWindowBytes + 2 * this.#options.maxRequestBytes;
   }

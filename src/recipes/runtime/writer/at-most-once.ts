@@ -27,7 +27,7 @@ export function atMostOnce(
   });
 }
 
-/** A single create is no multi, because only then does its result always have a Stat. */
+/** Sends a single create as a plain request, because the result of a create inside a multi can lack its Stat. */
 function request(
   session: Session,
   operations: readonly MultiOperation[],
