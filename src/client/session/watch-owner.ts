@@ -171,6 +171,9 @@ export function watchOf(
   listener: ((event: WatchEvent) => void) | WatchOptions | undefined,
   options: WatchOptions | undefined,
 ): (() => void) | AsyncIterableIterator<WatchEvent> {
+  // This is the order of `fs.watch`. It would return an iterator that nobody reads, and never call the listener.
+  if (typeof listener === 'object' && listener !== null && typeof options === 'function')
+    throw badArgument(`the listener must come before the options: ${USAGES.watch.example}`, path);
   const given = typeof listener === 'function' ? options : (listener ?? options);
   checkOptions(USAGES.watch, given, path);
   return typeof listener === 'function' ? owner.listen(path, listener, given) : owner.stream(path, given);

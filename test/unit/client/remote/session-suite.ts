@@ -367,6 +367,7 @@ const FOREIGN_CALLS: readonly [call: (s: Session, path: string) => unknown, righ
   [(s, path) => s.sync(path, (() => {}) as never), '{ signal }'],
   [(s, path) => s.watch(path, 'data' as never), '{ recursive: true }'],
   [(s, path) => s.watch(path, () => {}, true as never), '{ recursive: true }'],
+  [(s, path) => s.watch(path, { recursive: true } as never, (() => {}) as never), 'watch(path, listener, {'],
   [(s, path) => s.removeWatches(path, 'all' as never), 'children, data, any'],
 ];
 
