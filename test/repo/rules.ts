@@ -182,6 +182,29 @@ export const noModuleState: Rule = (files) =>
         .map((s) => `${path}: module-level ${s.declarationList.getText()}`),
     );
 
+/** The test tools, the command and the admin page have vocabularies of their own, and an alias repeats its name. */
+const OWN_NAMES = /^src\/(?:testing\/|cli\/|operations\/admin\/page\/|io\/wire\/deprecated-aliases\.ts)/;
+
+/** A class is a mechanism, so no other file of the library exports a class or a type of the same name. */
+export const uniqueClassNames: Rule = (files) => {
+  const exported = [...files]
+    .filter(([path]) => isSource(path) && !OWN_NAMES.test(path))
+    .flatMap(([path, text]) =>
+      [...text.matchAll(/^export (?:abstract )?(class|interface|type) (\w+)/gm)].map(([, kind, name]) => ({
+        path,
+        kind,
+        name,
+      })),
+    );
+  return exported
+    .filter(({ kind }) => kind === 'class')
+    .flatMap(({ path, name }) =>
+      exported
+        .filter((other) => other.name === name && other.path !== path)
+        .map((other) => `${path}: ${other.path} exports the name ${name} too`),
+    );
+};
+
 export const noDeadFiles: Rule = (files) => {
   const live = reachable(files, ENTRIES);
   return [...files.keys()]

@@ -171,6 +171,11 @@ const cases: Record<string, Case> = {
     bad: { 'src/zab/s.ts': 'export let count = 0;' },
     says: /module-level let count/,
   },
+  'a class has a name of its own': {
+    rule: rules.uniqueClassNames,
+    bad: { 'src/zab/c.ts': 'export class Claim {}', 'src/tree/c.ts': 'export interface Claim {}' },
+    says: /src\/zab\/c\.ts: src\/tree\/c\.ts exports the name Claim too/,
+  },
   'no dead files': {
     rule: rules.noDeadFiles,
     bad: { 'src/zab/lost.ts': line },

@@ -1,7 +1,7 @@
 /* Counters and summaries. They are on the path of every request, so they allocate no objects. */
 
 /** A number that only grows. */
-export class Counter {
+export class MetricCounter {
   value = 0;
 
   add(more = 1): void {

@@ -1,11 +1,11 @@
 import { counter, type Family, summary } from './families.ts';
-import { Counter, Distribution, Keyed } from './instruments.ts';
+import { Distribution, Keyed, MetricCounter } from './instruments.ts';
 import { UNUSED_COUNTERS, UNUSED_DISTRIBUTIONS, UNUSED_SUMMARIES } from './placeholders.ts';
 
 /** Quantiles cover the last one or two periods of this length, in ms. */
 const QUANTILE_PERIOD = 300_000;
 
-type Instrument = Counter | Distribution | Keyed;
+type Instrument = MetricCounter | Distribution | Keyed;
 
 /**
  * A server's metrics, under ZooKeeper's names (docs/operations/monitoring.md#metrics). Times are in ms. Values that can
@@ -16,7 +16,7 @@ export class ServerMetrics {
   #rotatedAt = 0;
 
   // ---- elections and roles ----
-  readonly elections = this.#add('looking_count', new Counter());
+  readonly elections = this.#add('looking_count', new MetricCounter());
   /** From the start of an election until this server knows its role. */
   readonly electionTime = this.#add('election_time', new Distribution('basic'));
   /** From when serving stops until it resumes. */
@@ -27,7 +27,7 @@ export class ServerMetrics {
   readonly observerSyncTime = this.#add('observer_sync_time', new Distribution('basic'));
 
   // ---- the leader ----
-  readonly commits = this.#add('commit_count', new Counter());
+  readonly commits = this.#add('commit_count', new MetricCounter());
   /** From a proposal until a quorum has it on disk. */
   readonly quorumAckLatency = this.#add('quorum_ack_latency', new Distribution());
   /** By server id: from when a proposal is sent to a follower until its ACK arrives. */
@@ -36,20 +36,20 @@ export class ServerMetrics {
   readonly learnerQueueSize = this.#add('learner_handler_qp_size', new Keyed('basic'));
   readonly learnerQueueTime = this.#add('learner_handler_qp_time_ms', new Keyed('advanced'));
   /** Learners that were synchronised from the log. */
-  readonly diffs = this.#add('diff_count', new Counter());
+  readonly diffs = this.#add('diff_count', new MetricCounter());
   /** Learners that received a snapshot. */
-  readonly snapshots = this.#add('snap_count', new Counter());
-  readonly revalidations = this.#add('revalidate_count', new Counter());
-  readonly expiredSessions = this.#add('stale_sessions_expired', new Counter());
+  readonly snapshots = this.#add('snap_count', new MetricCounter());
+  readonly revalidations = this.#add('revalidate_count', new MetricCounter());
+  readonly expiredSessions = this.#add('stale_sessions_expired', new MetricCounter());
 
   // ---- data integrity, which ZooKeeper has no names for ----
-  readonly foreignRefusals = this.#add('foreign_refusals_count', new Counter());
-  readonly divergences = this.#add('divergences_count', new Counter());
-  readonly repairs = this.#add('repairs_count', new Counter());
+  readonly foreignRefusals = this.#add('foreign_refusals_count', new MetricCounter());
+  readonly divergences = this.#add('divergences_count', new MetricCounter());
+  readonly repairs = this.#add('repairs_count', new MetricCounter());
 
   // ---- a learner, by the leader's wall clock ----
-  readonly receivedProposals = this.#add('learner_proposal_received_count', new Counter());
-  readonly receivedCommits = this.#add('learner_commit_received_count', new Counter());
+  readonly receivedProposals = this.#add('learner_proposal_received_count', new MetricCounter());
+  readonly receivedCommits = this.#add('learner_commit_received_count', new MetricCounter());
   readonly proposalLatency = this.#add('proposal_latency', new Distribution());
   readonly ackCreationLatency = this.#add('proposal_ack_creation_latency', new Distribution());
   readonly commitPropagationLatency = this.#add('commit_propagation_latency', new Distribution());
@@ -59,13 +59,13 @@ export class ServerMetrics {
   /** One write of the log, until it is durable. */
   readonly fsyncTime = this.#add('fsynctime', new Distribution('basic'));
   /** Writes that took at least `fsyncWarningThreshold`. As in ZooKeeper, only `server_stats` reports them. */
-  readonly slowFsyncs = new Counter();
+  readonly slowFsyncs = new MetricCounter();
   readonly flushTime = this.#add('sync_processor_queue_flush_time_ms', new Distribution());
   /** From the call that appends to the log until that is durable. */
   readonly appendTime = this.#add('sync_processor_queue_and_flush_time_ms', new Distribution());
   readonly batchSize = this.#add('sync_processor_batch_size', new Distribution('basic'));
   /** Grows while a write is overdue. ZooKeeper has no name for it. */
-  readonly overdueWriteTime = this.#add('overdue_write_ms', new Counter());
+  readonly overdueWriteTime = this.#add('overdue_write_ms', new MetricCounter());
   readonly snapshotTime = this.#add('snapshottime', new Distribution('basic'));
   readonly startTime = this.#add('dbinittime', new Distribution('basic'));
   readonly startSnapshotTime = this.#add('startup_snap_load_time', new Distribution('basic'));
@@ -75,8 +75,8 @@ export class ServerMetrics {
   // ---- clients ----
   readonly readLatency = this.#add('readlatency', new Distribution());
   readonly updateLatency = this.#add('updatelatency', new Distribution());
-  readonly revalidatedConnections = this.#add('connection_revalidate_count', new Counter());
-  readonly silentConnections = this.#add('sessionless_connections_expired', new Counter());
+  readonly revalidatedConnections = this.#add('connection_revalidate_count', new MetricCounter());
+  readonly silentConnections = this.#add('sessionless_connections_expired', new MetricCounter());
   /** Watches that one event has fired. */
   readonly createdWatches = this.#add('node_created_watch_count', new Distribution('basic'));
   readonly deletedWatches = this.#add('node_deleted_watch_count', new Distribution('basic'));
@@ -116,7 +116,7 @@ export class ServerMetrics {
 
   #rotate(now: number): void {
     this.#rotatedAt = now;
-    for (const instrument of this.#all.values()) if (!(instrument instanceof Counter)) instrument.rotate();
+    for (const instrument of this.#all.values()) if (!(instrument instanceof MetricCounter)) instrument.rotate();
   }
 
   reset(): void {
@@ -129,7 +129,7 @@ const NO_VALUES = new Distribution('basic');
 const NO_RECENT_VALUES = new Distribution();
 
 function familyOf(name: string, instrument: Instrument): Family {
-  if (instrument instanceof Counter) return counter(name, instrument.value);
+  if (instrument instanceof MetricCounter) return counter(name, instrument.value);
   if (instrument instanceof Distribution) return summary(name, instrument);
   return { name, kind: 'summary', values: [...instrument.byKey].map(([key, value]) => [{ key }, value]) };
 }
