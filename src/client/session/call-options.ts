@@ -31,8 +31,8 @@ export interface Usage {
   readonly checks?: 'object' | 'request' | 'wait';
   /** Maps other libraries' names to ours. Such a name is refused unless ours is present too. */
   readonly lookalikes?: ByOption;
-  /** Like `lookalikes`, for the options of other ZooKeeper clients. One is refused only if it requests an effect. */
-  readonly foreign?: ByOption;
+  /** Other ZooKeeper clients' options for what `own` sets. Without `own`, one that requests an effect is refused. */
+  readonly foreign?: { readonly own: string; readonly names: readonly string[] };
   /** A correct call, for error messages. */
   readonly example?: string;
 }
@@ -104,11 +104,11 @@ function nameProblem(lookalikes: ByOption | undefined, given: Given): string | u
 }
 
 function foreignProblem({ foreign, example }: Usage, given: Given): string | undefined {
-  for (const name in foreign) {
+  if (foreign === undefined || (given[foreign.own] ?? null) !== null) return undefined;
+  for (const name of foreign.names) {
     const value = given[name];
-    const hasEffect = value === true || typeof value === 'function' || (typeof value === 'number' && value !== 0);
-    if (hasEffect && (given[foreign[name]] ?? null) === null)
-      return `${name} is not a valid option, use ${foreign[name]}: ${example}`;
+    if (value === true || typeof value === 'function' || (typeof value === 'number' && value !== 0))
+      return `${name} is not a valid option, use ${foreign.own}: ${example}`;
   }
   return undefined;
 }

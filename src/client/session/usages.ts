@@ -15,7 +15,7 @@ function request(example: string, ...own: string[]): Usage {
 
 const read = (call: string): Usage => ({
   ...request(`${call}(path, { watch: listener })`, 'watch'),
-  foreign: { watcher: 'watch' },
+  foreign: { own: 'watch', names: ['watcher'] },
 });
 
 const CREATE = "create(path, data, { mode: 'ephemeral' })";
@@ -23,7 +23,7 @@ const CREATE = "create(path, data, { mode: 'ephemeral' })";
 export const USAGES = Object.freeze({
   create: request(CREATE, 'mode', 'acl', 'ttl'),
   modeOfCreate: {
-    foreign: { ephemeral: 'mode', sequence: 'mode', sequential: 'mode', container: 'mode', flags: 'mode' },
+    foreign: { own: 'mode', names: ['ephemeral', 'sequence', 'sequential', 'container', 'flags'] },
     example: CREATE,
   },
   delete: request('delete(path, { version: 3 })', 'version'),

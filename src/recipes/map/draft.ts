@@ -37,6 +37,7 @@ export const versionOf = (revision: Revision | undefined): string | undefined =>
 
 /** The data of the expiry znode for these options. Throws BAD_ARGUMENTS. */
 export function expiryOf(options: Lifetime | undefined, path: string): string | undefined {
+  if (options === undefined) return undefined;
   const { ttl = Number.POSITIVE_INFINITY } = checkOptions(MAP_USAGES.lifetime, options, path);
   if (ttl === Number.POSITIVE_INFINITY) return undefined;
   if (!(typeof ttl === 'number' && ttl > 0))
