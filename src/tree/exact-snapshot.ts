@@ -5,7 +5,7 @@ import { compareZxid } from '../base/model/zxid.ts';
 import { DIGEST_VERSION, isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { inner } from './paths.ts';
 import { recordOf } from './snapshot-source.ts';
-import { CZXID, longAt, putStat, STAT_WORDS } from './store/row.ts';
+import { CZXID, putStat, STAT_WORDS, zxidAt } from './store/row.ts';
 import type { Walk } from './store/znode-table.ts';
 import type { ZnodeTree } from './tree.ts';
 
@@ -64,7 +64,7 @@ export class ExactSnapshot implements SnapshotSource {
   }
 
   #isNew(slot: number): boolean {
-    return compareZxid(longAt(this.#tree.table.words(slot), CZXID), this.zxid) > 0;
+    return compareZxid(zxidAt(this.#tree.table.words(slot), CZXID), this.zxid) > 0;
   }
 
   /** One znode at a time, because each can hold a megabyte. */

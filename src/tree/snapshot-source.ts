@@ -1,7 +1,7 @@
 import type Long from 'long';
 import { STAT_BYTES } from '../base/model/encoded-znode.ts';
 import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../base/model/records.ts';
-import { ZXID_NONE } from '../base/model/zxid.ts';
+import { sharedZxid, ZXID_NONE } from '../base/model/zxid.ts';
 import { THRESHOLDS } from '../base/util/thresholds.ts';
 import {
   AVERSION,
@@ -15,8 +15,8 @@ import {
   OWNER,
   PZXID,
   STAT_WORDS,
-  sharedLong,
   VERSION,
+  zxidAt,
 } from './store/row.ts';
 import { ACL_KEY, type Walk, type ZnodeTable } from './store/znode-table.ts';
 
@@ -86,19 +86,19 @@ export class TreeSnapshot implements SnapshotSource {
 
 export function recordOf(table: ZnodeTable, slot: number): ZnodeRecord {
   const words = table.words(slot);
-  const czxid = longAt(words, CZXID);
+  const czxid = zxidAt(words, CZXID);
   return {
     path: table.path(slot),
     data: table.data(slot),
     aclKey: table.get(slot, ACL_KEY),
     czxid,
-    mzxid: sharedLong(words[MZXID], words[MZXID + 1], czxid),
+    mzxid: sharedZxid(words[MZXID], words[MZXID + 1], czxid),
     ctime: numberAt(words, CTIME),
     mtime: numberAt(words, MTIME),
     version: words[VERSION],
     cversion: words[CVERSION],
     aversion: words[AVERSION],
-    ephemeralOwner: sharedLong(words[OWNER], words[OWNER + 1], ZXID_NONE),
-    pzxid: sharedLong(words[PZXID], words[PZXID + 1], czxid),
+    ephemeralOwner: (words[OWNER] | words[OWNER + 1]) === 0 ? ZXID_NONE : longAt(words, OWNER),
+    pzxid: sharedZxid(words[PZXID], words[PZXID + 1], czxid),
   };
 }

@@ -2,7 +2,7 @@ import type Long from 'long';
 import { EventType, type EventTypeCode } from '../base/model/codes.ts';
 import { zxidEquals } from '../base/model/zxid.ts';
 import { CONFIG_PATH, inner, outer } from './paths.ts';
-import { CZXID, longAt, MZXID, PZXID } from './store/row.ts';
+import { CZXID, MZXID, PZXID, zxidAt } from './store/row.ts';
 import { CHILDREN, type ZnodeTable } from './store/znode-table.ts';
 
 /**
@@ -51,7 +51,7 @@ function hasSameChildren(before: ZnodeTable, old: number, after: ZnodeTable, now
 }
 
 /** The zxid of the last restore, or 0. It is stored as the pzxid of /zookeeper/config, which has no children. */
-export const restorePoint = (table: ZnodeTable): Long => longAt(table.words(table.find(CONFIG_PATH)), PZXID);
+export const restorePoint = (table: ZnodeTable): Long => zxidAt(table.words(table.find(CONFIG_PATH)), PZXID);
 
 /** Whether two rows have the same zxid, each at the given word. */
 const areEqual = (a: Int32Array, i: number, b: Int32Array, j: number): boolean =>

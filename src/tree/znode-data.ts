@@ -1,5 +1,6 @@
-import Long from 'long';
+import type Long from 'long';
 import type { Stat } from '../base/model/records.ts';
+import { makeZxid, sharedZxid } from '../base/model/zxid.ts';
 import { type Octets, octetsToBytes, octetsToText } from '../base/util/bytes.ts';
 import {
   AVERSION,
@@ -11,7 +12,6 @@ import {
   MZXID,
   OWNER,
   PZXID,
-  sharedLong,
   shownOwner,
   VERSION,
 } from './store/row.ts';
@@ -79,7 +79,7 @@ export class ZnodeData {
   }
 
   #makeStat(): Stat {
-    const czxid = new Long(this.#czxidLow, this.#czxidHigh, true);
+    const czxid = makeZxid(this.#czxidHigh, this.#czxidLow);
     const ctime = joined(this.#ctimeHigh, this.#ctimeLow);
     const dataLength = this.octets === null ? 0 : this.octets.length;
     return this.#changed === null
@@ -140,7 +140,7 @@ class ChangedStat {
   toStat(czxid: Long, ctime: number, dataLength: number): Stat {
     return {
       czxid,
-      mzxid: sharedLong(this.#mzxidHigh, this.#mzxidLow, czxid),
+      mzxid: sharedZxid(this.#mzxidHigh, this.#mzxidLow, czxid),
       ctime,
       mtime: joined(this.#mtimeHigh, this.#mtimeLow),
       version: this.#version,
@@ -149,7 +149,7 @@ class ChangedStat {
       ephemeralOwner: shownOwner(this.#ownerHigh, this.#ownerLow),
       dataLength,
       numChildren: this.#children,
-      pzxid: sharedLong(this.#pzxidHigh, this.#pzxidLow, czxid),
+      pzxid: sharedZxid(this.#pzxidHigh, this.#pzxidLow, czxid),
     };
   }
 }

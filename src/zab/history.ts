@@ -1,6 +1,7 @@
 import type Long from 'long';
 import {
   compareZxid,
+  copyOfZxid,
   counterOf,
   epochOf,
   followsInHistory,
@@ -134,7 +135,7 @@ export class History {
 
   /** The zxid before `lastLogged`, if it is known. */
   get beforeLast(): Long | undefined {
-    if (counterOf(this.lastLogged) > 1) return this.lastLogged.sub(1);
+    if (counterOf(this.lastLogged) > 1) return copyOfZxid(this.lastLogged.sub(1));
     const entries = this.entriesAfter(this.#recentBase, this.lastLogged);
     return entries.length === 0 ? undefined : (entries.at(-2)?.zxid ?? this.#recentBase);
   }

@@ -1,4 +1,5 @@
 import Long from 'long';
+import { OrderedLong } from './ordered-long.ts';
 
 /*
  * A zxid is 64 bits: the epoch in the upper 32, the counter in the lower 32. Everything here works
@@ -6,7 +7,10 @@ import Long from 'long';
  * are handled as unsigned numbers (0 .. 2^32-1).
  */
 
-/** A transaction id: the epoch in the upper 32 bits, the counter in the lower 32. */
+/**
+ * A transaction id: the epoch in the upper 32 bits, the counter in the lower 32. The zxids of this library compare by
+ * value with `<`, `<=`, `>` and `>=`. Test equality with `equals`.
+ */
 export type Zxid = Long;
 
 /**
@@ -38,12 +42,19 @@ export const ZXID_NONE: Long = Object.freeze(new Long(0, 0, true));
 
 export const copyOfLong = ({ low, high, unsigned }: Long): Long => new Long(low, high, unsigned);
 
-/** Freezes a zxid or a session id that this library shares with the application. */
+/** Freezes a session id that this library shares with the application. */
 export const frozenLong = (long: Long): Long => (long.isZero() ? ZXID_NONE : Object.freeze(long));
+
+/** A copy that compares by value, also of a plain `Long` from a custom seam or of the fields from another thread. */
+export const copyOfZxid = ({ low, high }: Long): Long => makeZxid(high, low);
+
+/** Freezes a zxid that this library shares with the application, or a copy if it would not compare by value. */
+export const frozenZxid = (zxid: Long): Long => frozenLong(zxid instanceof OrderedLong ? zxid : copyOfZxid(zxid));
 
 /** The zxid of `epoch` and `counter`, each 0 .. 2^32-1. */
 export function makeZxid(epoch: number, counter: number): Long {
-  return new Long(counter | 0, epoch | 0, true);
+  // Zero stays deeply equal to `Long.UZERO` and to the owner of a persistent znode. Its text compares correctly anyway.
+  return (epoch | counter) === 0 ? new Long(0, 0, true) : new OrderedLong(counter, epoch);
 }
 
 /** The high 32 bits of a zxid: the epoch of the leader that proposed the transaction. */
@@ -56,6 +67,10 @@ export function compareZxid(a: Long, b: Long): number {
   return a.high === b.high ? (a.low >>> 0) - (b.low >>> 0) : (a.high >>> 0) - (b.high >>> 0);
 }
 
+/** Most znodes have one zxid in several fields. Returning `other` if it has this value keeps a read cheap. */
+export const sharedZxid = (high: number, low: number, other: Long): Long =>
+  low === other.low && high === other.high ? other : makeZxid(high, low);
+
 /** Whether two zxids are equal. */
 export const zxidEquals = (a: Long, b: Long): boolean => a.low === b.low && a.high === b.high;
 
@@ -63,7 +78,7 @@ export const maxZxid = (a: Long, b: Long): Long => (compareZxid(a, b) >= 0 ? a :
 export const minZxid = (a: Long, b: Long): Long => (compareZxid(a, b) <= 0 ? a : b);
 
 /** The zxid after `zxid` in the same epoch. The caller has checked that the counter is not the last. */
-export const nextZxid = (zxid: Long): Long => new Long((zxid.low + 1) | 0, zxid.high, true);
+export const nextZxid = (zxid: Long): Long => makeZxid(zxid.high, zxid.low + 1);
 
 /**
  * Whether `next` can directly follow `last` in a history: the next counter of the same epoch, or the first transaction

@@ -4,7 +4,7 @@ import type { SessionState } from '../../api/session.ts';
 import { Err, Op } from '../../base/model/codes.ts';
 import { TlsError, type TlsFault, ZabError } from '../../base/model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../../base/model/records.ts';
-import { frozenLong } from '../../base/model/zxid.ts';
+import { frozenLong, frozenZxid } from '../../base/model/zxid.ts';
 import { decodeWatcherEvent, type ReplyHeader, readChildrenAndStat, readStat } from '../../io/wire/client-replies.ts';
 import { Xid } from '../../io/wire/client-requests.ts';
 import type { JuteReader } from '../../io/wire/jute.ts';
@@ -112,7 +112,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   get lastZxid(): Long {
-    return frozenLong(this.#keeper.lastZxid);
+    return frozenZxid(this.#keeper.lastZxid);
   }
 
   /** Starts connecting to a server. */

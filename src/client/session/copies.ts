@@ -2,7 +2,7 @@ import type { ServerSpec } from '../../api/members.ts';
 import type { CreateOptions, DataInput, MultiOperation } from '../../api/operations.ts';
 import type { WatchEvent } from '../../api/watches.ts';
 import type { Acl } from '../../base/model/records.ts';
-import { copyOfLong } from '../../base/model/zxid.ts';
+import { copyOfZxid } from '../../base/model/zxid.ts';
 
 /*
  * Copies of values that cross the public API, so that neither side sees later changes by the other.
@@ -13,7 +13,7 @@ import { copyOfLong } from '../../base/model/zxid.ts';
 export const copyOfData = <T extends DataInput | undefined>(data: T): T | Uint8Array =>
   data instanceof Uint8Array ? new Uint8Array(data) : data;
 
-export const copyOfEvent = ({ type, path, zxid }: WatchEvent): WatchEvent => ({ type, path, zxid: copyOfLong(zxid) });
+export const copyOfEvent = ({ type, path, zxid }: WatchEvent): WatchEvent => ({ type, path, zxid: copyOfZxid(zxid) });
 
 export const copyOfServers = (servers: readonly ServerSpec[]): ServerSpec[] =>
   servers.map((server) => (server?.client ? { ...server, client: { ...server.client } } : { ...server }));

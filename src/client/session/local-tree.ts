@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { CallOptions } from '../../api/operations.ts';
 import type { TreeReader } from '../../api/tree.ts';
-import { compareZxid, frozenLong, type LongInput } from '../../base/model/zxid.ts';
+import { compareZxid, frozenZxid, type LongInput } from '../../base/model/zxid.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
@@ -59,7 +59,7 @@ export class TreeView implements Omit<TreeReader, 'reached'> {
   }
 
   get lastZxid(): Long {
-    return frozenLong(this.#source.tree.lastZxid);
+    return frozenZxid(this.#source.tree.lastZxid);
   }
 
   get nodeCount(): number {

@@ -3,8 +3,8 @@ import type { CallOptions } from '../../api/operations.ts';
 import type { ProcedureResult } from '../../api/procedures.ts';
 import { Err } from '../../base/model/codes.ts';
 import { ZabError } from '../../base/model/errors.ts';
-import { fencingToken } from '../../base/model/fencing-token.ts';
 import type { Acl, MultiRequest } from '../../base/model/records.ts';
+import { frozenZxid } from '../../base/model/zxid.ts';
 import { brand } from '../../base/util/brand.ts';
 import { octetsFromText } from '../../base/util/bytes.ts';
 import { show } from '../../base/validation/values.ts';
@@ -93,7 +93,7 @@ export function procedureResult(
   const at = parts.findIndex(({ err }) => err !== Err.ok);
   if (at === -1) {
     const outcome = { results: multiResults(parts), result: answer.result };
-    return Object.defineProperty(outcome, 'zxid', { value: fencingToken(zxid) });
+    return Object.defineProperty(outcome, 'zxid', { value: frozenZxid(zxid) });
   }
   const { problem, refused, refusal } = answer;
   if (problem !== undefined && refusal)

@@ -9,7 +9,7 @@ import type {
   TxnHeader,
   ZnodeRecord,
 } from '../../base/model/records.ts';
-import { copyOfLong } from '../../base/model/zxid.ts';
+import { copyOfLong, copyOfZxid } from '../../base/model/zxid.ts';
 import { type Octets, octetsToBytes } from '../../base/util/bytes.ts';
 import { copyOfAcl } from '../../tree/acl.ts';
 import type { PathFilter } from '../../tree/path-filter.ts';
@@ -33,7 +33,7 @@ export function writesOf(body: TxnBody, closed: readonly string[], filter: PathF
 export function changeOf(header: TxnHeader, write: Write): ZnodeChange {
   const { time } = header;
   const path = outer(write.path);
-  const zxid = copyOfLong(header.zxid);
+  const zxid = copyOfZxid(header.zxid);
   const session = copyOfLong(header.clientId);
   switch (write.type) {
     case Op.setData:
@@ -51,7 +51,7 @@ export function changeOf(header: TxnHeader, write: Write): ZnodeChange {
 
 /** A znode of a snapshot as the application sees it. */
 export function foundIn({ path, mzxid, mtime, data }: ZnodeRecord): ZnodeChange {
-  const zxid = copyOfLong(mzxid);
+  const zxid = copyOfZxid(mzxid);
   return { type: 'found', path: outer(path), zxid, time: mtime, session: undefined, data: bytesOf(data) };
 }
 

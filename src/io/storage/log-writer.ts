@@ -1,5 +1,5 @@
-import Long from 'long';
-import { counterOf, followsInHistory, formatZxid, ZXID_NONE } from '../../base/model/zxid.ts';
+import type Long from 'long';
+import { counterOf, followsInHistory, formatZxid, makeZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { UnbatchedWrites } from '../../base/util/unbatched-writes.ts';
 import type { FileWrite } from '../../seams/chained-writes.ts';
@@ -29,7 +29,7 @@ const FIRST_BYTES = 0x100000;
  * The name of the first file where its first zxid does not prove that it is the very first
  * transaction: see {@link LogWriter}.
  */
-const FIRST_OF_ALL = Long.fromInt(1, true);
+const FIRST_OF_ALL = makeZxid(0, 1);
 
 export interface LogOptions {
   readonly preAllocSize: number;

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { allocBytes } from '../../base/util/bytes.ts';
 import type { JuteReader, JuteWriter } from './jute.ts';
+import { readZxid } from './jute.ts';
 
 /** The first frame of a client (docs/internals/protocol/client-port.md#handshake). */
 export interface ConnectRequest {
@@ -50,7 +51,7 @@ export function encodeConnectRequest(w: JuteWriter, record: ConnectRequest): voi
 /** Throws {@link JuteError} for an invalid ConnectRequest; the connection must then be closed without a response. */
 export function decodeConnectRequest(r: JuteReader): ConnectRequest {
   const protocolVersion = r.int();
-  const lastZxidSeen = r.long();
+  const lastZxidSeen = readZxid(r);
   const timeout = r.int();
   const sessionId = r.long();
   const password = r.bytes();

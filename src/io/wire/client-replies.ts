@@ -5,7 +5,7 @@ import type { Octets } from '../../base/util/bytes.ts';
 import { isResponsePath } from '../../tree/procedure-call.ts';
 import type { OpResult } from '../../tree/tree.ts';
 import { readAclsNotNull, readIds, writeAcls } from './acl.ts';
-import { JuteError, type JuteReader, type JuteWriter } from './jute.ts';
+import { JuteError, type JuteReader, type JuteWriter, readZxid } from './jute.ts';
 
 /*
  * What a server sends to its clients after the first frame: headers, events and the bodies of
@@ -30,7 +30,7 @@ export function writeReplyHeader(w: JuteWriter, xid: number, zxid: Long, err: nu
 }
 
 export function readReplyHeader(r: JuteReader): ReplyHeader {
-  return { xid: r.int(), zxid: r.long(), err: r.int() };
+  return { xid: r.int(), zxid: readZxid(r), err: r.int() };
 }
 
 /** A watch event. `type` and `state` are the numbers in docs/internals/protocol/encoding.md#events-and-states. */
@@ -68,8 +68,8 @@ export function writeStat(w: JuteWriter, stat: Stat): void {
 
 export function readStat(r: JuteReader): Stat {
   return {
-    czxid: r.long(),
-    mzxid: r.long(),
+    czxid: readZxid(r),
+    mzxid: readZxid(r),
     ctime: r.longNumber(),
     mtime: r.longNumber(),
     version: r.int(),
@@ -78,7 +78,7 @@ export function readStat(r: JuteReader): Stat {
     ephemeralOwner: r.long(),
     dataLength: r.int(),
     numChildren: r.int(),
-    pzxid: r.long(),
+    pzxid: readZxid(r),
   };
 }
 

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import { Op } from '../../base/model/codes.ts';
 import { WatchKind, type WatchKindCode, type WatchLists } from '../../tree/watches.ts';
-import { JuteError, type JuteReader, type JuteWriter } from './jute.ts';
+import { JuteError, type JuteReader, type JuteWriter, readZxid } from './jute.ts';
 import { writeMultiHeader } from './requests.ts';
 
 /*
@@ -234,7 +234,7 @@ function readMode(r: JuteReader): 0 | 1 {
 }
 
 function decodeSetWatches(op: typeof Op.setWatches | typeof Op.setWatches2, r: JuteReader): SetWatchesRequest {
-  const since = r.long();
+  const since = readZxid(r);
   const data = readPaths(r);
   const exist = readPaths(r);
   const child = readPaths(r);

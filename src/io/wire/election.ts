@@ -2,7 +2,7 @@ import { readUtf8 } from '../../base/util/bytes.ts';
 import type { ElectionMessage, Notification, PeerStateCode } from '../../zab/messages.ts';
 import { EXTENSION_SCHEME, parseExtension } from './extension.ts';
 import { FrameInput } from './frame-input.ts';
-import { JuteError, JuteReader, JuteUnderflow, JuteWriter } from './jute.ts';
+import { JuteError, JuteReader, JuteUnderflow, JuteWriter, readZxid } from './jute.ts';
 
 /**
  * The first field of a header with one address, and of one with several
@@ -181,7 +181,7 @@ function readBody(r: JuteReader, algorithm: ElectionAlgorithm): ElectionMessage 
     if (length === VOTE_RESPONSE_BODY) {
       const xid = r.int();
       const id = r.longNumber();
-      return { kind: 'voteResponse', xid, id, leader: r.longNumber(), zxid: r.long() };
+      return { kind: 'voteResponse', xid, id, leader: r.longNumber(), zxid: readZxid(r) };
     }
   }
   return readNotification(r, length);
@@ -192,7 +192,7 @@ function readNotification(r: JuteReader, length: number): Notification | null {
   const state = r.int();
   if (state < 0 || state > 3) return null;
   const leader = r.longNumber();
-  const zxid = r.long();
+  const zxid = readZxid(r);
   const electionEpoch = r.longNumber();
   const peerEpoch = length === LEGACY_BODY ? undefined : r.longNumber();
   const version = length <= LEGACY_EPOCH_BODY ? 0 : r.int();

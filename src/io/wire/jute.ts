@@ -1,4 +1,5 @@
 import Long from 'long';
+import { makeZxid } from '../../base/model/zxid.ts';
 import {
   allocBytes,
   asBytes,
@@ -204,7 +205,7 @@ export class JuteReader {
     return (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
   }
 
-  /** A 64-bit value, unsigned: zxids, session ids, owners. */
+  /** A 64-bit value, unsigned, such as a session id. */
   long(): Long {
     const high = this.int();
     return new Long(this.int(), high, true);
@@ -309,3 +310,6 @@ export class JuteReader {
     return out;
   }
 }
+
+/** Like `r.long()`, for a zxid. */
+export const readZxid = (r: JuteReader): Long => makeZxid(r.int(), r.int());

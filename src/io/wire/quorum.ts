@@ -1,5 +1,6 @@
 import Long from 'long';
 import type { Id, Request } from '../../base/model/records.ts';
+import { makeZxid } from '../../base/model/zxid.ts';
 import { allocBytes, asBytes, readInt, readUtf8 } from '../../base/util/bytes.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { LogEntry } from '../../zab/entry.ts';
@@ -332,7 +333,7 @@ export class QuorumDecoder {
   /** The complete packet in `buf[pos..next)`. */
   #packet(buf: Uint8Array, pos: number, next: number): QuorumMessage {
     const type = readInt(buf, pos);
-    const zxid = readLong(buf, pos + 4);
+    const zxid = zxidAt(buf, pos + 4);
     const length = readInt(buf, pos + 12);
     const data = pos + HEAD_BYTES;
     switch (type) {
@@ -494,10 +495,12 @@ function learnerInfo(
     zxid,
     serverId: length >= 8 ? readLongNumber(buf, data) : -1,
     protocolVersion: length >= 12 ? readInt(buf, data + 8) : 1,
-    configVersion: length >= 20 ? readLong(buf, data + 12) : Long.UZERO,
+    configVersion: length >= 20 ? zxidAt(buf, data + 12) : Long.UZERO,
     ...(length >= 24 && (readInt(buf, data + 20) & TAKES_LEADER_ACKS) !== 0 ? { takesLeaderAcks: true } : {}),
   };
 }
+
+const zxidAt = (b: Uint8Array, at: number): Long => makeZxid(readInt(b, at), readInt(b, at + 4));
 
 function readLong(b: Uint8Array, at: number): Long {
   return new Long(readInt(b, at + 4), readInt(b, at), true);

@@ -9,7 +9,7 @@ import type {
 } from '../../base/model/records.ts';
 import { readUtf8, writeUtf8 } from '../../base/util/bytes.ts';
 import { readAcls, writeAcls } from './acl.ts';
-import { JuteError, JuteReader, JuteWriter } from './jute.ts';
+import { JuteError, JuteReader, JuteWriter, readZxid } from './jute.ts';
 
 /**
  * Appends a request's body as it travels from a client, and in a REQUEST packet to the leader
@@ -134,7 +134,7 @@ export function readRequestBody(code: number, r: JuteReader): LeaderRequest | Sy
     case Op.check:
       return { op: Op.error, err: Err.unimplemented };
     case Op.reconfig:
-      return { op, joining: r.string(), leaving: r.string(), newMembers: r.string(), version: r.long() };
+      return { op, joining: r.string(), leaving: r.string(), newMembers: r.string(), version: readZxid(r) };
     case Op.deleteContainer:
       return { op, path: readUtf8(r.buf, 0, r.end) };
     case Op.createSession:

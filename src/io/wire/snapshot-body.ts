@@ -1,10 +1,10 @@
 import { EncodedZnode, STAT_BYTES } from '../../base/model/encoded-znode.ts';
 import type { Acl, SnapshotHead, ZnodeRecord } from '../../base/model/records.ts';
-import { ZXID_NONE } from '../../base/model/zxid.ts';
+import { sharedZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { readInt } from '../../base/util/bytes.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { readAcls, writeAcls } from './acl.ts';
-import { JuteError, type JuteReader, JuteUnderflow, type JuteWriter } from './jute.ts';
+import { JuteError, type JuteReader, JuteUnderflow, type JuteWriter, readZxid } from './jute.ts';
 
 /*
  * The part that a snapshot file and the stream after SNAP have in common
@@ -161,15 +161,15 @@ export class SnapshotBodyDecoder {
     }
     const data = r.octets();
     const aclKey = r.longNumber();
-    const czxid = r.long();
-    const mzxid = r.longLike(czxid);
+    const czxid = readZxid(r);
+    const mzxid = sharedZxid(r.int(), r.int(), czxid);
     const ctime = r.longNumber();
     const mtime = r.longNumber();
     const version = r.int();
     const cversion = r.int();
     const aversion = r.int();
     const ephemeralOwner = r.longLike(ZXID_NONE);
-    const pzxid = r.longLike(czxid);
+    const pzxid = sharedZxid(r.int(), r.int(), czxid);
     this.#batch.push({
       path,
       data,

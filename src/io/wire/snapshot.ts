@@ -11,7 +11,7 @@ import { allocBytes } from '../../base/util/bytes.ts';
 import { setErrorName } from '../../base/util/error-name.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { adler32 } from './adler32.ts';
-import { JuteError, JuteReader, JuteWriter } from './jute.ts';
+import { JuteError, JuteReader, JuteWriter, readZxid } from './jute.ts';
 import { encodeSnapshotEnd, encodeSnapshotHead, encodeZnode, SnapshotBodyDecoder } from './snapshot-body.ts';
 
 /*
@@ -185,7 +185,7 @@ export class SnapshotFileReader {
       const sum = adler32(tail, 0, SEAL_BYTES + DIGEST_BYTES, this.#adler);
       this.#checkSeal(tail, SEAL_BYTES + DIGEST_BYTES, sum);
       const r = new JuteReader(tail, SEAL_BYTES);
-      const zxid = r.long();
+      const zxid = readZxid(r);
       digest = { zxid, version: r.int(), value: r.long() };
     }
     this.#sink.end(digest);

@@ -2,7 +2,7 @@ import { Op } from '../../base/model/codes.ts';
 import type { CreateTxn, MultiTxn, Txn, TxnBody, TxnDigest, TxnHeader } from '../../base/model/records.ts';
 import { readInt } from '../../base/util/bytes.ts';
 import { readAclsNotNull, writeAcls } from './acl.ts';
-import { JuteError, JuteReader, type JuteWriter } from './jute.ts';
+import { JuteError, JuteReader, type JuteWriter, readZxid } from './jute.ts';
 
 /** Bytes of a TxnHeader (docs/internals/protocol/transactions.md). */
 export const TXN_HEADER_BYTES = 32;
@@ -127,7 +127,7 @@ export function isValidSetData(bytes: Uint8Array): boolean {
 export function readTxnHeader(r: JuteReader): TxnHeader {
   const clientId = r.long();
   const cxid = r.int();
-  const zxid = r.long();
+  const zxid = readZxid(r);
   const time = r.longNumber();
   return { clientId, cxid, zxid, time, type: r.int() };
 }

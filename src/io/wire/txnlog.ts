@@ -1,4 +1,5 @@
-import Long from 'long';
+import type Long from 'long';
+import { makeZxid } from '../../base/model/zxid.ts';
 import { allocBytes, asBytes } from '../../base/util/bytes.ts';
 import { adler32 } from './adler32.ts';
 import type { JuteWriter } from './jute.ts';
@@ -50,8 +51,7 @@ export function appendRecord(w: JuteWriter, payload: Uint8Array): void {
 }
 
 /** The zxid that a payload of at least 32 bytes carries. */
-export const payloadZxid = (payload: Uint8Array): Long =>
-  new Long(int(payload, ZXID_AT + 4), int(payload, ZXID_AT), true);
+export const payloadZxid = (payload: Uint8Array): Long => makeZxid(int(payload, ZXID_AT), int(payload, ZXID_AT + 4));
 
 /** The time that a payload carries: the leader's wall clock, ms since 1970. */
 export const payloadTime = (payload: Uint8Array): number =>

@@ -1,4 +1,4 @@
-import Long from 'long';
+import { copyOfZxid } from '../../base/model/zxid.ts';
 import type { Warn } from '../../base/validation/rules.ts';
 import { abortError } from '../../client/session/calls.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../../io/async/abort.ts';
@@ -31,7 +31,7 @@ export function searchInThread(
       if (message.kind === 'log') logger?.(message.level, message.text, deserializeFields(message.fields));
       else if (message.kind === 'identified') ensembleId = message.ensembleId;
       else if (message.kind === 'config') {
-        finish(() => resolve({ version: Long.fromValue(message.version), servers: message.servers, ensembleId }));
+        finish(() => resolve({ version: copyOfZxid(message.version), servers: message.servers, ensembleId }));
       } else if (message.kind === 'ended') fail(errorOf(message.error as ErrorRecord));
     }, fail);
   });

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import {
   compareZxid,
-  copyOfLong,
+  copyOfZxid,
   counterOf,
   epochOf,
   makeZxid,
@@ -48,7 +48,7 @@ export class Committed {
   endBefore(last: Long): Long | undefined {
     if (this.includes(last)) return undefined;
     const end = minZxid(last, this.#upTo);
-    return this.includes(end) ? copyOfLong(end) : makeZxid(epochOf(end), 0);
+    return this.includes(end) ? copyOfZxid(end) : makeZxid(epochOf(end), 0);
   }
 }
 

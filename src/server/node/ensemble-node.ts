@@ -10,7 +10,7 @@ import type { WatchEvent, WatchOptions } from '../../api/watches.ts';
 import { Op } from '../../base/model/codes.ts';
 import type { DataError, ZabError } from '../../base/model/errors.ts';
 import type { Id, Request, Txn } from '../../base/model/records.ts';
-import { frozenLong, ZXID_NONE } from '../../base/model/zxid.ts';
+import { frozenZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { detached } from '../../base/util/detached.ts';
 import { Access } from '../../client/session/access.ts';
 import { Authentication } from '../../client/session/authentication.ts';
@@ -301,7 +301,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   get members(): Members {
     const { version, servers } = this.#members;
-    return { version: frozenLong(version), servers: copyOfServers(servers) };
+    return { version: frozenZxid(version), servers: copyOfServers(servers) };
   }
 
   get ports(): EnsembleNode['ports'] {
@@ -678,7 +678,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
         this.#members = { version, servers };
         this.#port.follow(servers.find(({ id }) => id === this.id)?.client);
         this.#notifyServices();
-        this.emit('config', frozenLong(version), copyOfServers(servers));
+        this.emit('config', frozenZxid(version), copyOfServers(servers));
       },
       located: (proceed) => {
         if (!this.#life.hasEnded)

@@ -2,7 +2,7 @@ import type Long from 'long';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import type { Procedure } from '../../api/procedures.ts';
 import { ServerMetrics } from '../../base/metrics/server-metrics.ts';
-import { longOf, ZXID_NONE } from '../../base/model/zxid.ts';
+import { copyOfZxid, longOf, ZXID_NONE } from '../../base/model/zxid.ts';
 import { MAX_INT } from '../../base/util/integer.ts';
 import { type HostMemory, MemoryAccount } from '../../base/util/memory-account.ts';
 import { withMethods } from '../../base/validation/rules.ts';
@@ -178,7 +178,7 @@ function resolveVersion(version: unknown): Long {
   const long = longOf(version);
   if (long === undefined)
     throw badOption('configVersion', 'must be a Long, a bigint, decimal text, or the JSON form of a Long', version);
-  return long;
+  return copyOfZxid(long);
 }
 
 function resolveAudit(

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import { followsInHistory } from '../../base/model/zxid.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
-import { JuteReader, JuteWriter } from '../../io/wire/jute.ts';
+import { JuteReader, JuteWriter, readZxid } from '../../io/wire/jute.ts';
 import { LogEntry } from '../../zab/entry.ts';
 
 /** The zxid and the length before each entry. */
@@ -45,7 +45,7 @@ export class PackedEntries {
     for (const { buf, pos: end } of this.#blocks) {
       const reader = new JuteReader(buf, 0, end);
       while (reader.pos < end) {
-        const zxid = reader.long();
+        const zxid = readZxid(reader);
         const length = reader.int();
         yield new LogEntry(zxid, buf.subarray(reader.pos, reader.pos + length));
         reader.pos += length;

@@ -2,7 +2,7 @@ import type Long from 'long';
 import type { ZnodeRecord } from '../../base/model/records.ts';
 import { compareZxid, formatZxid } from '../../base/model/zxid.ts';
 import { CONFIG_PATH, outer } from '../../tree/paths.ts';
-import { longAt, MZXID, PZXID } from '../../tree/store/row.ts';
+import { MZXID, PZXID, zxidAt } from '../../tree/store/row.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { restorePoint } from '../../tree/tree-diff.ts';
 
@@ -35,7 +35,7 @@ export class RollbackCheck {
       const slot = this.#table.find(path);
       if (slot === 0) continue;
       const words = this.#table.words(slot);
-      const lost = this.#lost(longAt(words, MZXID), mzxid) ?? this.#lost(longAt(words, PZXID), pzxid);
+      const lost = this.#lost(zxidAt(words, MZXID), mzxid) ?? this.#lost(zxidAt(words, PZXID), pzxid);
       if (lost !== undefined) this.#missing = `the change ${formatZxid(lost)} of ${outer(path)}`;
     }
   }

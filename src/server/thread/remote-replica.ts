@@ -4,7 +4,7 @@ import type { EnsembleNode, Role } from '../../api/node.ts';
 import { Op } from '../../base/model/codes.ts';
 import { type DataError, ZabError } from '../../base/model/errors.ts';
 import type { Request, Txn } from '../../base/model/records.ts';
-import { zxidEquals } from '../../base/model/zxid.ts';
+import { copyOfZxid, zxidEquals } from '../../base/model/zxid.ts';
 import { asError } from '../../base/util/assert.ts';
 import type { Octets } from '../../base/util/bytes.ts';
 import { Fifo } from '../../base/util/fifo.ts';
@@ -234,10 +234,10 @@ export class RemoteReplica implements Engine, Guided {
       case 'treeIsComplete':
         return this.#swapTree();
       case 'configZnode':
-        return this.#writeConfig(Long.fromValue(message.version), message.data, message.time);
+        return this.#writeConfig(copyOfZxid(message.version), message.data, message.time);
       case 'config':
         this.servers = message.servers;
-        return this.#hooks.configChanged(Long.fromValue(message.version), message.servers);
+        return this.#hooks.configChanged(copyOfZxid(message.version), message.servers);
       case 'identified':
         return this.#hooks.identified(message.ensembleId);
       case 'ports':
@@ -286,7 +286,7 @@ export class RemoteReplica implements Engine, Guided {
   #batchRead(id: number, error: Error | null, batch: LogBatch | undefined): void {
     const done = this.#reads.get(id)!;
     this.#reads.delete(id);
-    done(error, batch && { ...batch, last: Long.fromValue(batch.last) });
+    done(error, batch && { ...batch, last: copyOfZxid(batch.last) });
   }
 
   #acknowledge(): void {

@@ -1,4 +1,5 @@
 import Long from 'long';
+import { copyOfZxid } from '../../base/model/zxid.ts';
 import { asError } from '../../base/util/assert.ts';
 import { NOTICED_PAUSE } from '../../client/session/lease-terms.ts';
 import { QuorumDecoder } from '../../io/wire/quorum.ts';
@@ -156,7 +157,7 @@ export class ReplicaHost {
   }
 
   #readBatch(id: number, { after, upTo, ...rest }: LogQuery): void {
-    this.#engine.readBatch({ ...rest, after: Long.fromValue(after), upTo: Long.fromValue(upTo) }, (error, batch) =>
+    this.#engine.readBatch({ ...rest, after: copyOfZxid(after), upTo: copyOfZxid(upTo) }, (error, batch) =>
       this.#feed.notify({ kind: 'batch', id, error: error && errorRecord(error), batch }),
     );
   }

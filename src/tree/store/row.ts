@@ -1,7 +1,7 @@
 import Long from 'long';
 import { Op } from '../../base/model/codes.ts';
 import type { Stat, StoredStat } from '../../base/model/records.ts';
-import { ZXID_NONE } from '../../base/model/zxid.ts';
+import { makeZxid, sharedZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 
 /*
  * A znode's metadata as int32 words, so that a tree of millions of znodes has few objects for the garbage collector.
@@ -30,6 +30,8 @@ export function putLong(words: Int32Array, at: number, value: Long): void {
 }
 
 export const longAt = (words: Int32Array, at: number): Long => new Long(words[at + 1], words[at], true);
+
+export const zxidAt = (words: Int32Array, at: number): Long => makeZxid(words[at], words[at + 1]);
 
 /** Writes an integer of up to 2^53 in 64-bit form. */
 export function putNumber(words: Int32Array, at: number, value: number): void {
@@ -165,10 +167,10 @@ export function ownerLow(type: number, ephemeral: boolean, session: Long, ttl: n
  * cversion also counts deletions, and only a session is shown as the owner.
  */
 export function statOf(w: Int32Array, at: number, dataLength: number, numChildren: number): Stat {
-  const czxid = longAt(w, at + CZXID);
+  const czxid = zxidAt(w, at + CZXID);
   return {
     czxid,
-    mzxid: sharedLong(w[at + MZXID], w[at + MZXID + 1], czxid),
+    mzxid: sharedZxid(w[at + MZXID], w[at + MZXID + 1], czxid),
     ctime: numberAt(w, at + CTIME),
     mtime: numberAt(w, at + MTIME),
     version: w[at + VERSION],
@@ -177,7 +179,7 @@ export function statOf(w: Int32Array, at: number, dataLength: number, numChildre
     ephemeralOwner: shownOwner(w[at + OWNER], w[at + OWNER + 1]),
     dataLength,
     numChildren,
-    pzxid: sharedLong(w[at + PZXID], w[at + PZXID + 1], czxid),
+    pzxid: sharedZxid(w[at + PZXID], w[at + PZXID + 1], czxid),
   };
 }
 
@@ -195,10 +197,6 @@ export const createdStat = (zxid: Long, time: number, dataLength: number): Stat 
   numChildren: 0,
   pzxid: zxid,
 });
-
-/** Most znodes have one zxid in several fields; one object for all keeps a read cheap. */
-export const sharedLong = (high: number, low: number, other: Long): Long =>
-  low === other.low && high === other.high ? other : new Long(low, high, true);
 
 export const shownOwner = (high: number, low: number): Long =>
   ownerKind(high, low) === OwnerKind.session ? new Long(low, high, true) : ZXID_NONE;

@@ -11,13 +11,13 @@ import {
   created,
   createdStat,
   initRow,
-  longAt,
   numberAt,
   putLong,
   putNumber,
   putStat,
   STAT_WORDS,
   statOf,
+  zxidAt,
 } from './row.ts';
 import { BELOW, BYTES_BELOW, CHILDREN, FIRST_CHILD, StatTable } from './stat-table.ts';
 import { ZnodeTexts } from './znode-texts.ts';
@@ -170,7 +170,7 @@ export class ZnodeTable {
     const page = this.#pages[slot >>> PAGE_BITS];
     const at = rowOffset(slot);
     const row = page[at + STAT];
-    if (row === 0) return createdStat(longAt(page, at + CREATED), numberAt(page, at + CREATED + 2), dataLength);
+    if (row === 0) return createdStat(zxidAt(page, at + CREATED), numberAt(page, at + CREATED + 2), dataLength);
     const stats = this.stats.page(row);
     const from = this.stats.at(row);
     return statOf(stats, from, dataLength, stats[from + CHILDREN]);

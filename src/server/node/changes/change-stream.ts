@@ -4,7 +4,7 @@ import type { EnsembleNode } from '../../../api/node.ts';
 import { Op } from '../../../base/model/codes.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import type { Txn } from '../../../base/model/records.ts';
-import { compareZxid, copyOfLong, formatZxid, ZXID_NONE, zxidEquals } from '../../../base/model/zxid.ts';
+import { compareZxid, copyOfZxid, formatZxid, ZXID_NONE, zxidEquals } from '../../../base/model/zxid.ts';
 import { THRESHOLDS } from '../../../base/util/thresholds.ts';
 import { stoppedError } from '../../../client/session/calls.ts';
 import { changeOf, foundIn, writesOf } from '../../../client/session/znode-changes.ts';
@@ -195,7 +195,7 @@ export class ChangeStream implements AsyncIterableIterator<ChangeSet, undefined>
   }
 
   #element(zxid: Long, isCopy: boolean, changes: readonly ZnodeChange[]): ChangeSet {
-    return { zxid: copyOfLong(zxid), position: formatPosition(zxid, this.#host.node.ensembleId), isCopy, changes };
+    return { zxid: copyOfZxid(zxid), position: formatPosition(zxid, this.#host.node.ensembleId), isCopy, changes };
   }
 
   // ---- the start ----

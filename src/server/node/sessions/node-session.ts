@@ -4,7 +4,7 @@ import type { CallOptions } from '../../../api/operations.ts';
 import type { Session, SessionEvents, SessionState } from '../../../api/session.ts';
 import type { Watcher, WatchKind, WatchOptions } from '../../../api/watches.ts';
 import { ZabError } from '../../../base/model/errors.ts';
-import { frozenLong, ZXID_NONE } from '../../../base/model/zxid.ts';
+import { frozenZxid, ZXID_NONE } from '../../../base/model/zxid.ts';
 import { detached } from '../../../base/util/detached.ts';
 import { SessionLoop } from '../../../client/kept/kept-session.ts';
 import { isUnusable } from '../../../client/kept/session-state.ts';
@@ -101,7 +101,7 @@ export class KeptNodeSession extends SessionLoop implements Omit<Session, keyof 
   }
 
   get lastZxid(): Long {
-    return frozenLong(this.#sessions.control.tree.lastZxid);
+    return frozenZxid(this.#sessions.control.tree.lastZxid);
   }
 
   // ---- the succession of sessions ----

@@ -5,7 +5,7 @@ import type { Watcher } from '../../../api/watches.ts';
 import { Err, Op, Perms } from '../../../base/model/codes.ts';
 import { ZabError } from '../../../base/model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Request, Stat, SyncRequest, Txn } from '../../../base/model/records.ts';
-import { frozenLong } from '../../../base/model/zxid.ts';
+import { frozenLong, frozenZxid } from '../../../base/model/zxid.ts';
 import { octetsFromBytes, octetsFromText } from '../../../base/util/bytes.ts';
 import type { MemoryAccount } from '../../../base/util/memory-account.ts';
 import type { Access } from '../../../client/session/access.ts';
@@ -148,7 +148,7 @@ export class LocalSession extends BaseSession {
   }
 
   get lastZxid(): Long {
-    return frozenLong(this.#host.control.tree.lastZxid);
+    return frozenZxid(this.#host.control.tree.lastZxid);
   }
 
   /** The number of calls that are not settled yet. */
