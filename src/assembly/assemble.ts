@@ -103,7 +103,7 @@ export function assembleReplicaThread(
 }
 
 /** What a node has in addition to its options. */
-interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests' | 'hasThread'> {
+interface NodeParts<E extends Engine> extends Omit<NodeExtras, 'guests' | 'guestWatches' | 'hasThread'> {
   /** Lets a test tool observe what the engine reports. `engine` can be called once that exists. */
   readonly tap?: (hooks: ReplicaHooks, engine: () => E) => ReplicaHooks;
 }

@@ -103,6 +103,20 @@ export class SessionIds {
   }
 }
 
+/** The id's 24 bits of time count units of 65,536 ms. These are two years and one day in that unit. */
+const LONGEST_UPTIME = 962_000;
+const LARGEST_SKEW = 1300;
+
+/**
+ * Whether the server's generator can have produced a session id by the wall-clock time `now`. The time in the id tells
+ * apart servers whose ids have the same low byte.
+ */
+export function isSessionOf(serverId: number, { high }: Long, now: number): boolean {
+  const startedAt = (high & 0xffffff) ^ reversed24(serverId >>> 8);
+  const age = (Math.floor(now / 0x10000) + LARGEST_SKEW - startedAt) & 0xffffff;
+  return high >>> 24 === (serverId & 0xff) && age <= LONGEST_UPTIME;
+}
+
 /** Reverses the order of 24 bits, so that small numbers change the highest bits first. */
 function reversed24(bits: number): number {
   let out = 0;

@@ -185,6 +185,20 @@ export function typeName(type: EventTypeCode): WatchEvent['type'] {
   }
 }
 
+/** The watches of a process, for the admin page. */
+export interface WatchListing {
+  readonly total: number;
+  /** The first {@link MAX_LISTED} of them. */
+  readonly watches: readonly ListedWatch[];
+}
+
+interface ListedWatch {
+  readonly path: string;
+  readonly kind: 'persistent' | 'recursive' | 'data' | 'children';
+}
+
+const MAX_LISTED = 1000;
+
 /**
  * All watches of this process, of its sessions and of the node itself, in one table that the tree's
  * events fire.
@@ -220,6 +234,20 @@ export class Watches implements TreeWatcher, WatchRegistry {
     let size = this.#persistent.size;
     for (const oneShots of this.#oneShots) size += oneShots.data.size + oneShots.child.size;
     return size;
+  }
+
+  list(): WatchListing {
+    const watches: ListedWatch[] = [];
+    for (const watch of this.#each()) if (watches.push(watch) === MAX_LISTED) break;
+    return { total: this.size, watches };
+  }
+
+  *#each(): Generator<ListedWatch> {
+    for (const { path, recursive } of this.#persistent) yield { path, kind: recursive ? 'recursive' : 'persistent' };
+    for (const { data, child } of this.#oneShots) {
+      for (const path of data.keys()) yield { path, kind: 'data' };
+      for (const path of child.keys()) yield { path, kind: 'children' };
+    }
   }
 
   readonly onEvent: WriteListener = (type, path, zxid, _acl, write) => {

@@ -32,8 +32,7 @@ interface Member {
 }
 
 /** The metrics that the page shows. */
-const SHOWN_METRICS =
-  `global_sessions watch_count uptime approximate_data_size cnt_readlatency cnt_updatelatency p50_updatelatency
+const SHOWN_METRICS = `global_sessions uptime approximate_data_size cnt_readlatency cnt_updatelatency p50_updatelatency
   p99_updatelatency cnt_fsynctime sum_fsynctime`.split(/\s+/);
 
 export function status(host: ServiceHost): Readonly<Record<string, unknown>> {
@@ -55,10 +54,11 @@ export async function overview(
   const { node, report } = host;
   const canMonitor = operators('mntr')(caller, host) === undefined;
   const fleet = fleetOf(host);
-  const [isRepairing, queried, view] = await Promise.all([
+  const [isRepairing, queried, view, watches] = await Promise.all([
     node.serving ? false : (archive?.isRepairing().catch(() => null) ?? null),
     fleet && isBrief ? undefined : queriedMembership(host, canMonitor, query),
     fleet && fleetOverview(host, fleet, canMonitor),
+    canMonitor ? host.inProcessWatches() : null,
   ]);
   return {
     ...status(host),
@@ -68,7 +68,7 @@ export async function overview(
     time: Date.now(),
     ...(view ? fleetMembership(host, view, queried?.members ?? []) : queried),
     isRepairing,
-    metrics: canMonitor ? metricsOf(host) : null,
+    metrics: canMonitor ? metricsOf(host, watches?.total) : null,
   };
 }
 
@@ -165,13 +165,23 @@ function tolerated(
   return { least: assuming(false), most: assuming(true) };
 }
 
-function metricsOf(host: ServiceHost): Readonly<Record<string, number | null>> {
+/** The metrics of `mntr` cover only the client port, so these add the application that embeds the server. */
+function metricsOf(host: ServiceHost, inProcessWatches: number | undefined): Readonly<Record<string, number | null>> {
   const { node, report } = host;
   const values = new Map(mntrValues(report.families()));
+  const clients = clientCount(host);
+  const portWatches = values.get('watch_count');
+  const commitLatency = node.role === 'leading' ? 'quorum_ack_latency' : 'commit_propagation_latency';
   return {
     ...Object.fromEntries(SHOWN_METRICS.map((name) => [name, values.get(name) ?? null])),
     // `znode_count` counts the root twice, as ZooKeeper does.
     znodes: report.mode === null ? null : node.tree.nodeCount,
-    clients: clientCount(host),
+    clients,
+    sessions_here: clients + report.allSessions().filter(({ id }) => host.isInProcess(id)).length,
+    watch_count: portWatches === undefined || inProcessWatches === undefined ? null : portWatches + inProcessWatches,
+    // A server counts a transaction under one of these names, depending on its role.
+    committed: (values.get('commit_count') ?? 0) + (values.get('learner_commit_received_count') ?? 0),
+    p50_commit_latency: values.get(`p50_${commitLatency}`) ?? null,
+    p99_commit_latency: values.get(`p99_${commitLatency}`) ?? null,
   };
 }

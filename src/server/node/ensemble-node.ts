@@ -114,6 +114,8 @@ export interface NodeExtras {
   readonly services?: readonly Service[];
   /** Creates the holder for the sessions of an application in another thread. */
   readonly guests?: (host: HolderHost) => SessionHolder;
+  /** Lists the watches of the application that `guests` represents. */
+  readonly guestWatches?: ServiceHost['inProcessWatches'];
   /** Only for a node whose storage has a lock. */
   readonly sessionRecord?: SessionRecord;
   /** Set for the node of an application, except in the test tools whose users cause outages on purpose. */
@@ -178,7 +180,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   constructor(
     options: ResolvedOptions,
     engine: (hooks: ReplicaHooks) => Engine,
-    { services = [], guests, sessionRecord, hasAlarms, startReport, hasThread = false }: NodeExtras = {},
+    { services = [], guests, guestWatches, sessionRecord, hasAlarms, startReport, hasThread = false }: NodeExtras = {},
   ) {
     super(logListenerErrors(options.logger));
     this.#services = services;
@@ -239,6 +241,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       isCutOff: () => this.#engine.contact?.isCutOff === true,
       isStopping: () => this.isStopping,
       eachChild: (path) => eachChild(this.#engine.tree, path),
+      isInProcess: (id) => this.#sessions.isLocal(id) || this.#guests?.isLocal(id) === true,
+      inProcessWatches: guestWatches ?? (async () => this.#watches.list()),
       listening: this.#listening,
       openSession: (ids, call) => this.#openSessionAs(ids, call),
       restore: (state) => this.#restore(state),
@@ -684,6 +688,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
         if (!this.#life.hasEnded)
           this.#opening.finish(this.#port, this.#listening, (error) => this.#fail(error), proceed);
       },
+      listWatches: () => this.#watches.list(),
       paused: (ms) => this.#sessions.replicaPaused(ms),
       identified: (ensembleId) => {
         this.#ensembleId = ensembleId;

@@ -6,6 +6,7 @@ import type { Id } from '../../base/model/records.ts';
 import type { Access } from '../../client/session/access.ts';
 import type { Audit } from '../../client/session/audit.ts';
 import type { Authentication } from '../../client/session/authentication.ts';
+import type { WatchListing } from '../../client/session/watches.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { PortView } from '../client-port/port-view.ts';
@@ -33,6 +34,10 @@ export interface ServiceHost {
   isStopping(): boolean;
   /** The children of a znode, newest first, each with its number of children. The tree can change between two steps. */
   eachChild(path: string): Iterable<readonly [name: string, children: number]>;
+  /** Whether the application that embeds this server holds the session, also in another thread. */
+  isInProcess(sessionId: Long): boolean;
+  /** The watches of that application. They are null if its thread does not answer in time. */
+  inProcessWatches(): Promise<WatchListing | null>;
   /** Reports the port that the service has opened. */
   listening(name: PortName, port: number): void;
   /** Opens a session of this process whose requests have the rights of `ids`. */

@@ -7,6 +7,7 @@ import type { Audit } from '../../client/session/audit.ts';
 import type { Authentication } from '../../client/session/authentication.ts';
 import type { Contact } from '../../client/session/contact.ts';
 import type { SessionIds } from '../../client/session/session-id.ts';
+import type { WatchListing } from '../../client/session/watches.ts';
 import type { ServerAddress } from '../../seams/transport.ts';
 import type { TxnResult, ZnodeTree } from '../../tree/tree.ts';
 import type { ConfigServer } from '../../zab/ensemble-config.ts';
@@ -65,6 +66,8 @@ export interface ReplicaHooks {
   liveSessions(): readonly SessionTouch[];
   /** The replica's thread has not run for up to this many ms, and so has kept no session alive. */
   paused?(ms: number): void;
+  /** The watches of this thread, which the admin page in the replica's thread asks for. */
+  listWatches?(): WatchListing;
   /** The identity of the ensemble is known. */
   identified(ensembleId: string): void;
   /** Corrupt, diverged or foreign data was detected. */

@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { AuditEntry } from '../../api/audit.ts';
 import type { EnsembleNode, Role } from '../../api/node.ts';
 import type { Octets } from '../../base/util/bytes.ts';
+import type { WatchListing } from '../../client/session/watches.ts';
 import type { LogLevel } from '../../seams/logger.ts';
 import type { ConfigServer } from '../../zab/ensemble-config.ts';
 import type { Guidance, Verdict } from '../node/guidance.ts';
@@ -81,6 +82,7 @@ export type ToApplication =
       /** What the start waits for, while the replica does not serve the application. */
       readonly startStep?: string;
     }
+  | { readonly kind: 'listWatches' }
   | { readonly kind: 'budget'; readonly budget: Budget }
   | { readonly kind: 'cutOff'; readonly isCutOff: boolean }
   | { readonly kind: 'paused'; readonly ms: number }
@@ -110,6 +112,8 @@ export type ToReplica =
   | { readonly kind: 'read'; readonly bytes: number }
   /** Whether the application reacts to transactions of other sessions, so that none should be held back. */
   | { readonly kind: 'listens'; readonly isListening: boolean }
+  /** The response to `listWatches`. */
+  | { readonly kind: 'watches'; readonly listing: WatchListing | null }
   /** Acknowledges a log or audit line. */
   | { readonly kind: 'lineRead' }
   /** Acknowledges the metrics, which shows that the application's event loop is running. */

@@ -251,6 +251,8 @@ export class RemoteReplica implements Engine, Guided {
         return this.#batchRead(message.id, message.error && errorOf(message.error), message.batch);
       case 'metrics':
         return this.#onMetrics(message);
+      case 'listWatches':
+        return this.#link?.post({ kind: 'watches', listing: this.#hooks.listWatches?.() ?? null });
       case 'budget':
         this.budget = message.budget;
         return;

@@ -5,7 +5,7 @@ import { NOTICED_PAUSE } from '../../client/session/lease-terms.ts';
 import { QuorumDecoder } from '../../io/wire/quorum.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
-import { type Engine, LocalNode } from '../node/ensemble-node.ts';
+import { type Engine, LocalNode, type NodeExtras } from '../node/ensemble-node.ts';
 import type { Guided } from '../node/guidance.ts';
 import type { Service } from '../node/service.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
@@ -17,6 +17,7 @@ import { GuestSessions } from './guest-sessions.ts';
 import type { ApplicationLink, PacketsMessage, ToReplica } from './link.ts';
 import { ANY_LENGTH } from './packet-output.ts';
 import { StateFeed } from './state-feed.ts';
+import { WatchQuery } from './watch-query.ts';
 
 /** The maximum backlog of unread bytes before the application misses transactions. */
 const MAX_UNREAD = 64 << 20;
@@ -44,6 +45,7 @@ export class ReplicaHost {
   readonly #options: ResolvedOptions;
   readonly #node: LocalNode;
   readonly #feed: StateFeed;
+  readonly #watchQuery: WatchQuery;
   readonly #guided: Guided | undefined;
   #engine!: Engine;
   #guests!: GuestSessions;
@@ -85,7 +87,9 @@ export class ReplicaHost {
       this.#guests = new GuestSessions(host, this.#feed);
       return this.#guests;
     };
-    this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, { services, guests: newGuests });
+    this.#watchQuery = new WatchQuery(options.clock, () => link.post({ kind: 'listWatches' }));
+    const extras: NodeExtras = { services, guests: newGuests, guestWatches: () => this.#watchQuery.ask() };
+    this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, extras);
     const guided = parts.guided?.();
     this.#guided = guided;
     if (guided) guided.verdictChanged = () => this.#feed.notify({ kind: 'verdict', verdict: guided.verdict });
@@ -120,6 +124,8 @@ export class ReplicaHost {
       case 'listens':
         this.#isListening = message.isListening;
         return this.#feed.flush();
+      case 'watches':
+        return this.#watchQuery.settle(message.listing);
       case 'metricsRead':
         this.#areMetricsUnread = false;
         return;
@@ -133,6 +139,7 @@ export class ReplicaHost {
   #start(): void {
     const ended = (error: Error | null): void => {
       this.#options.clock.clearTimer(this.#metricsTimer);
+      this.#watchQuery.settle(null);
       this.#feed.end();
       this.#link.post({ kind: 'ended', error: error === null ? null : errorRecord(error) });
     };

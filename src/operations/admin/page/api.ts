@@ -149,6 +149,10 @@ export interface History {
 export interface SessionView {
   readonly id: string;
   readonly timeout: number;
+  /** Whether the application that embeds this server holds it. */
+  readonly isInProcess?: boolean;
+  /** The member that created it. A network client can have moved to another since. */
+  readonly openedAt?: number;
   /** The first of `ephemeralCount` paths. */
   readonly ephemerals: readonly string[];
   readonly ephemeralCount: number;

@@ -15,10 +15,15 @@ export class Chart {
   readonly #values: (number | null)[][];
   #plot: uPlot | undefined;
 
-  constructor(title: string, labels: readonly string[]) {
+  constructor(title: string, labels: readonly string[], scope: string) {
     this.#labels = labels;
     this.#values = [[], ...labels.map(() => [])];
-    this.element = h('section', { class: 'card', 'aria-label': title }, h('h2', {}, title));
+    this.element = h(
+      'section',
+      { class: 'card', 'aria-label': title },
+      h('h2', {}, title),
+      h('div', { class: 'soft scope' }, scope),
+    );
   }
 
   add(time: number, values: readonly (number | null)[]): void {

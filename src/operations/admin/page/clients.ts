@@ -6,9 +6,21 @@ import { linkTo } from './links.ts';
 interface Sessions {
   readonly total: number;
   readonly server: number;
+  readonly isOnlyServer?: boolean;
   /** Whether these credentials can see the connections of this server. */
   readonly seesClients: boolean;
   readonly sessions: readonly SessionView[];
+}
+
+interface Watches {
+  /** The number of paths in `watches`, which are those of the client port. */
+  readonly total: number;
+  readonly watches: readonly { readonly path: string; readonly sessions: readonly string[] }[];
+  /** Null if the application's thread did not answer. */
+  readonly inProcess?: {
+    readonly total: number;
+    readonly watches: readonly { readonly path: string; readonly kind: string }[];
+  } | null;
 }
 
 const pathLink = (path: string): HTMLElement => h('a', { href: linkTo(path) }, path);
@@ -22,33 +34,52 @@ function lines(items: readonly HTMLElement[], total = items.length): HTMLElement
   return total <= 3 ? h('div', {}, ...list) : h('details', {}, h('summary', {}, summary), ...list);
 }
 
+/** A server knows who holds its own sessions. Of any other, it knows only where it was opened. */
+function holderOf({ isInProcess, openedAt, client }: SessionView, all: Sessions): HTMLElement | string {
+  if (isInProcess) return 'this process';
+  if (client !== undefined) return `${client.remote}${client.isSecure ? ' (TLS)' : ''}`;
+  if (openedAt !== undefined && openedAt !== all.server) return `opened at server ${openedAt}`;
+  const absence = all.isOnlyServer ? 'no connection' : 'not at this server';
+  return h('span', { class: 'soft' }, all.seesClients ? absence : 'hidden');
+}
+
 export async function showSessions(main: HTMLElement, signal: AbortSignal): Promise<void> {
-  const { total, server, seesClients, sessions } = await fetchApi<Sessions>('sessions', {}, signal);
-  const rows = sessions.map(({ id, timeout, client, ephemerals, ephemeralCount, ...more }) => [
+  const all = await fetchApi<Sessions>('sessions', {}, signal);
+  const { total, sessions } = all;
+  const rows = sessions.map(({ id, timeout, client, ephemerals, ephemeralCount, ...more }, i) => [
     h('span', {}, id, more.process !== undefined && h('div', { class: 'soft' }, more.process)),
     `${count(timeout)} ms`,
-    client === undefined
-      ? h('span', { class: 'soft' }, seesClients ? 'no connection' : 'hidden')
-      : `${client.remote}${client.isSecure ? ' (TLS)' : ''}`,
+    holderOf(sessions[i], all),
     client === undefined ? '' : `${count(client.latency.average)} ms, max ${count(client.latency.max)}`,
     lines(ephemerals.map(pathLink), ephemeralCount),
   ]);
-  const heads = ['session', 'timeout', `client at server ${server}`, 'latency', 'ephemeral znodes'];
+  const heads = ['session', 'timeout', 'client', 'latency at the client port', 'ephemeral znodes'];
   const title =
     total > sessions.length ? `${count(sessions.length)} of ${count(total)}` : `${count(total)} in the ensemble`;
   const omitted = note('Sessions and znodes that these credentials cannot see are not listed.');
   fill(main, h('h1', {}, 'Sessions'), card(title, table(heads, rows)), omitted);
 }
 
-export async function showWatches(main: HTMLElement, signal: AbortSignal): Promise<void> {
-  const { total, watches } = await fetchApi<{ total: number; watches: { path: string; sessions: string[] }[] }>(
-    'watches',
-    {},
-    signal,
+function inProcessCard(own: Watches['inProcess']): HTMLElement {
+  if (own == null)
+    return card('Watches in this process', note("Unknown, because the application's thread did not answer."));
+  const { total, watches } = own;
+  const part = total > watches.length ? `${count(watches.length)} of ` : '';
+  const rows = watches.map(({ path, kind }) => [pathLink(path), kind]);
+  return card(
+    `${part}${count(total)} ${total === 1 ? 'watch' : 'watches'} in this process`,
+    table(['path', 'kind'], rows),
   );
+}
+
+export async function showWatches(main: HTMLElement, signal: AbortSignal): Promise<void> {
+  const { total, watches, inProcess } = await fetchApi<Watches>('watches', {}, signal);
   const rows = watches.map(({ path, sessions }) => [pathLink(path), lines(sessions.map((id) => h('span', {}, id)))]);
   const first = total > watches.length ? `The first ${count(watches.length)} of ` : '';
   const title = `${first}${counted(total, 'path')} watched on the client port of this server`;
-  const omitted = note('Child watches, and paths that these credentials cannot see, are not listed.');
-  fill(main, h('h1', {}, 'Data watches'), card(title, table(['path', 'sessions'], rows)), omitted);
+  const omitted = note(
+    'Not listed: the watches at other servers, child watches on the client port, and paths that these credentials cannot see.',
+  );
+  const cards = [inProcessCard(inProcess), card(title, table(['path', 'sessions'], rows))];
+  fill(main, h('h1', {}, 'Watches'), ...cards.map((one) => h('div', { class: 'grid' }, one)), omitted);
 }

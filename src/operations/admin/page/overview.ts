@@ -1,9 +1,9 @@
 import { fetchApi, type MemberView, type Metrics, type Overview } from './api.ts';
-import { Chart } from './charts.ts';
 import { card, fill, h, table } from './dom.ts';
 import { type Fact, factElement, unknown } from './facts.ts';
 import { FleetCards } from './fleet.ts';
 import { bytes, count, duration } from './format.ts';
+import { OverviewCharts } from './overview-charts.ts';
 import { nextPoll } from './polling.ts';
 
 /** How long the server can take to respond before the overview counts as out of date, in ms. */
@@ -20,10 +20,7 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
   const health = h('dl', { class: 'facts health' });
   const members = h('div');
   const facts = h('dl', { class: 'facts' });
-  const rates = new Chart('Client requests per second', ['writes', 'reads']);
-  const latency = new Chart('Recent write latency, ms', ['median', 'p99']);
-  const disk = new Chart('Average log fsync time, ms', ['fsync']);
-  const charts = h('div', { class: 'grid' }, rates.element, latency.element, disk.element);
+  const charts = new OverviewCharts();
   const fleetCards = new FleetCards();
   const layout = (isFleet: boolean): HTMLElement[] =>
     isFleet
@@ -38,7 +35,6 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
         ];
   fill(main);
   let wasFleet: boolean | undefined;
-  let before: Overview | undefined;
   while (!signal.aborted) {
     const now = await fetchApi<Overview>(
       'overview',
@@ -47,36 +43,18 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
     );
     const { id, fleet, time, metrics } = now;
     const isFleet = fleet != null;
-    if (isFleet !== wasFleet) fill(main, ...layout(isFleet), charts);
+    if (isFleet !== wasFleet) fill(main, ...layout(isFleet), charts.element);
     wasFleet = isFleet;
     if (isFleet) fleetCards.show(fleet, id);
     else fill(members, memberTable(now));
     fill(health, !isFleet && factElement(['failures tolerated', toleranceOf(now)]), ...dataFacts(now).map(factElement));
     fill(facts, ...serverFacts(now).map(factElement));
     if (metrics === null)
-      charts.replaceWith(h('p', { class: 'soft' }, 'Only super users can see the metrics of this server.'));
-    else {
-      // Behind a load balancer, the previous counters can be those of another server.
-      if (before?.id !== id) before = undefined;
-      const grown = (name: string): number | null => increase(before?.metrics?.[name], metrics[name]);
-      const seconds = (time - (before?.time ?? time)) / 1000;
-      const writes = grown('cnt_updatelatency');
-      rates.add(time, [ratio(writes, seconds), ratio(grown('cnt_readlatency'), seconds)]);
-      // Without writes there is no latency, which is different from a latency of 0.
-      latency.add(time, writes ? [metrics.p50_updatelatency, metrics.p99_updatelatency] : [null, null]);
-      disk.add(time, [ratio(grown('sum_fsynctime'), grown('cnt_fsynctime'))]);
-    }
-    before = now;
+      charts.element.replaceWith(h('p', { class: 'soft' }, 'Only super users can see the metrics of this server.'));
+    else charts.add({ id, time, metrics });
     await nextPoll();
   }
 }
-
-/** Null if the counter was reset in between. */
-const increase = (before: number | null | undefined, now: number | null): number | null =>
-  before == null || now === null || now < before ? null : now - before;
-
-const ratio = (amount: number | null, divisor: number | null): number | null =>
-  amount === null || divisor === null || divisor <= 0 ? null : amount / divisor;
 
 function memberTable({ members }: Overview): HTMLElement {
   const rows = members.map((member) => [
@@ -86,7 +64,7 @@ function memberTable({ members }: Overview): HTMLElement {
     lagOf(member, members),
     member.clients === null ? unknownCell() : count(member.clients),
   ]);
-  return table(['id', 'host', 'role', 'lag', 'clients'], rows);
+  return table(['id', 'host', 'role', 'lag', 'network clients'], rows);
 }
 
 /** How many transactions a member is behind the most advanced one. */
@@ -136,8 +114,9 @@ const serverFacts = ({ epoch, zxid, version, metrics, fleet }: Overview): Fact[]
 const measuredFacts = (metrics: Metrics): Fact[] => [
   ['znodes', orUnknown(metrics.znodes, count)],
   ['approx. size', orUnknown(metrics.approximate_data_size, bytes)],
-  ['sessions', orUnknown(metrics.global_sessions, count)],
-  ['local clients', orUnknown(metrics.clients, count)],
+  ['all sessions', orUnknown(metrics.global_sessions, count)],
+  ['local sessions', orUnknown(metrics.sessions_here ?? null, count)],
+  ['network clients', orUnknown(metrics.clients, count)],
   ['local watches', orUnknown(metrics.watch_count, count)],
   ['serving for', metrics.uptime === null ? 'not serving' : duration(metrics.uptime)],
 ];

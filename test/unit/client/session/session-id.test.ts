@@ -1,9 +1,14 @@
 import { readFileSync } from 'node:fs';
 import Long from 'long';
 import { describe, expect, test } from 'vitest';
-import { isSessionPassword, SessionIds, sessionPassword } from '../../../../src/client/session/session-id.ts';
+import {
+  isSessionOf,
+  isSessionPassword,
+  SessionIds,
+  sessionPassword,
+} from '../../../../src/client/session/session-id.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
-import { systemClock } from '../../../../src/seams/system-clock.ts';
+import { systemClock, systemRandom } from '../../../../src/seams/system-clock.ts';
 import { OwnerKind, ownerKind } from '../../../../src/tree/store/row.ts';
 
 /** Every handshake of the captured client sessions that ZooKeeper granted. */
@@ -108,4 +113,14 @@ describe('session ids', () => {
     const ids = new SessionIds(128, clockAt(0), { below: () => 0 });
     expect(ids.next((id) => id.low === 1).toString(16)).toBe('8000000000000002');
   });
+});
+
+test('a session id names its server, also among ids with the same low byte', () => {
+  const [start, day] = [Date.UTC(2030, 0), 86_400_000];
+  const servers = [1, 2, 255, 257, 513, 0x1c7f3b01, 0xffffffff];
+  for (const server of servers) {
+    const id = new SessionIds(server, clockAt(start), systemRandom()).next(never);
+    for (const now of [start - day / 2, start, start + 365 * day])
+      expect(servers.filter((one) => isSessionOf(one, id, now))).toEqual([server]);
+  }
 });

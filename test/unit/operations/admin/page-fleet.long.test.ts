@@ -2,9 +2,17 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { freePortRanges } from '../../../../examples/support/ports.ts';
-import { createEnsembleNode, type EnsembleNode, type FleetOptions } from '../../../../src/index.ts';
+import {
+  CREATOR_ALL_ACL,
+  connect,
+  createEnsembleNode,
+  type EnsembleNode,
+  type FleetOptions,
+  formatZxid,
+} from '../../../../src/index.ts';
 import { Lock, Queue, text } from '../../../../src/recipes/index.ts';
 import { openBrowser } from '../../../support/browser.ts';
+import { runChildSync } from '../../../support/children.ts';
 import { temporaryDirectory } from '../../../support/directories.ts';
 import { has } from '../../../support/prerequisites.ts';
 import { some, THREAD_FIRST } from '../../../support/thorough.ts';
@@ -38,6 +46,19 @@ async function shows(page: Page, selector: string, pattern: RegExp): Promise<voi
     passes(async () => expect(await shown()).toMatch(pattern)),
     WAIT,
   );
+}
+
+/** Writes until the legend of a chart has a value for its latest point. */
+async function plots(page: Page, title: string, { session }: EnsembleNode): Promise<void> {
+  const chart = page.getByRole('region', { name: title });
+  const hasValue = async (): Promise<boolean> => {
+    await session.setData('/a', '');
+    const { width } = (await chart.locator('.u-over').boundingBox())!;
+    for (const x of [1, width - 2]) await chart.locator('.u-over').hover({ position: { x, y: 10 } });
+    const value = (await chart.locator('.u-value').nth(1).textContent())!;
+    return title.includes('latency') ? /^\d/.test(value) : Number.parseFloat(value) > 0;
+  };
+  await eventually(`a point in the chart ${title}`, hasValue, WAIT);
 }
 
 test('the overview has the zxids of the other members unless it is brief', async () => {
@@ -158,4 +179,77 @@ describe.each(some([false], [true]))('thread: %s', (thread) => {
     expect(await probe('/livez')).toMatchObject({ status: 200 });
     endJob();
   });
+});
+
+describe.each([false, true])('the embedding application (thread: %s)', (thread) => {
+  test.runIf(has('chromium'))('has its writes, sessions and watches on the page of each instance', async () => {
+    const nodes = await startFleet(2, { thread, voters: 1 });
+    await Promise.all(nodes.map(({ session }) => session.set('/a', '')));
+    await using browser = await openBrowser();
+    for (const [own, other] of [nodes, nodes.toReversed()]) {
+      const metrics = async () => (await askJson(own.ports.admin!, '/api/overview?brief')).metrics;
+      own.watch('/', () => {}, { recursive: true });
+      await own.session.exists('/missing', { watch: () => {} });
+      const before = await metrics();
+      await Promise.all(
+        Array.from({ length: 100 }, () => nodes.map(({ session }) => session.setData('/a', ''))).flat(),
+      );
+      await own.sync();
+      const after = await metrics();
+      expect(after.committed - before.committed).toBeGreaterThanOrEqual(200);
+      expect(after).toMatchObject({ p50_commit_latency: expect.any(Number), cnt_updatelatency: 0 });
+      expect((await ask(own.ports.prometheus!, '/metrics')).text).toMatch(/^watch_count 0/m);
+
+      const page = await browser.newPage();
+      await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
+      await shows(page, 'main', /all sessions 2 local sessions 1 network clients 0 local watches 2/);
+      expect(await page.textContent('main')).not.toContain('Network requests');
+      for (const chart of ['Writes per second', 'Recent commit latency, ms']) await plots(page, chart, own);
+      await page.getByRole('link', { name: 'Sessions' }).click();
+      await shows(page, 'tr', new RegExp(`${formatZxid(own.session.id)} [\\d,]+ ms this process`));
+      await shows(page, 'tr', new RegExp(`${formatZxid(other.session.id)} [\\d,]+ ms opened at server ${other.id}`));
+      await page.getByRole('link', { name: 'Watches' }).click();
+      await eventually(
+        "the application's answer",
+        async () => {
+          await page.reload();
+          return /^\d/.test((await page.locator('h2').first().textContent())!);
+        },
+        WAIT,
+      );
+      await shows(page, 'main', /2 watches in this process path kind \/ recursive \/missing data 0 paths/);
+      await page.close();
+    }
+  });
+
+  test('is told apart from a network client, and does not reveal paths that an ACL hides', async () => {
+    const [node] = await startFleet(1, { thread, voters: 1, clientPort: 0 });
+    await using client = await connect(`127.0.0.1:${node.ports.client}`);
+    await node.session.addAuth('digest', 'ann:password');
+    await node.session.create('/private', '', { acl: CREATOR_ALL_ACL });
+    for (const path of ['/public', '/private/name']) node.watch(path, () => {});
+    await client.exists('/public', { watch: () => {} });
+    const get = (name: string) => askJson(node.ports.admin!, `/api/${name}`);
+    const check = async (): Promise<void> => {
+      expect((await get('overview')).metrics).toMatchObject({ watch_count: 3, sessions_here: 2, clients: 1 });
+      expect((await get('watches')).inProcess).toEqual({
+        total: 2,
+        watches: [{ path: '/public', kind: 'persistent' }],
+      });
+      const inProcess = (await get('sessions')).sessions.filter(({ isInProcess }) => isInProcess);
+      expect(inProcess.map(({ id }) => id)).toEqual([formatZxid(node.session.id)]);
+    };
+    await eventually("the application's answers", passes(check), WAIT);
+  });
+});
+
+test('the overview responds while the application is blocked, and does not know its watches', async () => {
+  const [node] = await startFleet(1, { thread: true, voters: 1 });
+  node.watch('/a', () => {});
+  const url = `http://127.0.0.1:${node.ports.admin}/api/overview`;
+  const program = `fetch('${url}').then((response) => response.text()).then(console.log)`;
+  const { metrics } = JSON.parse(runChildSync(process.execPath, ['-e', program]).stdout);
+  expect(metrics).toMatchObject({ watch_count: null, clients: 0 });
+  const count = async () => (await askJson(node.ports.admin!, '/api/overview')).metrics.watch_count;
+  await eventually('the watch is counted', async () => (await count()) === 1, WAIT);
 });

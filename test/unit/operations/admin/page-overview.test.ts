@@ -40,7 +40,12 @@ describe('the overview of server 1 of three', () => {
     const members = { servers: serversOf([{}, {}, {}]) };
     const node = { id: 1, serving: true, ...role, members, tree: {} };
     const report = { mode: 'any', lastZxid: ZXID_NONE, learners, connections: () => [], families: () => [] };
-    const host = { node, report, services: [] } as unknown as ServiceHost;
+    const host = {
+      node,
+      report: { ...report, allSessions: () => [] },
+      services: [],
+      inProcessWatches: () => null,
+    } as unknown as ServiceHost;
     return overview(host, { isServerOpen: true } as Caller, undefined, async () => ({ kind }) as MemberState);
   }
 

@@ -108,7 +108,7 @@ describe.runIf(has('chromium'))('the overview', () => {
     await showsFact('ensemble identity', nodes[0].ensembleId!);
     await showsFact('failures tolerated', '1');
     await showsFact('repair in progress', 'none');
-    await showsFact('local clients', '1');
+    await showsFact('network clients', '1');
     await showsFact('znodes', `${[...nodes[0].tree.walk('/')].length}`);
     expect(await page.locator('.table td:last-child').allTextContents()).toEqual(['1', '0', '0']);
     await shows('.u-legend', 'UTC+05:30');
