@@ -1,6 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Session } from 'zab-ensemble';
-import { type Occurrence, Schedule, type ScheduledRun, type ScheduleOptions } from 'zab-ensemble/recipes';
+import {
+  int,
+  type Occurrence,
+  Schedule,
+  type ScheduledRun,
+  type ScheduleOptions,
+  SharedValue,
+} from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
 import { aborted } from './activities.ts';
 
@@ -219,6 +226,20 @@ it('a timeout aborts and fails the attempt, and the schedule continues without i
   expect(await statuses()).toEqual(['failed', 'done']);
   expect(events).toEqual([['failed', expect.stringContaining('within 5000 ms'), 1]]);
   await leave();
+});
+
+it('an attempt that has timed out fences no write, although the next one has an equal token', async () => {
+  const attempts: Occurrence[] = [];
+  const { session } = await start((one) => attempts.push(one) && forever(), { timeout: 5000, attempts: 2 });
+  await called(2);
+  const value = new SharedValue(session, '/value', { codec: int, initial: 0 });
+  const write = (fence) =>
+    sim.run(value.set(1, { fence })).then(
+      () => 'written',
+      ({ outcome }) => outcome,
+    );
+  expect(attempts[0].token).toEqual(attempts[1].token);
+  expect([await write(attempts[0]), await write(attempts[1])]).toEqual(['not-done', 'written']);
 });
 
 describe('due times without a process', () => {
