@@ -12,12 +12,13 @@ export function runToCompletion<T>(clock: Clock, steps: Steps<T>, signal: AbortS
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(abortError(signal, undefined, 'not-done'));
     const abort = (): void => running.cancel(new Cancelled('the read was aborted'));
+    // An invalid signal throws here, before any step can throw it in a callback.
+    signal?.addEventListener('abort', abort);
     const running = run(clock, steps, (error, value) => {
       signal?.removeEventListener('abort', abort);
       if (error === null) resolve(value as T);
       else reject(error instanceof Cancelled ? abortError(signal!, undefined, 'not-done') : storageError(error));
     });
-    signal?.addEventListener('abort', abort);
   });
 }
 

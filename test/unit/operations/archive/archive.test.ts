@@ -145,6 +145,11 @@ describe('a directory that a server is writing', () => {
     await expect(history(dataDir, '/a', { signal }).next()).rejects.toMatchObject({ code: 'ABORTED' });
   });
 
+  it('rejects an invalid signal without an uncaught error', async () => {
+    await expect(openAt(dataDir, { time: 0 }, { signal: false })).rejects.toThrow();
+    expect((await all(history(dataDir, '/a/x'))).length).toBeGreaterThan(0);
+  });
+
   it.runIf(has('/proc'))('closes its files when the loop exits early', async () => {
     const openFiles = () => readdirSync('/proc/self/fd').length;
     const before = openFiles();
