@@ -32,6 +32,7 @@ import { SlowWalk } from './slow-walk.ts';
 import { type Delay, openThread } from './threads.ts';
 import type { Chance } from './time/chance.ts';
 import type { Machine } from './time/machine.ts';
+import { warnOnce } from './warn-once.ts';
 
 export const DATA_DIR = '/data';
 /** Bytes that an application may leave unread before it gets a new tree: few, so that this happens. */
@@ -254,6 +255,9 @@ export abstract class SimServer {
     if (isShutdownWarning(level, message))
       tell(kernel, this.id, 'process', `${level}: ${message}${describeFields(fields)}`);
     else if (level !== 'debug') kernel.note(this.id, () => `${level}: ${message}${describeFields(fields)}`);
+    // A trace has no stacks, which depend on where the program is installed.
+    if (typeof fields.stack === 'string' && 'procedure' in fields)
+      warnOnce(`the procedure ${fields.procedure} threw`, fields.stack);
     if (message === LISTENER_FAILED) kernel.fail(asError(fields.error));
   }
 
@@ -283,6 +287,6 @@ export const isShutdownWarning = (level: string, text: string): boolean =>
   level === 'warn' && text.startsWith('the shutdown');
 
 function describeFields(fields: Readonly<Record<string, unknown>>): string {
-  const shown = Object.entries(fields).filter(([name]) => name !== 'server');
+  const shown = Object.entries(fields).filter(([name]) => name !== 'server' && name !== 'stack');
   return shown.length === 0 ? '' : ` (${shown.map(([name, value]) => `${name}: ${String(value)}`).join(', ')})`;
 }

@@ -1,12 +1,12 @@
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../base/model/errors.ts';
+import { messageOf } from '../../base/util/exceptions.ts';
 import { clockOf } from '../../client/kept/session-state.ts';
 import { ShutdownError } from '../../client/session/drain.ts';
 import type { LightSignal } from '../../io/async/abort.ts';
 import { onAbort } from '../../io/async/abort.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import { cleanUpInBackground } from '../runtime/background-cleanup.ts';
-import { messageOf } from '../runtime/exceptions.ts';
 import { fenceIn, type UnseenWrites, type WriteOptions } from '../runtime/fence.ts';
 import { currentJob, type Owner, onShutdown } from '../runtime/job.ts';
 import { warn } from '../runtime/warnings.ts';

@@ -1,5 +1,5 @@
 import type { MultiOperation } from '../../api/operations.ts';
-import { messageOf } from '../runtime/exceptions.ts';
+import { messageOf } from '../../base/util/exceptions.ts';
 import { retried } from '../runtime/retry.ts';
 import { childPath, remove } from '../runtime/znodes/own-znode.ts';
 import { dataAt, namesIn } from '../runtime/znodes/reads.ts';

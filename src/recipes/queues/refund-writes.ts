@@ -1,8 +1,8 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
+import { messageOf } from '../../base/util/exceptions.ts';
 import { isTooLarge } from '../../client/session/arguments.ts';
 import { MultiError } from '../../client/session/results.ts';
-import { messageOf } from '../runtime/exceptions.ts';
 import { hasCode, sentOnce } from '../runtime/retry.ts';
 import { runtimeOf } from '../runtime/runtime.ts';
 import { warn } from '../runtime/warnings.ts';

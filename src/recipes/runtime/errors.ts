@@ -4,15 +4,6 @@ import { type ErrorCode, type Outcome, ZabError } from '../../base/model/errors.
 export const refusal = (code: ErrorCode, what: string, path?: string): ZabError =>
   new ZabError(code, `${code}: ${what}`, 'not-done', path);
 
-/** The result of `compute`, or `fallback` if it throws. */
-export function orElse<T, Fallback>(compute: () => T, fallback: Fallback): T | Fallback {
-  try {
-    return compute();
-  } catch {
-    return fallback;
-  }
-}
-
 /** An error whose message starts with its code and its path. */
 export const errorAt = (code: ErrorCode, path: string, what: string, outcome?: Outcome): ZabError =>
   new ZabError(code, `${code} ${path}: ${what}`, outcome, path);

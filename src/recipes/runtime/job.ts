@@ -1,11 +1,10 @@
 import type { ZabError } from '../../base/model/errors.ts';
+import { orElse, withCauses } from '../../base/util/exceptions.ts';
 import { jobs, type Payer } from '../../client/session/announcements.ts';
 import { type Drain, ShutdownError } from '../../client/session/drain.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { LightSignal, onAbort } from '../../io/async/abort.ts';
 import { until } from '../../io/async/waits.ts';
-import { orElse } from './errors.ts';
-import { withCauses } from './exceptions.ts';
 
 /*
  * A *job* is one call of a queue's handler or of a schedule's function. A shutdown lets it finish, and so must not

@@ -1,6 +1,5 @@
+import { orElse, withCauses } from '../../base/util/exceptions.ts';
 import { LONGEST_BACKOFF } from './attempts.ts';
-import { orElse } from './errors.ts';
-import { withCauses } from './exceptions.ts';
 import { hasCode } from './retry.ts';
 
 /*

@@ -1,10 +1,10 @@
+import { ExceptionThrottle, messageOf } from '../../base/util/exceptions.ts';
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { internalsOf } from '../../client/session/internals.ts';
 import { systemClock } from '../../seams/system-clock.ts';
-import { orElse } from './errors.ts';
-import { framesIn, messageOf, stackOf } from './exceptions.ts';
 import { runtimeOf } from './runtime.ts';
+import { stackOf } from './stacks.ts';
 
 /**
  * Reports a problem that no caller or listener has received: to the logger of a session or kept session, or else as a
@@ -26,13 +26,6 @@ export function warnOfUnheard(source: object, path: string, event: string, what:
   warn(source, `${event} ${path}`, `${path}: ${what}${why} (the event ${event} has no listener)`);
 }
 
-/** Exceptions have a limit of their own, so that many failing queues do not suppress other warnings. */
-class ExceptionThrottle extends LogThrottle {
-  protected override readonly maxKinds = 100;
-}
-
-/** How many frames tell one exception from another. Without any, its type does: messages often have a job's data. */
-const KIND_FRAMES = 3;
 const MAX_MESSAGE = 1000;
 
 /** Like {@link warn}, with the stack. Each place that throws is reported at most once a minute for each `path`. */
@@ -45,10 +38,8 @@ export function warnOfException(
 ): void {
   const { logger, clock = systemClock() } = internalsOf(source);
   const stack = stackOf(error, clock);
-  const frames = framesIn(stack ?? '');
-  const place =
-    frames.length > 0 ? frames.slice(0, KIND_FRAMES) : orElse(() => Object.prototype.toString.call(error), '');
-  if (!runtimeOf(source).one(ExceptionThrottle).admits(`${path} ${thrower} ${place}`, clock.now())) return;
+  if (!runtimeOf(source).one(ExceptionThrottle).admitsException(`${path} ${thrower}`, error, stack, clock.now()))
+    return;
   const text = `${path}: ${what}: ${messageOf(error).slice(0, MAX_MESSAGE)}`;
   if (logger === undefined) emitHostWarning(stack === undefined ? text : `${text}\n${stack}`);
   else logger('warn', text, stack === undefined ? undefined : { stack });

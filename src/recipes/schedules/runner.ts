@@ -1,14 +1,15 @@
 import type { Session } from '../../api/session.ts';
+import { messageOf } from '../../base/util/exceptions.ts';
 import { awaitRecord } from '../../client/kept/cleanup.ts';
 import { onAbort } from '../../io/async/abort.ts';
 import { sleep, until } from '../../io/async/waits.ts';
 import type { Term } from '../locks/election.ts';
 import { delayAfter, type Retries } from '../runtime/attempts.ts';
-import { messageOf, storedStackOf } from '../runtime/exceptions.ts';
 import { isDueToShutdown } from '../runtime/job.ts';
 import { delayAfterRefusal, isDueToSpace, MAX_REFUNDS } from '../runtime/refunds.ts';
 import { isUnknown } from '../runtime/retry.ts';
 import { overdueSignal } from '../runtime/shutdown.ts';
+import { storedStackOf } from '../runtime/stacks.ts';
 import { warn } from '../runtime/warnings.ts';
 import { type AttemptTerms, attemptJob, type Ending, termOfJobs } from './attempt.ts';
 import type { Pacer } from './pacer.ts';

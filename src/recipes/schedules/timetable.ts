@@ -1,9 +1,9 @@
 import { Cron } from 'croner';
+import { orElse } from '../../base/util/exceptions.ts';
 import { warnOnce } from '../../base/util/warn-once.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import type { Logger } from '../../seams/logger.ts';
-import { orElse } from '../runtime/errors.ts';
 import { parseRecord } from '../values/records.ts';
 
 /** The times at which a job is due, in ms since the Unix epoch. */

@@ -1,10 +1,9 @@
 import { ZabError } from '../../base/model/errors.ts';
 import { isAscii, type Octets, octetsToBytes } from '../../base/util/bytes.ts';
+import { messageOf, orElse } from '../../base/util/exceptions.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument } from '../../client/session/arguments.ts';
 import { copyOfData } from '../../client/session/copies.ts';
-import { orElse } from '../runtime/errors.ts';
-import { messageOf } from '../runtime/exceptions.ts';
 import { withDefaults } from './defaults.ts';
 import { isStandardSchema, type StandardSchema, validated } from './standard-schema.ts';
 

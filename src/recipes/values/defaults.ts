@@ -1,5 +1,5 @@
+import { orElse } from '../../base/util/exceptions.ts';
 import { getOrAdd } from '../../base/util/get-or-add.ts';
-import { orElse } from '../runtime/errors.ts';
 import { fingerprint } from './fingerprint.ts';
 
 /*

@@ -1,9 +1,10 @@
-import type { CreateOptions, DataInput } from '../../api/operations.ts';
+import type { CreateOptions, DataInput, VersionOptions } from '../../api/operations.ts';
 import type { Transaction } from '../../api/procedures.ts';
 import { Op } from '../../base/model/codes.ts';
 import type { Acl, CreateRequest, MultiOp } from '../../base/model/records.ts';
 import { show } from '../../base/validation/values.ts';
 import { badArgument, checkedTarget } from '../../client/session/arguments.ts';
+import { checkOptions, type Usage } from '../../client/session/call-options.ts';
 import { createRequest, deleteRequest, setDataRequest } from '../../client/session/operations.ts';
 import { isProcedureName } from '../../client/session/procedures.ts';
 import { rejectionError } from '../../client/session/results.ts';
@@ -13,6 +14,11 @@ import type { PendingTree } from '../../tree/pending-tree.ts';
 import type { Refusal } from '../../tree/procedure-call.ts';
 import type { Write } from '../../tree/procedure-runner.ts';
 import { BoundedTree, type Bounds } from './bounded-tree.ts';
+
+const COMPARE = 'nothing else writes while a procedure runs, so compare tx.exists(path)?.version first';
+const NO_VERSION = `tx.set takes no version: ${COMPARE}`;
+/** A session's `delete` has options, so a procedure might pass some too. */
+const DELETE: Usage = { call: 'tx.delete', takes: [], advice: { version: COMPARE } };
 
 /** How a procedure writes. */
 export interface ProcedureWriter {
@@ -46,6 +52,7 @@ export class ProcedureTransaction extends BoundedTree implements Transaction {
 
   set(path: string, data: DataInput, options?: CreateOptions): { created: boolean } {
     if (this.isLate()) return { created: false };
+    if ((options as VersionOptions | undefined)?.version !== undefined) throw badArgument(NO_VERSION, path);
     const create = setRequest(path, data, options, this.#writer.defaultAcl);
     const created = !this.#has(path);
     if (created) this.#create(create);
@@ -58,8 +65,9 @@ export class ProcedureTransaction extends BoundedTree implements Transaction {
     return { path: this.#create(createRequest(path, data, options, Op.create, this.#writer.defaultAcl)) };
   }
 
-  delete(path: string): boolean {
+  delete(path: string, options?: object): boolean {
     if (this.isLate()) return false;
+    checkOptions(DELETE, options);
     const request = deleteRequest(path, undefined);
     if (!this.#has(path)) return false;
     this.#write(request);

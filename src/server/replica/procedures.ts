@@ -3,6 +3,7 @@ import type { ProcedureCaller } from '../../api/procedures.ts';
 import { Err, Op } from '../../base/model/codes.ts';
 import { copyOfLong } from '../../base/model/zxid.ts';
 import { octetsToText } from '../../base/util/bytes.ts';
+import { ExceptionThrottle, stacksOf } from '../../base/util/exceptions.ts';
 import { emitHostWarning } from '../../base/util/host-warning.ts';
 import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
 import { show } from '../../base/validation/values.ts';
@@ -27,6 +28,7 @@ export class Procedures implements ProcedureRunner {
   readonly #options: ResolvedOptions;
   /** The procedures whose late use has been reported. */
   readonly #reported = new Set<string>();
+  readonly #exceptions = new ExceptionThrottle();
   #isRunning = false;
   #hasSentRequest = false;
 
@@ -78,8 +80,9 @@ export class Procedures implements ProcedureRunner {
     } catch (error) {
       if (!tx.isRejected && tx.refusal === null) {
         const path = tx.refusedBy(error);
-        if (path === undefined) throw error;
-        return failure(Err.noAuth, { refused: { path, isCreate: false, isRead: true } });
+        if (path !== undefined) return failure(Err.noAuth, { refused: { path, isCreate: false, isRead: true } });
+        if (tx.problem === null) this.#threw(call.name, error);
+        throw error;
       }
     } finally {
       tx.end();
@@ -98,6 +101,16 @@ export class Procedures implements ProcedureRunner {
     checkSize({ op: Op.multi, ops: [responsePart(outcome.answer), ...parts] }, '', maxRequestBytes);
     if (this.#hasSentRequest) throw new Error('it used its node or a session, but may only use its first argument');
     return outcome;
+  }
+
+  /** Only the leader has the stack. It stays here, because the caller can be any client. */
+  #threw(procedure: string, error: unknown): void {
+    const { logger, clock, id } = this.#options;
+    const stack = stacksOf(error);
+    if (!this.#exceptions.admitsException(procedure, error, stack, clock.now())) return;
+    const text = `procedure ${procedure} threw, so its call failed and wrote nothing: ${reasonOf(error)}`;
+    if (logger === silent) emitHostWarning(stack === undefined ? text : `${text}\n${stack}`);
+    else logger('warn', text, { server: id, procedure, ...(stack !== undefined && { stack }) });
   }
 
   /** Fails the procedure that is running, if there is one. Otherwise no call is left to fail, so it is reported. */

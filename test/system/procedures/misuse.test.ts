@@ -1,10 +1,12 @@
+import { inspect } from 'node:util';
 import { afterEach, expect, it } from 'vitest';
-import type { EnsembleNode, Session } from '../../../src/index.ts';
+import { connect, type EnsembleNode, type Session } from '../../../src/index.ts';
+import { createTestEnsemble } from '../../../src/testing/index.ts';
 import { failureOf } from '../ensemble/client.ts';
 import { Rig } from '../ensemble/rig.ts';
 
 let rig: Rig;
-afterEach(() => rig.stopAll());
+afterEach(() => rig?.stopAll());
 
 it('a procedure that uses its own node fails, and the ensemble continues', async () => {
   rig = new Rig({ voters: 3 });
@@ -37,6 +39,18 @@ it('a procedure that uses its own node fails, and the ensemble continues', async
   expect(refused).toHaveLength(15);
   await rig.converge();
   expect(leader.tree.getChildren('/')).toEqual(['zookeeper']);
+});
+
+it('the logger gets the stack of a procedure that throws, and a network client does not', async () => {
+  const lines = [];
+  const readOwner = (tx) => tx.getData('/owner').text();
+  const logger = (level, _, fields) => fields?.procedure && lines.push([level, fields.stack]);
+  await using ensemble = await createTestEnsemble({ procedures: { readOwner }, logger, clientPorts: true });
+  await using client = await connect(ensemble.connectString);
+  const error = await client.call('readOwner').catch((thrown) => thrown);
+  expect(lines).toEqual([['warn', expect.stringMatching(/^TypeError: .*\n +at readOwner .*misuse.test.ts:\d+/)]]);
+  expect(error.code).toBe('SYSTEM_ERROR');
+  expect(inspect(error)).not.toContain('at readOwner');
 });
 
 it('a leader without the procedure refuses it by name', async () => {

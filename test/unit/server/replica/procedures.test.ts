@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { expect, it, onTestFinished, test, vi } from 'vitest';
 import { procedureRequest, procedureResult } from '../../../../src/client/session/procedures.ts';
 import {
@@ -5,6 +6,7 @@ import {
   type Procedure,
   READ_ACL,
   systemClock,
+  type Transaction,
   type ZabError,
   ZXID_NONE,
 } from '../../../../src/index.ts';
@@ -186,6 +188,45 @@ it('warns of a late use if there is no logger', () => {
   }, false).call();
   late();
   expect(warn.mock.calls).toEqual([[expect.stringContaining('procedure test can use its transaction'), 'ZabWarning']]);
+});
+
+function readOwner(tree) {
+  return tree.getData('/owner').text();
+}
+
+it('reports each line that throws once a minute, with a stack that the caller does not get', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const { call } = leaderWith((tree, n) => (n === 0 ? readOwner(tree) : thrower(new Error(`order ${n}`))()), false);
+  const errors = [0, 1, 0, 2, 3].map(call);
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    expect.stringMatching(/^procedure test threw, .*\nTypeError: .*\n +at readOwner .*procedures.test.ts:\d+/),
+    expect.stringContaining('order 1'),
+  ]);
+  expect(inspect(errors, { depth: 5 })).not.toContain('readOwner');
+  now += 60_000;
+  call(0);
+  expect(warn).toHaveBeenCalledTimes(3);
+});
+
+it.each<[string, Procedure<Transaction>]>([
+  ['succeeds', (tx) => void tx.set('/a', 'b')],
+  ['refuses', (tx) => tx.refuse('FULL')],
+  ['has a write rejected', (tx) => void tx.create('/a')],
+  ['catches its own exception', (tx) => void expect(() => readOwner(tx)).toThrow()],
+])('reports nothing of a procedure that %s', (_, procedure) => {
+  leaderWith(procedure).call();
+  expect(log).toEqual([]);
+});
+
+it('says how a procedure checks a version', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  expect(failureOf((tx) => tx.set('/a', 'b', { version: 0 }))).toMatch(/tx.set takes no version: .*tx.exists\(path\)/);
+  expect(leaderWith((tx) => void tx.delete('/a', { version: 0 })).call()).toMatchObject({
+    results: [{ type: 'delete' }],
+  });
+  expect(warn.mock.calls.join()).toMatch(/tx.delete ignores the option version: .*tx.exists\(path\)/);
 });
 
 it('refuses requests from within a procedure, and the procedure with them', () => {

@@ -1,14 +1,21 @@
-import { observerOf } from '../../client/session/activity.ts';
-import type { Clock } from '../../seams/clock.ts';
-import { orElse } from './errors.ts';
+import { LogThrottle } from './log-throttle.ts';
 
 /* Turns whatever the application throws into text, without throwing in turn. */
 
 const MAX_CAUSES = 3;
-/** How much of a stack is stored in the ensemble, in characters. */
-const MAX_STORED = 1000;
 /** How much of a message heads its frames, in characters. */
 const MAX_HEADING = 100;
+/** How many frames tell one exception from another. Without any, its type does: messages often have a caller's data. */
+const KIND_FRAMES = 3;
+
+/** The result of `compute`, or `fallback` if it throws. */
+export function orElse<T, Fallback>(compute: () => T, fallback: Fallback): T | Fallback {
+  try {
+    return compute();
+  } catch {
+    return fallback;
+  }
+}
 
 /** Includes the causes, because the message of a failed `fetch` alone says nothing. */
 export function messageOf(error: unknown, depth = 0): string {
@@ -35,18 +42,11 @@ export function withCauses(error: unknown): unknown[] {
   return chain;
 }
 
-/**
- * The stacks of an error and its causes; undefined if they have none. A simulation has none either, because frames
- * depend on where the program is installed, and a seed must give the same run everywhere.
- */
-export function stackOf(error: unknown, clock: Clock): string | undefined {
-  if (observerOf(clock) !== undefined) return undefined;
+/** The stacks of an error and its causes; undefined if they have none. */
+export function stacksOf(error: unknown): string | undefined {
   const stacks = withCauses(error).flatMap((one) => orElse(() => ownStack(one), undefined) ?? []);
   return stacks.join('\nCaused by: ') || undefined;
 }
-
-export const storedStackOf = (error: unknown, clock: Clock): string | undefined =>
-  stackOf(error, clock)?.slice(0, MAX_STORED);
 
 /** A stack begins with the message, which is shortened so that it cannot displace the frames. */
 function ownStack(error: unknown): string | undefined {
@@ -56,3 +56,16 @@ function ownStack(error: unknown): string | undefined {
 }
 
 export const framesIn = (stack: string): readonly string[] => stack.match(/^ +at .*/gm) ?? [];
+
+/** Exceptions have a limit of their own, so that many of them do not suppress other warnings. */
+export class ExceptionThrottle extends LogThrottle {
+  protected override readonly maxKinds = 100;
+
+  /** Admits each place that throws once a minute for each `thrower`. */
+  admitsException(thrower: string, error: unknown, stack: string | undefined, now: number): boolean {
+    const frames = framesIn(stack ?? '');
+    const place =
+      frames.length > 0 ? frames.slice(0, KIND_FRAMES) : orElse(() => Object.prototype.toString.call(error), '');
+    return this.admits(`${thrower} ${place}`, now);
+  }
+}
