@@ -380,7 +380,8 @@ export class Simulation implements Disposable {
    * otherwise.
    */
   run<T>(work: Promise<T> | (() => Promise<T>)): Promise<T> {
-    return this.kernel.keepRunning(typeof work === 'function' ? this.#scopes.scenario(this.#own, work) : work);
+    const result = typeof work === 'function' ? this.#scopes.scenario(this.#own, work) : work;
+    return this.kernel.keepRunning(Promise.resolve(result));
   }
 
   /** Opens a session in the process of a server. */

@@ -15,6 +15,7 @@ import { formatLine } from '../time/trace.ts';
 import { warnOnce } from '../warn-once.ts';
 import { BlindSpots } from './blind-spots.ts';
 import { describeFault, type Fault } from './faults.ts';
+import { Progress } from './progress.ts';
 import { OBSERVATIONS, type RunOptions, type RunResult, runSeed } from './run.ts';
 import { Shrinker } from './shrink.ts';
 
@@ -31,7 +32,12 @@ export interface ExploreOptions extends RunOptions {
   readonly shrinkRuns?: number | undefined;
   /** The longest real time for shrinking one failure, in ms. The smallest plan so far is then reported. @default 30000 */
   readonly shrinkTimeout?: number | undefined;
-  /** Prints one line of the report of a failing seed, or of the progress of its shrinking. @default console.log */
+  /**
+   * Prints one line of the report of a failing seed, or of the progress of its shrinking. Without this option, a
+   * terminal also shows how many seeds have run.
+   *
+   * @default console.log
+   */
   readonly print?: ((line: string) => void) | undefined;
   /**
    * The directory for the HTML page that replays a failing run; false for no page. Pages are written only on Node.js
@@ -122,8 +128,10 @@ export async function explore(options: ExploreOptions): Promise<Exploration> {
   const { seeds, stopAtFirst = true, onRun } = options;
   const failures: RunResult[] = [];
   const blindSpots = new BlindSpots(options);
+  const progress = options.print === undefined ? new Progress(seeds) : undefined;
   const totals = { runs: 0, events: 0, simulatedMs: 0, plannedFaults: 0, injectedFaults: 0 };
   for (const seed of typeof seeds === 'number' ? counting(seeds) : seeds) {
+    progress?.show(totals.runs, failures.length);
     const result = await runSeed(seed, options);
     totals.runs++;
     totals.events += result.events;

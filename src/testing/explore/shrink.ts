@@ -1,9 +1,7 @@
 import { monotonicNow } from '../../base/util/host-timers.ts';
 import type { Fault } from './faults.ts';
+import { PROGRESS_PERIOD } from './progress.ts';
 import { OBSERVATIONS, type RunOptions, type RunResult, runWatched } from './run.ts';
-
-/** The real time between two lines of progress, in ms. */
-const PROGRESS_PERIOD = 2000;
 
 export interface ShrinkLimits {
   readonly runs: number;

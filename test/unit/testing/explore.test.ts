@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   ExplorationFailed,
   type ExploreOptions,
@@ -15,6 +15,7 @@ import {
   traceOf,
   Violation,
 } from 'zab-ensemble/testing';
+import { Progress } from '../../../src/testing/explore/progress.ts';
 import { Shrinker } from '../../../src/testing/explore/shrink.ts';
 
 /** Small and quick: three servers, a short time of faults. */
@@ -348,4 +349,32 @@ test('a run that uses unseeded randomness is detected', async () => {
   });
   expect(printed).toMatch(/CANNOT BE REPEATED/);
   expect(failed.result.failure?.message).toBe('hidden state');
+});
+
+test('a setup and a function for run need not return a promise', async () => {
+  const registry = new Set();
+  const setup = (sim) => void registry.add(sim.seed);
+  const scenario = (sim) => sim.run(() => void sim.note('done')).then(() => sim.advance(10));
+  expect(await explore({ seeds: 2, faults: false, setup, scenario })).toMatchObject({ runs: 2, failures: [] });
+  expect([...registry]).toEqual([1, 2]);
+  const { failure } = await runSeed(1, { faults: false, setup: () => JSON.parse('{'), scenario });
+  expect(failure).toBeInstanceOf(SyntaxError);
+});
+
+test.for([
+  ['true', 20, ['explore: 2 of 20 seeds run in 3 s, 0 failed\n', 'explore: 4 of 20 seeds run in 6 s, 0 failed\n']],
+  [
+    'true',
+    new Set([1]).values(),
+    ['explore: 2 seeds run in 3 s, 0 failed\n', 'explore: 4 seeds run in 6 s, 0 failed\n'],
+  ],
+  ['', 20, []],
+])('the progress appears at intervals, and only on a terminal (%#)', ([terminal, seeds, expected]) => {
+  const write = vi.spyOn(process.stderr, 'write').mockImplementation(() => true);
+  vi.stubEnv('FORCE_TTY', terminal);
+  onTestFinished(() => [write.mockRestore(), vi.unstubAllEnvs()]);
+  let now = 0;
+  const progress = new Progress(seeds, () => now);
+  for (let runs = 0; runs < 5; runs++, now += 1500) progress.show(runs, 0);
+  expect(write.mock.calls.flat()).toEqual(expected);
 });
