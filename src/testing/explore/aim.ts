@@ -8,26 +8,43 @@ export const AIM_PERIOD = 5;
 /** How long a fault waits for the preferred kind of holder, for any, and for the next run of a schedule, in ms. */
 const PATIENCE = { preferred: 3000, any: 4000, run: 15_000 };
 
+/** Chooses the target of a fault that should interrupt work. */
+export interface Aim {
+  /** A machine to hit now, undefined to wait, or null if nothing is held. */
+  target(): number | null | undefined;
+  /** Whether a machine that makes a write now should be hit at that write. */
+  accepts(writer: number): boolean;
+}
+
 /**
- * Chooses the moment and the target of a fault that should interrupt work. Most holds are brief, so a random fault
- * would rarely hit one, and work is most exposed in its middle, between its reads and its writes. The returned function
- * gives a machine, undefined to wait, or null if nothing is held.
+ * Most holds are brief, so a random fault would rarely hit one, and work is most exposed in its middle, between its
+ * reads and its writes.
  */
-export function aim(kernel: Kernel, chance: Chance, fault: FaultKind): () => number | null | undefined {
+export function aim(kernel: Kernel, chance: Chance, fault: FaultKind, prefersWrite: boolean): Aim {
   // Only a pause keeps a holder from seeing its signal, but a partition is enough to repeat a job.
   const usual = fault === 'pause' ? 'lock' : 'job';
   const preferred = chance.chance(0.75) ? usual : chance.pick<Holder['kind']>(['lock', 'job', 'term']);
   const least = chance.between(20, 70) / 100;
   const prefersRun = chance.chance(0.25);
   const began = kernel.now;
-  return () => {
-    const waited = kernel.now - began;
-    const all = LISTENERS.get(kernel)?.holders() ?? [];
-    const awaitsRun = waited < PATIENCE.run && all.some(({ kind }) => kind === 'schedule' || kind === 'run');
-    const isWanted = ({ kind }: Holder): boolean =>
-      awaitsRun && prefersRun ? kind === 'run' : kind === preferred || waited >= PATIENCE.preferred;
-    const holders = all.filter((holder) => holder.progress >= least && isWanted(holder));
-    if (holders.length > 0) return chance.pick(holders).machine;
-    return awaitsRun || waited < PATIENCE.any ? undefined : null;
+  const hasWaited = (ms: number): boolean => kernel.now - began >= ms;
+  const all = (): Holder[] => LISTENERS.get(kernel)?.holders() ?? [];
+  const awaitsRun = (): boolean =>
+    !hasWaited(PATIENCE.run) && all().some(({ kind }) => kind === 'schedule' || kind === 'run');
+  const isWanted = ({ kind }: Holder): boolean =>
+    prefersRun && awaitsRun() ? kind === 'run' : kind === preferred || hasWaited(PATIENCE.preferred);
+  return {
+    target() {
+      // A lasting hold will still be there if no write comes.
+      const canWait = ({ isLasting }: Holder): boolean => prefersWrite && isLasting && !hasWaited(PATIENCE.preferred);
+      const holders = all().filter((holder) => holder.progress >= least && isWanted(holder) && !canWait(holder));
+      if (holders.length > 0) return chance.pick(holders).machine;
+      return !hasWaited(PATIENCE.any) || awaitsRun() ? undefined : null;
+    },
+    accepts(writer) {
+      // An application can also hold something without a recipe.
+      if (all().length === 0) return hasWaited(PATIENCE.preferred);
+      return all().some((holder) => holder.machine === writer && (holder.isLasting || isWanted(holder)));
+    },
   };
 }

@@ -2,12 +2,24 @@ import { FLEETS } from '../fleet/fleet.ts';
 import { tell } from '../journal/events.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Chance } from '../time/chance.ts';
-import { AIM_PERIOD, aim } from './aim.ts';
-import { AFTER_REPLY, aimsAtWriter, describeFault, HOLDER, isFleetKind, type WholeFault } from './faults.ts';
-import { WriteMoments } from './write-moments.ts';
+import { AIM_PERIOD, type Aim, aim } from './aim.ts';
+import {
+  AFTER_REPLY,
+  aimsAtHolder,
+  aimsAtWriter,
+  describeFault,
+  isFleetKind,
+  replyMomentOf,
+  type WholeFault,
+} from './faults.ts';
+import { type Moment, WriteMoments } from './write-moments.ts';
 
 /** How far a fault at a writer can reach into one at a holder, in ms. */
 const BRIEF = 500;
+/** How long faults at writes spare the ensemble after a holder's pause, in ms. The holder does its harm only then. */
+const AFTERMATH = 3000;
+
+const momentOf = (how: string): Moment => (how === AFTER_REPLY ? 'answered' : 'replicated');
 
 /** What carries the faults out. */
 export interface Executor {
@@ -39,12 +51,14 @@ export class Dispatcher {
   #countsFrom = 0;
   /** When each fault at a holder is due, until it has happened. */
   readonly #atHolders = new Map<WholeFault, number>();
+  /** The aim of the fault at a holder that is waiting for a write, if any. */
+  #aimAtWrite: Aim | undefined;
 
   constructor(sim: Simulation, chance: Chance, executor: Executor) {
     this.#sim = sim;
     this.#chance = chance;
     this.#executor = executor;
-    this.#writes = new WriteMoments(sim, () => sim.now >= this.#countsFrom && sim.now < this.#countsUntil);
+    this.#writes = new WriteMoments(sim);
   }
 
   begin(faults: readonly WholeFault[], duration: number): void {
@@ -52,7 +66,7 @@ export class Dispatcher {
     this.#countsUntil = this.#sim.now + duration;
     for (const fault of faults) {
       const { at, write } = fault;
-      if (fault.how === HOLDER) this.#atHolders.set(fault, this.#sim.now + at);
+      if (aimsAtHolder(fault.how)) this.#atHolders.set(fault, this.#sim.now + at);
       if (write === undefined) this.#executor.later(at, () => this.#due(fault));
       else if (at === 0) this.#await(fault, write);
       else this.#executor.later(at, () => this.#await(fault, write));
@@ -61,15 +75,22 @@ export class Dispatcher {
 
   #await(fault: WholeFault, write: number): void {
     this.waiting.add(fault);
-    this.#writes.at(fault.how === AFTER_REPLY ? 'answered' : 'replicated', write, (writer) => {
+    const due = (writer: number): void => {
       this.waiting.delete(fault);
       // This event comes before the end of the server's turn, at which its next requests and replies would be sent.
       this.#executor.later(0, () => (aimsAtWriter(fault.how) ? this.#atWriter(fault, writer) : this.#due(fault)));
-    });
+    };
+    this.#writes.at(momentOf(fault.how), write, due, (writer) => this.#counts(writer));
+  }
+
+  /** A write that a fault at a holder is waiting for is left to that fault. */
+  #counts(writer: number): boolean {
+    const { now } = this.#sim;
+    return now >= this.#countsFrom && now < this.#countsUntil && !this.#aimAtWrite?.accepts(writer);
   }
 
   #due(fault: WholeFault): void {
-    if (fault.how === HOLDER) this.#atHolder(fault);
+    if (aimsAtHolder(fault.how)) this.#seekHolder(fault);
     else this.#inject(fault);
   }
 
@@ -82,10 +103,33 @@ export class Dispatcher {
     this.#inject(fault, isTarget ? { ms, servers: [target] } : { ms, how: '' });
   }
 
-  #atHolder(fault: WholeFault, target = aim(this.#sim.kernel, this.#chance, fault.kind)): void {
-    const id = target();
-    if (id === undefined) return this.#executor.later(AIM_PERIOD, () => this.#atHolder(fault, target));
-    this.#countsFrom = Math.max(this.#countsFrom, this.#sim.now + fault.ms);
+  /**
+   * Hits a holder in the middle of its work, or at its write if that comes first. Waiting longer for a write would move
+   * the end of the fault into the next one.
+   */
+  #seekHolder(fault: WholeFault): void {
+    const moment = replyMomentOf(fault.how);
+    const own = aim(this.#sim.kernel, this.#chance, fault.kind, moment !== undefined);
+    let isSeeking = true;
+    const found = (id: number | null): void => {
+      if (isSeeking) this.#atHolder(fault, id);
+      isSeeking = false;
+      if (this.#aimAtWrite === own) this.#aimAtWrite = undefined;
+    };
+    const look = (): void => {
+      const id = isSeeking ? own.target() : null;
+      if (id === undefined) this.#executor.later(AIM_PERIOD, look);
+      else found(id);
+    };
+    if (moment !== undefined) {
+      this.#aimAtWrite = own;
+      this.#writes.at(momentOf(moment), 1, (writer) => this.#executor.later(0, () => found(writer)), own.accepts);
+    }
+    look();
+  }
+
+  #atHolder(fault: WholeFault, id: number | null): void {
+    this.#countsFrom = Math.max(this.#countsFrom, this.#sim.now + fault.ms + (fault.kind === 'pause' ? AFTERMATH : 0));
     this.#atHolders.delete(fault);
     if (id === null) return this.#inject(fault, { how: '' });
     // The holder's side of a partition must be the smaller one.

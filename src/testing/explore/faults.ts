@@ -65,6 +65,10 @@ export const HOLDER = 'holder';
 export const BEFORE_REPLY = 'beforeReply';
 export const AFTER_REPLY = 'afterReply';
 export const aimsAtWriter = (how: string): boolean => how === BEFORE_REPLY || how === AFTER_REPLY;
+/** The `how` of a fault at a holder is {@link HOLDER}, which one of the two moments of a write can follow. */
+export const aimsAtHolder = (how: string): boolean => how.split(' ')[0] === HOLDER;
+/** The moment of a write that a `how` names, if any. */
+export const replyMomentOf = (how: string): string | undefined => how.split(' ').find(aimsAtWriter);
 /** The kinds that can aim at a writer. */
 export const WRITER_KINDS: readonly FaultKind[] = ['crash', 'isolate', 'pause'];
 export const DEFAULT_LONGEST = 5000;
@@ -147,7 +151,8 @@ export interface Fault {
    * - `deploy`: `rolling` restarts one instance at a time with its disk. `surge` starts an empty one before it shuts an
    * old one down and deletes it, and `blueGreen` does that with all at once
    * - `pause`, `isolate`, `partition`: empty, or `holder` to aim at a process that holds a lock or a job, if one
-   * does within 4 s, or a schedule runs within 15 s
+   * does within 4 s, or a schedule runs within 15 s. `holder beforeReply` and `holder afterReply` hit it at a
+   * write, if one comes while they wait
    * - `crash`, `isolate`, `pause`: `beforeReply` or `afterReply` to aim at the process that makes the `write`, which
    * defaults to 1. The write is committed, but its reply does not arrive, or the process's next request does not. The
    * fault ends early if one at a holder is due
@@ -354,8 +359,9 @@ export function describeFault({ at, write, kind, servers, ms, amount, how }: Who
   const more = [how, amount === 0 ? '' : String(amount)].filter((text) => text !== '').join(' ');
   const whom = servers.map((id) => (id < 0 ? `client ${-id}` : id >= FIRST_CLIENT ? whoIs(id) : id)).join(',');
   const when = `${(at / 1000).toFixed(3)} s${write === undefined ? '' : `, then write ${write}`}`;
-  if (how === HOLDER) return `${when}: ${kind} a holder (or else ${whom}) for ${ms} ms`;
+  const moment = `just ${replyMomentOf(how) === BEFORE_REPLY ? 'before' : 'after'} the reply to its write`;
+  if (aimsAtHolder(how))
+    return `${when}: ${kind} a holder (or else ${whom}) for ${ms} ms${how === HOLDER ? '' : `, if possible ${moment}`}`;
   if (!aimsAtWriter(how)) return `${when}: ${kind} ${whom} for ${ms} ms${more === '' ? '' : ` (${more})`}`;
-  const moment = `just ${how === BEFORE_REPLY ? 'before' : 'after'} the reply to its write`;
   return `${when}: ${kind} ${write === undefined ? whom : 'the writer'} for ${ms} ms, ${moment}`;
 }

@@ -63,6 +63,9 @@ export function drawProgressFaults(chance: Chance, mix: WriteFaultMix, most: num
   });
 }
 
+/** Either moment of a write, as the `how` of a fault. */
+export const drawReplyMoment = (chance: Chance): string => chance.pick([BEFORE_REPLY, BEFORE_REPLY, AFTER_REPLY]);
+
 /** A fault that aims at a writer, without its time; undefined if the mix allows none. */
 export function drawWriterFault(
   chance: Chance,
@@ -73,7 +76,7 @@ export function drawWriterFault(
   const kinds = wanted.filter((kind) => mix.kinds.includes(kind));
   if (kinds.length === 0 || longestIsolation === 0) return undefined;
   const fault = drawOne(chance, servers, 0, kinds, longest);
-  const how = chance.pick([BEFORE_REPLY, BEFORE_REPLY, AFTER_REPLY]);
+  const how = drawReplyMoment(chance);
   const ms = fault.kind === 'isolate' ? Math.ceil(longestIsolation * (chance.chance(0.8) ? ISOLATION : 1)) : fault.ms;
   return { ...fault, how, ms };
 }

@@ -13,8 +13,9 @@ const CLIENT_WRITE = /^client is answered: (?:create|delete|setData|setAcl|multi
 /**
  * The moments of a write at which a fault can be due.
  *
- * - `replicated`: a follower has received the proposal. From then on the write is normally committed without its
- *   writer, which has no reply yet. The commit itself would be too late, because a leader replies in the same event.
+ * - `replicated`: the leader has committed the write, and its writer has no reply yet. For the leader's own writes that
+ *   would be too late, because it replies in the same event. Their moment is when a follower has received the proposal,
+ *   which is then normally committed without that leader.
  * - `answered`: the writer's process has the reply.
  */
 export type Moment = 'replicated' | 'answered';
@@ -23,60 +24,74 @@ interface Waiter {
   readonly moment: Moment;
   left: number;
   readonly due: (writer: number) => void;
+  readonly counts: (writer: number) => boolean;
 }
 
 /** Counts the application's writes for the faults that wait for one. Waiting adds no event to the run. */
 export class WriteMoments {
   readonly #sim: Simulation;
-  readonly #isCounting: () => boolean;
   readonly #waiters = new Set<Waiter>();
   /** The machines with a replicated write. A client's reply does not say whether it has changed anything. */
   readonly #unanswered = new Set<number>();
-  #replicated: Long = ZXID_NONE;
+  #proposed: Long = ZXID_NONE;
+  #committed: Long = ZXID_NONE;
 
   /** It must be created before the first write, which it would otherwise count when a lagging follower receives it. */
-  constructor(sim: Simulation, isCounting: () => boolean) {
+  constructor(sim: Simulation) {
     this.#sim = sim;
-    this.#isCounting = isCounting;
     const probe: Partial<ApplicationProbe> = {
       appending: (server, entries) => this.#appending(server, entries),
       applied: (server, txn) => this.#applied(server, txn),
       did: (client, deed) =>
         CLIENT_WRITE.test(deed) && this.#unanswered.delete(client) && this.#count('answered', client),
       // With this method, `applied` is that of the application's thread.
-      reached: () => {},
+      reached: (server, _, txn) => txn !== null && this.#reached(server, txn),
     };
     sim.addProbe(probe);
   }
 
-  /** Calls `due` with the machine that makes the `nth` write from now. The call comes from inside a server's event. */
-  at(moment: Moment, nth: number, due: Waiter['due']): void {
-    this.#waiters.add({ moment, left: nth, due });
+  /**
+   * Calls `due` with the machine that makes the `nth` write from now, among the writers for which `counts` is true. The
+   * call comes from inside a server's event.
+   */
+  at(moment: Moment, nth: number, due: Waiter['due'], counts: Waiter['counts']): void {
+    this.#waiters.add({ moment, left: nth, due, counts });
   }
 
   #appending(server: number, entries: readonly LogEntry[]): void {
-    if (this.#sim.servers.length > 1 && this.#sim.serves(server, server)) return;
+    if (this.#sim.servers.length > 1 && this.#leads(server)) return;
     for (const { zxid, bytes } of entries) {
-      if (compareZxid(zxid, this.#replicated) <= 0) continue;
-      this.#replicated = zxid;
+      if (compareZxid(zxid, this.#proposed) <= 0) continue;
+      this.#proposed = zxid;
       const writer = this.#waiters.size > 0 ? this.#writerOf(decodeTxn(bytes)) : undefined;
       if (writer === undefined) continue;
       this.#unanswered.add(writer);
-      this.#count('replicated', writer);
+      if (this.#leads(writer)) this.#count('replicated', writer);
     }
   }
 
+  #reached(server: number, txn: Txn): void {
+    if (compareZxid(txn.header.zxid, this.#committed) <= 0) return;
+    this.#committed = txn.header.zxid;
+    const writer = this.#waiters.size > 0 && this.#leads(server) ? this.#writerOf(txn) : undefined;
+    if (writer !== undefined && writer !== server) this.#count('replicated', writer);
+  }
+
   #applied(server: number, txn: Txn): void {
+    this.#reached(server, txn);
     if (this.#waiters.size > 0 && this.#writerOf(txn) === server) this.#count('answered', server);
   }
 
   #count(moment: Moment, writer: number): void {
-    if (!this.#isCounting()) return;
     for (const waiter of this.#waiters) {
-      if (waiter.moment !== moment || --waiter.left > 0) continue;
+      if (waiter.moment !== moment || !waiter.counts(writer) || --waiter.left > 0) continue;
       this.#waiters.delete(waiter);
       waiter.due(writer);
     }
+  }
+
+  #leads(machine: number): boolean {
+    return this.#sim.servers.includes(machine) && this.#sim.serves(machine, machine);
   }
 
   /** Undefined if the transaction is not a write of the application. */

@@ -1,6 +1,12 @@
 import { DEFAULT_SESSION_TICKS } from '../../server/node/sessions/sessions.ts';
 import { BEFORE_REPLY, drawFaults, type Fault, type FaultMix, HOLDER, type WholeFault } from '../explore/faults.ts';
-import { drawProgressFaults, drawWriterFault, type WriteFaultMix, writeMixOf } from '../explore/write-faults.ts';
+import {
+  drawProgressFaults,
+  drawReplyMoment,
+  drawWriterFault,
+  type WriteFaultMix,
+  writeMixOf,
+} from '../explore/write-faults.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Chance } from '../time/chance.ts';
 import { FLEETS } from './fleet.ts';
@@ -13,6 +19,8 @@ import { FLEETS } from './fleet.ts';
 
 /** The main fault of each phase but that of the writers. */
 const PHASES: readonly (readonly Fault['kind'][])[] = [['pause'], ['isolate', 'partition'], ['deploy']];
+/** How often a long fault can also hit its holder at a write, as the short ones hit their writers. */
+const AT_WRITE = 0.75;
 /** The share of the short faults that can happen in any phase. */
 const STRAY = 0.25;
 /** The time for an election before a session's timeout, and for another process to take over after it, in ms. */
@@ -62,13 +70,17 @@ export function drawFleetFaults(chance: Chance, sim: Simulation, duration: numbe
   const starts = chance.chance(WRITERS_LAST)
     ? [...chance.shuffle(slots.slice(0, -1)), slots.at(-1)!]
     : chance.shuffle(slots);
+  // The locks of instances that a deployment has lost are not free until well into the next phase.
+  if (starts[0] === starts[2] + length) [starts[0], starts[2]] = [starts[2], starts[0]];
+  const moments = chance.fork('moments');
   const main = PHASES.flatMap((phase, i) => {
     const allowed = phase.filter((kind) => kinds.includes(kind));
     if (allowed.length === 0) return [];
     const [fault] = drawFaults(chance, sim.servers, 10_000, { kinds: allowed, density: 1 });
     const at = starts[i] + chance.between(0, Math.min(MARGIN / 4, length));
     if (phase.includes('deploy')) return { ...fault, at };
-    return { ...fault, at, ms: outlasting(sim), how: HOLDER };
+    const how = moments.chance(AT_WRITE) ? `${HOLDER} ${drawReplyMoment(moments)}` : HOLDER;
+    return { ...fault, at, ms: outlasting(sim), how };
   });
   const gathered = short.map((fault) =>
     chance.chance(STRAY) ? fault : { ...fault, at: starts[PHASES.length - 1] + Math.floor(fault.at / count) },

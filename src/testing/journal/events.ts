@@ -12,6 +12,8 @@ export interface Holder {
   readonly kind: 'lock' | 'job' | 'term' | 'schedule' | 'run';
   /** The age of the hold, as a fraction of the usual length of its kind. */
   readonly progress: number;
+  /** Whether it is a term, or a lock that can be expected to become one. */
+  readonly isLasting: boolean;
 }
 
 /** What concerns the application and is invisible to a probe. A listener must not change the run. */

@@ -109,17 +109,19 @@ export class Journal implements ApplicationListener {
   holders(): Holder[] {
     const { now } = this.#kernel;
     const active = this.#held().filter(({ machine, expiry }) => expiry === undefined && machine.pausedUntil <= now);
-    const progressOf = (kind: Activity['kind'], start: Entry): number => {
+    const usualLength = (kind: Activity['kind']): number => {
       const lengths = [...this.#lengths[kind]].sort((a, b) => a - b);
-      return (now - start.at) / Math.min(lengths[lengths.length >> 1] ?? TERM, TERM);
+      return Math.min(lengths[lengths.length >> 1] ?? TERM, TERM);
     };
+    const progressOf = (kind: Activity['kind'], start: Entry): number => (now - start.at) / usualLength(kind);
     return active.map(({ machine: { id: machine }, kind, start, recipe }) => {
       const progress = progressOf(kind, start);
-      if (kind === 'delivery') return { machine, kind: 'job', progress };
+      if (kind === 'delivery') return { machine, kind: 'job', progress, isLasting: false };
       const run = this.#runs.get(parentOf(recipe));
-      if (run?.server === machine) return { machine, kind: 'run', progress: progressOf('run', run) };
-      if (this.#schedules.has(parentOf(recipe))) return { machine, kind: 'schedule', progress: 0 };
-      return { machine, kind: now - start.at < TERM ? 'lock' : 'term', progress };
+      if (run?.server === machine) return { machine, kind: 'run', progress: progressOf('run', run), isLasting: false };
+      if (this.#schedules.has(parentOf(recipe))) return { machine, kind: 'schedule', progress: 0, isLasting: false };
+      const isTerm = now - start.at >= TERM;
+      return { machine, kind: isTerm ? 'term' : 'lock', progress, isLasting: isTerm || usualLength(kind) === TERM };
     });
   }
 

@@ -62,6 +62,64 @@ test('a fault waits for a holder', async () => {
   expect(printed).toContain('fault: pause client 1 for');
 });
 
+test.for([
+  ['holder beforeReply', 2500, [2500, 2600]],
+  ['holder afterReply', 2500, [2500, 2600]],
+  ['holder beforeReply', 5000, [3000, 3100]],
+  ['holder', 2500, [400, 1500]],
+])('a fault at a %s that writes after %i ms is due within %j', async ([how, writesAt, [from, to]]) => {
+  let [pausedAt, paused, replies] = [0, [], 0];
+  await explore({
+    seeds: 1,
+    faults: [{ at: 0, kind: 'pause', servers: [2], how }],
+    setup: (sim) => sim.run(new Lock(sim.node(1).session, '/lock').acquire()),
+    fleet: true,
+    scenario: async (sim) => {
+      const began = sim.now;
+      sim.spawn(1, ({ node, sleep }) => sleep(writesAt).then(() => node.session.create('/a').then(() => replies++)));
+      sim.spawn(2, ({ node, sleep }) => sleep(100).then(() => node.session.create('/of-a-bystander')));
+      await sim.until(() => (paused = sim.servers.filter((id) => sim.machine(id).pausedUntil > 0)).length > 0);
+      pausedAt = sim.now - began;
+      expect([paused, replies]).toEqual([[1], how.endsWith('afterReply') ? 1 : 0]);
+    },
+  });
+  expect(pausedAt).toBeGreaterThan(from - 50);
+  expect(pausedAt).toBeLessThan(to);
+});
+
+test('the long faults of a fleet come at every moment, and its pause never follows its deployment', () => {
+  using sim = createSimulation({ seed: 1, fleet: true });
+  const plans = Array.from({ length: 100 }, (_, seed) => drawFleetFaults(new Chance(seed, 'plan'), sim, 120_000));
+  const long = plans.flat().filter(({ how }) => how.startsWith('holder'));
+  expect(new Set(long.map(({ kind, how }) => `${kind} ${how}`)).size).toBe(3 * 3);
+  const phaseOf = ({ at }) => Math.floor(at / 30_000);
+  for (const plan of plans) {
+    const pause = plan.find((fault) => fault.kind === 'pause' && long.includes(fault));
+    const before = plan.filter((fault) => !fault.write && phaseOf(fault) === phaseOf(pause) - 1);
+    // The deployment's phase has most of the twelve short faults.
+    expect(before.length).toBeLessThan(6);
+  }
+});
+
+test('a procedure that throws shows its line once for all seeds, and not in the trace', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const readOwner = (tx) => tx.getData('/owner').text();
+  const stories = [];
+  await explore({
+    seeds: 2,
+    faults: false,
+    simulation: { ensemble: { procedures: { readOwner } } },
+    scenario: async (sim) => {
+      await expect((await sim.connect()).call('readOwner')).rejects.toThrow('SYSTEM_ERROR');
+      stories.push(sim.story(1000));
+    },
+  });
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/TypeError.*\n +at readOwner /)]);
+  expect(stories[0]).toContain('procedure readOwner threw');
+  expect(stories[0]).not.toContain('at readOwner');
+});
+
 test('a fault waits for the middle of a scheduled run', async () => {
   const { error } = await failureOf(
     async (sim) => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ExplorationFailed, explore } from 'zab-ensemble/testing';
 import { seedCount, some } from '../../support/thorough.ts';
-import { shopWith, transfersWith } from './planted-bugs.ts';
+import { consumer, shopWith, transfersWith } from './planted-bugs.ts';
 
 /** The call of docs/guides/simulation.md. */
 const GUIDE = { fleet: true, seeds: 20, simulateGlobals: true };
@@ -61,6 +61,17 @@ describe.each(some([['until 30 are done', 30]], [['for the whole run', undefined
     });
   },
 );
+
+describe('a holder that checks its signal, works and writes a checkpoint', { timeout: 600_000 }, () => {
+  test('fails without a fence', async () => {
+    await expect(explore({ ...GUIDE, ...QUIET, scenario: consumer(false) })).rejects.toThrow('was committed twice');
+  });
+
+  test('passes with one', async () => {
+    const seeds = seedCount(2, 20);
+    expect((await explore({ ...GUIDE, seeds, scenario: consumer(true) })).runs).toBe(seeds);
+  });
+});
 
 test('the default faults find a deduplication window that an outage outlasts', { timeout: 600_000 }, async () => {
   const pay = (tx, id, { time }) => {

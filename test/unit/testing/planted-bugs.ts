@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type EnsembleNode, ZabError } from 'zab-ensemble';
-import { json, Lock, Queue, SharedMap } from 'zab-ensemble/recipes';
+import { int, json, Lock, Queue, SharedMap, SharedValue } from 'zab-ensemble/recipes';
 import type { Scenario } from 'zab-ensemble/testing';
 
 export type Bug = 'lost update' | 'missing fence' | 'repeated job' | 'stale read';
@@ -94,6 +94,26 @@ async function repeat(request: () => Promise<unknown>) {
     });
   }
 }
+
+/** One instance at a time processes batches, and stores the number of each. */
+export const consumer =
+  (isFenced: boolean): Scenario =>
+  async (sim, { duration }) => {
+    const committed = new Set();
+    sim.spawn(async ({ node: { session } }) => {
+      const checkpoint = new SharedValue(session, '/offset', { codec: int, initial: 0 });
+      const consume = async (hold) => {
+        for (let offset = (await checkpoint.get()).value + 1; !hold.signal.aborted; offset++) {
+          await sleep(2000);
+          await checkpoint.set(offset, isFenced ? { fence: hold } : {});
+          if (committed.has(offset)) throw new Error(`batch ${offset} was committed twice`);
+          committed.add(offset);
+        }
+      };
+      await repeat(() => new Lock(session, '/lock').run(consume));
+    });
+    await sim.advance(duration);
+  };
 
 export type TransferBug = 'two writes' | 'timeout taken for not done' | 'timeout taken for done';
 
