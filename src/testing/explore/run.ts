@@ -52,7 +52,8 @@ export interface RunOptions {
    * Runs before the first fault, when all servers serve, and is awaited if it returns a promise. Faults can also hit
    * the clients that it creates. Like any writes, its last ones reach the other servers a moment later.
    */
-  readonly setup?: ((sim: Simulation) => unknown) | undefined;
+  // biome-ignore lint/suspicious/noExplicitAny: a program that calls its own `setup` can rely on a promise
+  readonly setup?: ((sim: Simulation) => any) | undefined;
   /** Short for {@link SimulationOptions.fleet} in `simulation`. It also selects the default faults of a fleet. */
   readonly fleet?: SimulationOptions['fleet'] | undefined;
   /** Short for {@link SimulationOptions.simulateGlobals} in `simulation`. */
@@ -207,7 +208,7 @@ function drawPlan(sim: Simulation, duration: number, mix: FaultMix = {}): readon
 
 async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duration: number, options: OwnRunOptions) {
   await (options.start?.(sim) ?? sim.start());
-  if (options.setup !== undefined) await sim.run(() => Promise.resolve(options.setup!(sim)));
+  if (options.setup !== undefined) await sim.run(() => options.setup!(sim));
   if (!options.isUnsupervised) begin();
   const control: RunControl = {
     duration,
