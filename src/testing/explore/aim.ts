@@ -1,7 +1,7 @@
 import { type Holder, LISTENERS } from '../journal/events.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Kernel } from '../time/kernel.ts';
-import type { FaultKind } from './faults.ts';
+import { replyMomentOf, type WholeFault } from './faults.ts';
 
 /** How often a fault looks for its target, in ms. */
 export const AIM_PERIOD = 5;
@@ -18,9 +18,15 @@ export interface Aim {
 
 /**
  * Most holds are brief, so a random fault would rarely hit one, and work is most exposed in its middle, between its
- * reads and its writes.
+ * reads and its writes. `isApplication` tells the application's machines from those of the test.
  */
-export function aim(kernel: Kernel, chance: Chance, fault: FaultKind, prefersWrite: boolean): Aim {
+export function aim(
+  kernel: Kernel,
+  chance: Chance,
+  { kind: fault, how }: WholeFault,
+  isApplication: (machine: number) => boolean,
+): Aim {
+  const prefersWrite = replyMomentOf(how) !== undefined;
   // Only a pause keeps a holder from seeing its signal, but a partition is enough to repeat a job.
   const usual = fault === 'pause' ? 'lock' : 'job';
   const preferred = chance.chance(0.75) ? usual : chance.pick<Holder['kind']>(['lock', 'job', 'term']);
@@ -43,7 +49,7 @@ export function aim(kernel: Kernel, chance: Chance, fault: FaultKind, prefersWri
     },
     accepts(writer) {
       // An application can also hold something without a recipe.
-      if (all().length === 0) return hasWaited(PATIENCE.preferred);
+      if (all().length === 0) return hasWaited(PATIENCE.preferred) && isApplication(writer);
       return all().some((holder) => holder.machine === writer && (holder.isLasting || isWanted(holder)));
     },
   };

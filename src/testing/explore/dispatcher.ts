@@ -95,12 +95,10 @@ export class Dispatcher {
   }
 
   #atWriter(fault: WholeFault, writer: number): void {
-    const target = this.#numberOf(writer);
-    const isTarget = target < 0 ? -target <= this.#clients : this.#sim.servers.includes(target);
     const { now } = this.#sim;
     const ms = Math.min(fault.ms, Math.max(BRIEF, Math.floor(Math.min(...this.#atHolders.values()) - now)));
     if (fault.kind === 'isolate') this.#countsFrom = Math.max(this.#countsFrom, now + ms);
-    this.#inject(fault, isTarget ? { ms, servers: [target] } : { ms, how: '' });
+    this.#inject(fault, this.#isApplication(writer) ? { ms, servers: [this.#numberOf(writer)] } : { ms, how: '' });
   }
 
   /**
@@ -109,7 +107,7 @@ export class Dispatcher {
    */
   #seekHolder(fault: WholeFault): void {
     const moment = replyMomentOf(fault.how);
-    const own = aim(this.#sim.kernel, this.#chance, fault.kind, moment !== undefined);
+    const own = aim(this.#sim.kernel, this.#chance, fault, (machine) => this.#isApplication(machine));
     let isSeeking = true;
     const found = (id: number | null): void => {
       if (isSeeking) this.#atHolder(fault, id);
@@ -146,6 +144,11 @@ export class Dispatcher {
       tell(this.#sim.kernel, 0, 'fault', `fault: ${describeFault(fault)}`);
       this.injected.add(planned);
     } else if (isFleetKind(fault.kind)) this.skipped.push(planned);
+  }
+
+  #isApplication(machine: number): boolean {
+    const number = this.#numberOf(machine);
+    return number < 0 ? -number <= this.#clients : this.#sim.servers.includes(number);
   }
 
   /** The number of a machine in a plan. */

@@ -116,6 +116,25 @@ test('a client that the scenario itself has created is not aimed at', async () =
 });
 
 test.for([
+  ['setup', true],
+  ['scenario', false],
+])('without a holder, its fault takes the write of a client from the %s: %s', async ([creator, isHit]) => {
+  const { failure } = await runSeed(1, {
+    faults: [{ at: 0, kind: 'pause', servers: [1], how: 'holder afterReply' }],
+    setup: (sim) => creator === 'setup' && sim.client(),
+    scenario: async (sim) => {
+      const client = sim.clients[0] ?? sim.client();
+      client.spawn(async ({ connect, sleep }) => {
+        for (const session = await connect(); ; await sleep(300)) await session.set('/a', 'b').catch(() => {});
+      });
+      await sim.advance(5000);
+      expect([client.id, 1].map((id) => sim.machine(id).pausedUntil > 0)).toEqual([isHit, !isHit]);
+    },
+  });
+  expect(failure).toBeNull();
+});
+
+test.for([
   [{ kind: 'crash', write: 0 }, /write must be an integer from 1/],
   [{ kind: 'slowDisk', how: 'afterReply' }, /only crash, isolate, pause can aim at a writer/],
 ])('%j is refused', async ([fault, message]) => {
