@@ -48,11 +48,16 @@ export function stacksOf(error: unknown): string | undefined {
   return stacks.join('\nCaused by: ') || undefined;
 }
 
-/** A stack begins with the message, which is shortened so that it cannot displace the frames. */
+/**
+ * A stack begins with the message, which is shortened so that it cannot displace the frames. Its lines can look like
+ * frames too, and would make each message count as another place.
+ */
 function ownStack(error: unknown): string | undefined {
-  const { stack } = Object(error);
+  const { stack, message } = Object(error);
   if (typeof stack !== 'string') return undefined;
-  return [stack.slice(0, MAX_HEADING).split('\n')[0], ...framesIn(stack)].join('\n');
+  const start = typeof message === 'string' ? stack.indexOf(message) : -1;
+  const frames = framesIn(start < 0 ? stack : stack.slice(start + message.length));
+  return [stack.slice(0, MAX_HEADING).split('\n')[0], ...frames].join('\n');
 }
 
 export const framesIn = (stack: string): readonly string[] => stack.match(/^ +at .*/gm) ?? [];

@@ -197,11 +197,14 @@ function readOwner(tree) {
 it('reports each line that throws once a minute, with a stack that the caller does not get', () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
-  const { call } = leaderWith((tree, n) => (n === 0 ? readOwner(tree) : thrower(new Error(`order ${n}`))()), false);
+  const { call } = leaderWith(
+    (tree, n) => (n === 0 ? readOwner(tree) : thrower(new Error(`order\n  at item ${n}`))()),
+    false,
+  );
   const errors = [0, 1, 0, 2, 3].map(call);
   expect(warn.mock.calls.map(([text]) => text)).toEqual([
     expect.stringMatching(/^procedure test threw, .*\nTypeError: .*\n +at readOwner .*procedures.test.ts:\d+/),
-    expect.stringContaining('order 1'),
+    expect.stringContaining('at item 1'),
   ]);
   expect(inspect(errors, { depth: 5 })).not.toContain('readOwner');
   now += 60_000;
