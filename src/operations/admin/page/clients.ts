@@ -61,7 +61,8 @@ export async function showSessions(main: HTMLElement, signal: AbortSignal): Prom
 }
 
 function inProcessCard(own: Watches['inProcess']): HTMLElement {
-  if (own == null)
+  if (own === undefined) return card('Watches in this process', note('This server is too old to list them.'));
+  if (own === null)
     return card('Watches in this process', note("Unknown, because the application's thread did not answer."));
   const { total, watches } = own;
   const part = total > watches.length ? `${count(watches.length)} of ` : '';

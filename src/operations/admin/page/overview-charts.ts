@@ -13,13 +13,17 @@ interface Sample {
 export class OverviewCharts {
   readonly #writes = new Chart('Writes per second', ['transactions'], 'All transactions of the ensemble');
   readonly #commits = new Chart(
-    'Recent commit latency, ms',
+    'Commit latency over 5 to 10 min, ms',
     ['median', 'p99'],
     "From proposal (leader's clock) to commit here",
   );
   readonly #disk = new Chart('Average log fsync time, ms', ['fsync'], "This server's disk");
   readonly #requests = new Chart('Network requests per second', ['writes', 'reads'], "This server's client port");
-  readonly #latency = new Chart('Recent network write latency, ms', ['median', 'p99'], "This server's client port");
+  readonly #latency = new Chart(
+    'Network write latency over 5 to 10 min, ms',
+    ['median', 'p99'],
+    "This server's client port",
+  );
   readonly element = h('div', { class: 'grid' }, this.#writes.element, this.#commits.element, this.#disk.element);
   #before: Sample | undefined;
 

@@ -204,7 +204,7 @@ describe.each([false, true])('the embedding application (thread: %s)', (thread) 
       await page.goto(`http://127.0.0.1:${own.ports.admin}/`);
       await shows(page, 'main', /all sessions 2 local sessions 1 network clients 0 local watches 2/);
       expect(await page.textContent('main')).not.toContain('Network requests');
-      for (const chart of ['Writes per second', 'Recent commit latency, ms']) await plots(page, chart, own);
+      for (const chart of ['Writes per second', 'Commit latency over 5 to 10 min, ms']) await plots(page, chart, own);
       await page.getByRole('link', { name: 'Sessions' }).click();
       await shows(page, 'tr', new RegExp(`${formatZxid(own.session.id)} [\\d,]+ ms this process`));
       await shows(page, 'tr', new RegExp(`${formatZxid(other.session.id)} [\\d,]+ ms opened at server ${other.id}`));
