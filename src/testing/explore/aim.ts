@@ -48,8 +48,8 @@ export function aim(
       return !hasWaited(PATIENCE.any) || awaitsRun() ? undefined : null;
     },
     accepts(writer) {
-      // An application can also hold something without a recipe.
-      if (all().length === 0) return hasWaited(PATIENCE.preferred) && isApplication(writer);
+      // An application can also hold something without a recipe. A partition finds more at a random time, though.
+      if (all().length === 0) return fault === 'pause' && hasWaited(PATIENCE.preferred) && isApplication(writer);
       return all().some((holder) => holder.machine === writer && (holder.isLasting || isWanted(holder)));
     },
   };

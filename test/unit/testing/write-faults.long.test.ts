@@ -118,7 +118,7 @@ test('a client that the scenario itself has created is not aimed at', async () =
 test.for([
   ['setup', true],
   ['scenario', false],
-])('without a holder, its fault takes the write of a client from the %s: %s', async ([creator, isHit]) => {
+])('without a holder, its pause takes the write of a client from the %s: %s', async ([creator, isHit]) => {
   const { failure } = await runSeed(1, {
     faults: [{ at: 0, kind: 'pause', servers: [1], how: 'holder afterReply' }],
     setup: (sim) => creator === 'setup' && sim.client(),
