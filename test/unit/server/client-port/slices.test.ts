@@ -123,6 +123,8 @@ test.each([
   const { rig } = await setUp();
   const [flooder, other] = [await rig.client(), await rig.client()];
   THRESHOLDS.requestWindowWrites = 10;
+  // Without this, a slow machine ends the slice early, and commits some writes before it has read the last.
+  THRESHOLDS.portTurnMs = Number.POSITIVE_INFINITY;
   let peak = 0;
   const { enter } = RequestLimiter.prototype;
   vi.spyOn(RequestLimiter.prototype, 'enter').mockImplementation(function (bytes) {
