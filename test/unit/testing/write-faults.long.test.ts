@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { Lock } from 'zab-ensemble/recipes';
 import { explore, type Fault, replay, runSeed, type Scenario, traceOf } from 'zab-ensemble/testing';
 
 /** A scenario that ends when its work is done, which takes some milliseconds without a fault. */
@@ -105,6 +106,41 @@ describe.each(['leader', 'follower', 'client'])('a fault aims at a %s that write
   ])('%s %s', async ([kind, how, seen]) => {
     expect(await writes(role, { kind, how })).toEqual([seen, 'ab']);
   });
+});
+
+test('a follower is hit before its reply only when the leader has committed the write', async () => {
+  const { failure } = await runSeed(1, {
+    fleet: true,
+    faults: [{ at: 0, kind: 'pause', servers: [0], how: 'beforeReply' }],
+    scenario: async (sim) => {
+      const follower = sim.servers.find((id) => id !== sim.leader);
+      sim.spawn(follower, ({ node }) => node.session.create('/a'));
+      await sim.until(() => sim.machine(follower).pausedUntil > 0);
+      expect([sim.leader, follower].map((id) => sim.node(id).tree.exists('/a') !== undefined)).toEqual([true, false]);
+    },
+  });
+  expect(failure).toBeNull();
+});
+
+test("a fault at a write spares a holder's pause and what follows it, but then happens", async () => {
+  const { failure } = await runSeed(1, {
+    fleet: true,
+    faults: [
+      { at: 0, kind: 'pause', servers: [2], ms: 500, how: 'holder beforeReply' },
+      { at: 0, kind: 'crash', servers: [2], how: 'beforeReply' },
+    ],
+    setup: (sim) => new Lock(sim.node(1).session, '/lock').acquire(),
+    scenario: async (sim) => {
+      const began = sim.now;
+      sim.spawn(1, async ({ node, sleep }) => {
+        for (; ; await sleep(200)) await node.session.set('/a', 'b');
+      });
+      await sim.until(() => !sim.isUp(1));
+      expect(sim.story(10_000)).toMatch(/fault: .* pause 1 for 500 ms/);
+      expect(sim.now - began).toBeGreaterThan(3500);
+    },
+  });
+  expect(failure).toBeNull();
 });
 
 test('a fault lapses if its write comes after the duration', async () => {
