@@ -8,7 +8,7 @@ groups:
           summary: Two ensembles have the name of this fleet, and their data differs.
           description: >-
             Decide whose data to keep, and only then stop the instances of the other and empty their directories.
-            See docs/operations/failures.md#two-ensembles.
+            See docs/operations/recovery.md#a-split.
       - alert: FleetCannotLoseAVoter
         expr: max(failures_tolerated) < 1 or absent(failures_tolerated)
         for: 5m

@@ -163,7 +163,7 @@ export interface PortableNodeOptions {
    */
   readonly selfRepair?: boolean | undefined;
   /**
-   * Whether a server without data can help bootstrap a new ensemble. If false, it does so only if its `dataDir`
+   * Whether a server without data can help to found a new ensemble. If false, it does so only if its `dataDir`
    * contains a file named `initialize`, as with ZooKeeper's `db.autocreate`.
    *
    * @default true

@@ -4,10 +4,10 @@ import type { Octets } from '../base/util/bytes.ts';
 import { OPEN_ACL } from './acl.ts';
 
 /*
- * The encoding of a procedure call (docs/guides/recipes/procedures.md#on-the-wire), in requests and transactions that
- * every ZooKeeper server can read. Call data is carried in the path of a check that does not start with a slash. No
- * znode has such a path, so a leader without procedures rejects the entire request, and in a transaction the check has
- * no effect.
+ * The encoding of a procedure call (docs/internals/recipes.md#procedures-on-the-wire), in requests and transactions
+ * that every ZooKeeper server can read. Call data is carried in the path of a check that does not start with a slash.
+ * No znode has such a path, so a leader without procedures rejects the entire request, and in a transaction the check
+ * has no effect.
  */
 const CALL_PREFIX = 'procedure:';
 

@@ -124,8 +124,8 @@ export interface Extension {
 export type Limiter = NonNullable<Extension['limiter']>;
 
 /**
- * Why an instance is unhealthy (docs/operations/admin-page.md#a-fleet). The union is part of the messages that a user's
- * transport carries, so a further member would break released programs.
+ * Why an instance is unhealthy (docs/operations/admin-page.md#check-the-fleets-health). The union is part of the
+ * messages that a user's transport carries, so a further member would break released programs.
  */
 export type Problem = 'down' | 'synchronising' | 'hung disk' | 'lagging' | 'flapping' | 'cut off' | 'shutting down';
 

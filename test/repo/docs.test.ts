@@ -91,6 +91,7 @@ describe.each(pages)('%s', (page) => {
 });
 
 const code = files.filter((path) => /^(?:src|test|examples)\/.*\.ts$/.test(path));
+const manifests = files.filter((path) => /^examples\/.*\.ya?ml$/.test(path));
 
 /** Pages that a comment cites and that do not exist, with the anchor. `npm run pack:check` covers `docs/api`. */
 const deadCitations = (text: string): string[] =>
@@ -103,8 +104,23 @@ const deadCitations = (text: string): string[] =>
 
 test('the pages and headings that the code cites exist', () => {
   expect(code.length).toBeGreaterThan(300);
-  const dead = code.filter((path) => path !== 'test/repo/docs.test.ts').flatMap((path) => deadCitations(read(path)));
-  expect(dead).toEqual([]);
+  expect(manifests).toContain('examples/fleet/alerts.yml');
+  const citing = [...code, ...manifests].filter((path) => path !== 'test/repo/docs.test.ts');
+  expect(citing.flatMap((path) => deadCitations(read(path)))).toEqual([]);
+});
+
+/** The messages and alert rules of releases cite these. They stay in logs and in users' files, so they must remain. */
+const RELEASED_CITATIONS = [
+  'docs/operations/backups.md',
+  'docs/operations/failures.md#divergence',
+  'docs/operations/failures.md#two-ensembles',
+  'docs/operations/fleet.md#when-a-majority-is-lost',
+];
+
+test('the pages and headings that released messages cite exist', () => {
+  expect(deadCitations(RELEASED_CITATIONS.join(' '))).toEqual([]);
+  // A data error says "See CODE in docs/operations/failures.md".
+  for (const code of ['CORRUPT', 'DIVERGED', 'FOREIGN']) expect(read('docs/operations/failures.md')).toContain(code);
 });
 
 test('the code in the manual compiles', () => {
@@ -135,10 +151,10 @@ test('every page is linked from the index, and that from the README', () => {
   expect(pages.filter((page) => page.startsWith('docs/') && !reached.has(page))).toEqual([]);
 });
 
-test('every metric of a node is in docs/operations/monitoring.md', async () => {
+test('every metric of a node is in docs/reference/metrics.md', async () => {
   const sim = createSimulation({ seed: 1 });
   await sim.start();
-  const manual = read('docs/operations/monitoring.md');
+  const manual = read('docs/reference/metrics.md');
   expect(Object.keys(sim.node(1).metrics()).filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
 });
 

@@ -8,8 +8,8 @@ const QUANTILE_PERIOD = 300_000;
 type Instrument = MetricCounter | Distribution | Keyed;
 
 /**
- * A server's metrics, under ZooKeeper's names (docs/operations/monitoring.md#metrics). Times are in ms. Values that can
- * be looked up at any moment are not here: reports query them directly.
+ * A server's metrics, under ZooKeeper's names (docs/reference/metrics.md). Times are in ms. Values that can be looked
+ * up at any moment are not here: reports query them directly.
  */
 export class ServerMetrics {
   readonly #all = new Map<string, Instrument>();

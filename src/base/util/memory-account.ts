@@ -38,7 +38,7 @@ export interface HostMemory {
 }
 
 /**
- * How the account is divided, in 64ths (docs/operations/memory.md#buffers). The shares are fixed, so that a flood of
+ * How the account is divided, in 64ths (docs/internals/resources.md#buffers). The shares are fixed, so that a flood of
  * one kind takes nothing from the others, and so that two threads need no common counter.
  */
 export const SHARES = {

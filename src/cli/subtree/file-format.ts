@@ -9,7 +9,7 @@ import { MAX_TTL } from '../../tree/store/row.ts';
 import { PERMISSION_LETTERS, permissionsText } from '../files/text.ts';
 import { isWithin, MODES, type Mode, parentPath, type Subtree, sortedByPath, type Znode } from './subtree.ts';
 
-/* The JSON form of a subtree (docs/operations/subtrees.md#file-format). */
+/* The JSON form of a subtree (docs/internals/protocol/exports.md#file-format). */
 
 const FORMAT = 'zab-ensemble subtree';
 const VERSION = 1;

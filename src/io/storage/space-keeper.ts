@@ -43,7 +43,7 @@ interface SpaceHost {
 }
 
 /**
- * Deletes old files, and fits a data directory to its volume (docs/operations/full-disk.md#disk-use). It deletes only
+ * Deletes old files, and fits a data directory to its volume (docs/internals/resources.md#disk-use). It deletes only
  * what the newest intact snapshot and the log after it make redundant.
  */
 export class SpaceKeeper {

@@ -10,7 +10,7 @@ import type { Surveyed } from '../fleet/survey.ts';
 const PERIOD = 10;
 
 /** What a caller that may not monitor the fleet learns of a split. */
-const SPLIT = 'two ensembles have the name of this fleet. Follow docs/operations/failures.md#two-ensembles';
+const SPLIT = 'two ensembles have the name of this fleet. Follow docs/operations/recovery.md#a-split';
 
 /** Why the health is unknown. */
 type Obstacle = 'no quorum' | 'no answer' | 'old leader' | 'not permitted';
@@ -21,7 +21,7 @@ type Diagnosed = Omit<InstanceDiagnosis, 'problems' | 'isShortOfSpace'> & {
 };
 type Undiagnosed = Listed & Readonly<Record<Exclude<keyof Diagnosed, keyof Listed>, null>>;
 
-/** The field `fleet` of `/api/overview` (docs/operations/admin-page.md#as-json). Null stands for unknown. */
+/** The field `fleet` of `/api/overview` (docs/reference/http.md#the-fleet-as-json). Null stands for unknown. */
 export interface FleetOverview {
   readonly state: 'current' | Obstacle;
   readonly leaderId: number | null;

@@ -3,7 +3,7 @@ import type { Acl } from '../../base/model/records.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
 import type { Caller } from './caller.ts';
 
-/* Access policies for the routes of the HTTP ports (docs/operations/security.md#the-admin-port). */
+/* Access policies for the routes of the HTTP ports (docs/reference/http.md#access). */
 
 /** Why a request is rejected. */
 export interface HttpRejection {

@@ -32,7 +32,7 @@ const CONFIRM_PERIOD = 10;
 const RETRY_DELAY = 200;
 /** How long one domain can have a majority without a warning, in ms. A deployment causes that for some seconds. */
 const SPREAD_TIME = 30_000;
-/** The largest fleet that is supported (docs/operations/fleet.md#size). */
+/** The largest fleet that is supported (docs/operations/fleet.md#run-many-instances). */
 const LARGEST_FLEET = 200;
 
 export interface AutopilotHost {

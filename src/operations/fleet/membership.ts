@@ -246,7 +246,7 @@ export class FleetMembership {
 function describeSplit(name: string, ownId: string, { address, status }: PeerInstance): string {
   const other = `the instance at ${formatAddress(address)} belongs to ensemble ${status.ensemble?.id}`;
   const advice = 'Decide whose data to keep, and only then stop the instances of the other and empty their directories';
-  const page = 'docs/operations/failures.md#two-ensembles';
+  const page = 'docs/operations/recovery.md#a-split';
   return `two ensembles have the name ${name}: ${other}, and this one to ${ownId}. ${advice} (${page})`;
 }
 

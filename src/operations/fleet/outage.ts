@@ -3,7 +3,7 @@ import { formatAddress } from '../../server/membership/instance-address.ts';
 import { type QueryRound, withGaps } from './peers.ts';
 import { addressOf, type InstanceState } from './status.ts';
 
-const MANUAL = 'docs/operations/fleet.md#when-a-majority-is-lost';
+const MANUAL = 'docs/operations/recovery.md#a-lost-majority';
 const REFUSED = `If those belong to another fleet, the voters of this one are missing (${MANUAL})`;
 
 /** The ways out if no instance has data. `backup` is that of {@link InstanceState}, and `ensembleId` the option. */

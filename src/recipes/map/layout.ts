@@ -4,7 +4,7 @@ import { badArgument } from '../../client/session/arguments.ts';
 import { hashOf } from '../runtime/hash.ts';
 import { childPath } from '../runtime/znodes/own-znode.ts';
 
-/* The znodes of a map (docs/guides/recipes/map.md#znodes). All clients must agree on everything here. */
+/* The znodes of a map (docs/internals/recipes.md#the-znodes-of-a-map). All clients must agree on everything here. */
 
 /** In UTF-16 code units. */
 export const MAX_KEY_LENGTH = 1024;

@@ -15,7 +15,7 @@ interface LoggedClient {
 const kindOf = (reason: string): string => reason.split(/[:\d]/, 1)[0];
 
 /**
- * Logs why connections end (docs/operations/monitoring.md#closed-connections). Each reason is logged once a minute for
+ * Logs why connections end (docs/operations/monitoring.md#write-logs). Each reason is logged once a minute for
  * a session, or for an address without a session. Repetitions have the level `debug`.
  */
 export class ClosureLog {

@@ -14,7 +14,7 @@ export interface ClockHarness {
 
 /**
  * The conformance suite for a {@link Clock}, for any test runner. `make` is called once per test. With a real clock the
- * suite takes about half a second.
+ * suite takes about half a second. It cannot see the unit or the origin of `wall()`.
  *
  * With Vitest: `for (const { name, run } of clockConformance(() => ({ clock }))) it(name, run);`
  */

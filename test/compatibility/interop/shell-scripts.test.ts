@@ -14,7 +14,7 @@ import { scriptOf } from './shell-lines.ts';
 
 const SEEDS = Number(process.env.SEEDS ?? 25);
 
-/** The deliberate differences of docs/reference/differences.md: a script, and the output of its last line. */
+/** The deliberate differences of docs/zookeeper/differences.md: a script, and the output of its last line. */
 const DIFFERENCES: readonly (readonly [script: string, zkCli: string, ours: string])[] = [
   ['create /a x; set /a -5; get /a', 'x', '-5'],
   ['create /a x; set --s /a y; get /a', 'x', 'y'],

@@ -10,7 +10,7 @@ import { comparable, play } from './matrix/shell.ts';
 import { JAVA_FLAGS } from './matrix/tools.ts';
 
 /*
- * `zab-ensemble shell` prints what zkCli prints, at a server of ZooKeeper. docs/reference/differences.md lists what
+ * `zab-ensemble shell` prints what zkCli prints, at a server of ZooKeeper. docs/zookeeper/differences.md lists what
  * differs.
  */
 

@@ -29,7 +29,7 @@ export const backpressureMutants: readonly Mutant[] = [
   },
   {
     name: 'backpressure: first come, first served',
-    why: 'a flood delays another session by one round (docs/operations/deployment.md#load)',
+    why: 'a flood delays another session by one round (docs/internals/resources.md#fair-queuing)',
     file: queue,
     find: '    flow.round += Math.floor(flow.used / THRESHOLDS.fairShareBytes);\n',
     replace: '',

@@ -380,7 +380,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a leader with a hung disk stays while it hears a quorum',
-    why: 'that quorum cannot commit without its disk (docs/operations/failures.md#hung-and-slow-disks)',
+    why: 'that quorum cannot commit without its disk (docs/internals/failures.md#timeouts)',
     file: withdrawal,
     find: 'return isOverrun || isOutpaced || !config',
     replace: 'return !config',
@@ -389,7 +389,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a server that hears no quorum stands for election',
-    why: 'the majority that it cannot reach would elect it forever (docs/operations/failures.md#partial-partitions)',
+    why: 'the majority that it cannot reach would elect it forever (docs/internals/protocol/election.md#partial-partitions)',
     file: 'src/zab/election/candidacy.ts',
     find: 'if (reached.length === 0 ||',
     replace: 'if (true ||',
@@ -398,7 +398,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a leader stays while a follower with a hung disk completes its quorum',
-    why: 'it commits nothing, and keeps a follower from a majority that could (docs/operations/failures.md#partial-partitions)',
+    why: 'it commits nothing, and keeps a follower from a majority that could (docs/internals/protocol/election.md#partial-partitions)',
     file: withdrawal,
     find: 'return stalled !== 0 &&',
     replace: 'return false &&',
@@ -407,7 +407,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a new leader always steps down for an overdue write',
-    why: 'servers whose disks are all slow must still establish an epoch (docs/operations/failures.md#hung-and-slow-disks)',
+    why: 'servers whose disks are all slow must still establish an epoch (docs/internals/failures.md#timeouts)',
     file: withdrawal,
     find: 'return isFirstAttempt;',
     replace: 'return true;',
@@ -416,7 +416,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: one follower leaves a leader that a quorum hears',
-    why: 'its suspicion alone must not disturb any server (docs/operations/failures.md#silent-leader)',
+    why: 'its suspicion alone must not disturb any server (docs/internals/protocol/extension.md#failure-detection)',
     file: detector,
     find: 'if (quorum.isQuorum(suspecting)) this.#leave(',
     replace: 'this.#leave(',
@@ -425,7 +425,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a pause counts as the silence of others',
-    why: 'a stalled server could not have heard from them (docs/operations/failures.md#silent-leader)',
+    why: 'a stalled server could not have heard from them (docs/internals/protocol/extension.md#failure-detection)',
     file: detector,
     find: '    this.#beat++;\n    const silent',
     replace:
@@ -435,7 +435,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: the election waits for the silent leader',
-    why: 'its election link stays up, and no vote will come (docs/operations/failures.md#silent-leader)',
+    why: 'its election link stays up, and no vote will come (docs/internals/protocol/extension.md#failure-detection)',
     file: detector,
     find: '    if (!this.#isSuspicious(leaderId)) this.silentLeader = leaderId;\n',
     replace: '',
@@ -444,7 +444,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a leader ignores the silence of its quorum',
-    why: 'it steps down within leaderTimeout (docs/operations/failures.md#silent-leader)',
+    why: 'it steps down within leaderTimeout (docs/internals/protocol/extension.md#failure-detection)',
     file: detector,
     find: 'if (silent.length === 0 || quorum.isQuorum(alive)) return;',
     replace: 'if (silent.length >= 0) return;',

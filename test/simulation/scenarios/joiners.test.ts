@@ -147,7 +147,7 @@ test.each([1, 4, 6, 7, 8, 9])('the only participant changes its ports and keeps 
   expect(names(sim, 2)).toEqual(['moved']);
 });
 
-// The limit that the wait in the test above avoids (docs/operations/membership.md).
+// The limit that the wait in the test above avoids (docs/zookeeper/membership.md).
 test('a removed server that was down while every member moved cannot find the ensemble unaided', async () => {
   const { sim } = stage({ seed: 1, servers: 2, ensemble });
   await sim.start();

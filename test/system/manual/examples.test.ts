@@ -14,10 +14,10 @@ const root = new URL('../../../', import.meta.url);
 /** Sections whose block waits for ever. It counts as run when it has printed this. */
 const ENDLESS: Readonly<Record<string, RegExp>> = {
   'docs/guides/changes.md#change-streams': /^new$/m,
-  'docs/guides/sessions.md#watches': /^created \/config$/m,
-  'docs/guides/recipes/shares.md#partitioner': /(?:^working on orders-\d[\s\S]*){4}/m,
-  'docs/guides/recipes/shares.md#schedule': /^report for \d{4}-/m,
-  'docs/operations/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': /^created \/config/m,
+  'docs/guides/sessions.md#watch-for-changes': /^created \/config$/m,
+  'docs/guides/recipes/partitioner.md#partitioner': /(?:^working on orders-\d[\s\S]*){4}/m,
+  'docs/guides/recipes/schedules.md#schedule': /^report for \d{4}-/m,
+  'docs/zookeeper/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': /^created \/config/m,
 };
 
 function examplesOf(page: string): Example[] {

@@ -78,25 +78,26 @@ async function writeHistory(): Promise<void> {
 
 /** By section of the manual. */
 export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
-  'docs/operations/static-members.md#start-three-processes': (ports) => {
+  'docs/zookeeper/static-members.md#start-three-processes': (ports) => {
     process.argv.push('1');
     return startPeers(ports, [2, 3]);
   },
-  'docs/guides/sessions.md#watches': () => keepChanging(node.session),
-  'docs/guides/threads.md#options-with-functions': () =>
+  'docs/guides/sessions.md#watch-for-changes': () => keepChanging(node.session),
+  'docs/guides/threads.md#pass-options-with-functions': () =>
     writeFileSync('procedures.js', 'export const procedures = { next: () => [] };'),
   'docs/guides/recipes/locks.md#in-sql': () =>
     Object.assign(globalThis, { db: { query: async () => ({ rowCount: 1 }) } }),
   'docs/operations/history.md#read-a-past-tree': writeHistory,
   'docs/operations/history.md#read-the-changes-of-a-znode': writeHistory,
-  'docs/operations/membership.md#join': startServer,
-  'docs/operations/membership.md#other-changes': startNewcomer,
-  'docs/operations/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': async (ports) =>
+  'docs/zookeeper/membership.md#join': startServer,
+  'docs/zookeeper/membership.md#other-changes': startNewcomer,
+  'docs/zookeeper/mixed-ensembles.md#add-an-observer-to-an-existing-ensemble': async (ports) =>
     keepChanging(await startPeers(ports, [1, 2, 3], [4])),
-  'docs/operations/security.md#clients-over-tls': writeCertificates,
-  'docs/operations/security.md#identities': () =>
+  'docs/zookeeper/security.md#clients-over-tls': writeCertificates,
+  'docs/zookeeper/security.md#identities': () =>
     Object.assign(process.env, { ALICE_PASSWORD: 'one secret', ADMIN_PASSWORD: 'another secret' }),
-  'docs/operations/server.md#serve-zookeeper-clients': () => Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
-  'docs/operations/zoo-cfg.md#load-the-file-from-code': (ports) =>
+  'docs/zookeeper/client-port.md#serve-zookeeper-clients': () =>
+    Object.assign(process.env, { ZAB_CLIENT_SECRET: SECRET }),
+  'docs/zookeeper/zoo-cfg.md#load-the-file-from-code': (ports) =>
     writeFileSync('zoo.cfg', `dataDir=./data/1\nclientPort=${ports[2181]}\nclientPortAddress=${host}\n`),
 };

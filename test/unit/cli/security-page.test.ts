@@ -8,10 +8,10 @@ import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 import { COMMAND } from './server-process.ts';
 
-/* The commands of docs/operations/security.md do what the page says, on ports that are free. */
+/* The commands of docs/zookeeper/security.md do what the page says, on ports that are free. */
 
 const fromRoot = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
-const page = readFileSync(fromRoot('docs/operations/security.md'), 'utf8');
+const page = readFileSync(fromRoot('docs/zookeeper/security.md'), 'utf8');
 const chapter = /^## Three servers over TLS$([\s\S]+?)^## /m.exec(page)![1];
 const commands = [...chapter.matchAll(/^```sh\n([\s\S]+?)^```$/gm)].map(([, command]) => command);
 

@@ -261,7 +261,8 @@ describe('the manual', () => {
   });
 
   it('shows a valid file', async () => {
-    const [, text] = /^```json\n([\s\S]+?)^```$/m.exec(page)!;
+    const format = readFileSync(new URL('../../../docs/internals/protocol/exports.md', import.meta.url), 'utf8');
+    const [, text] = /^```json\n([\s\S]+?)^```$/m.exec(format)!;
     expect((await importing(text, '/format')).stdout).toContain('created 3 znodes');
   });
 });

@@ -106,7 +106,7 @@ const EVENTS: Record<string, (sim: Simulation, node: EnsembleNode) => Promise<un
   },
 };
 
-const manual = readFileSync(new URL('../../../docs/guides/recipes.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../../docs/reference/guarantees.md', import.meta.url), 'utf8');
 const ROWS = manual.split('\n').map((line) => line.replaceAll('`', '').slice(2, -2).split(' | '));
 
 /** The outcome that all recipes share, or else that of each. */

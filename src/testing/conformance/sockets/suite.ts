@@ -5,7 +5,8 @@ import type { End } from './kit.ts';
 import { PAUSE_CASES } from './pause-cases.ts';
 
 /**
- * The conformance suite for `Sockets`, for any test runner. `make` is called once per test.
+ * The conformance suite for `Sockets`, for any test runner. `make` is called once per test. The suite does not check
+ * TLS, `onError`, or whether a lookup returns all addresses.
  *
  * With Vitest: `for (const { name, run } of socketsConformance(make)) it(name, run);`
  */

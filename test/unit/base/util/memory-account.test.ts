@@ -16,7 +16,7 @@ test.each([
 });
 
 test('the manual lists the shares', () => {
-  const page = readFileSync(new URL('../../../../docs/operations/memory.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/internals/resources.md', import.meta.url), 'utf8');
   expect([...page.matchAll(/^\| [^|]+ \| (\d+) \|/gm)].map(([, share]) => Number(share))).toEqual(
     Object.values(SHARES),
   );

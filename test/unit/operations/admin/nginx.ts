@@ -11,11 +11,11 @@ export const PROXY_USER = { username: 'ops', password: 'proxy password' };
 export function startNginx(adminPort: number): Promise<Nginx> {
   const manual = readFileSync(new URL('../../../../docs/operations/admin-page.md', import.meta.url), 'utf8');
   return runNginx((prefix) => {
-    writeFileSync(join(prefix, 'zookeeper.htpasswd'), `${PROXY_USER.username}:{PLAIN}${PROXY_USER.password}\n`);
+    writeFileSync(join(prefix, 'admin.htpasswd'), `${PROXY_USER.username}:{PLAIN}${PROXY_USER.password}\n`);
     const location = /```nginx\n(.*?)```/s
       .exec(manual)![1]
       .replace('127.0.0.1:8080', `127.0.0.1:${adminPort}`)
       .replace('/etc/nginx', prefix);
-    return `${location} ${location.replace('/zookeeper/ ', '/bare ')}`;
+    return ['/zookeeper/ ', '/bare '].map((path) => location.replace('/admin/ ', path)).join(' ');
   });
 }
