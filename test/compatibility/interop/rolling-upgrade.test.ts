@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, test } from 'vitest';
@@ -180,6 +180,25 @@ describe.concurrent('a fleet of processes under load', () => {
         await fleet.roll(buildOf(release), { secret: OLD }, 'empty');
       }),
   );
+
+  // The steps of docs/operations/upgrading.md#roll-back.
+  test('rolls back to the previous release on kept disks, with its identity and its backups', () => {
+    const to = join(folder, 'backups');
+    mkdirSync(to);
+    const options = { secret: OLD, backups: { to, every: 2000, keep: 1000 } };
+    const backups = (): string[] => readdirSync(to).filter((name) => name.startsWith('backup.'));
+    const nextBackup = (count = backups().length) => eventually('a backup', () => backups().length > count, WAIT);
+    return RollingFleet.run(buildOf('0.6.0'), options, async (fleet) => {
+      await nextBackup(0);
+      await fleet.roll(CURRENT, { ...options, manageGc: false });
+      await nextBackup();
+      await fleet.roll(buildOf('0.6.0'), options);
+      await nextBackup();
+      await fleet.roll(CURRENT, options);
+      const identities = new Set(backups().map((name) => name.split('.').at(-2)));
+      expect([...identities]).toEqual([expect.stringMatching(/^[\da-f]{16}$/)]);
+    });
+  });
 
   test('rotates its secret', () =>
     RollingFleet.run(CURRENT, {}, async (fleet) => {
