@@ -5,8 +5,12 @@ import { StallMeter } from '../../../src/nodejs/stall-meter.ts';
 import { eventually } from '../../support/waiting.ts';
 
 function started() {
-  const state = { stalls: [] as number[], callbacks: 0 };
-  const init = () => void (new Error().stack?.includes('stall-meter.ts') && state.callbacks++);
+  const state = { stalls: [] as number[], callbacks: 0, timers: 0 };
+  const init = (_id: number, type: string) => {
+    if (!new Error().stack?.includes('stall-meter.ts')) return;
+    state.callbacks++;
+    if (type === 'Timeout') state.timers++;
+  };
   const hook = createHook({ init }).enable();
   const meter = new StallMeter((ms) => state.stalls.push(ms));
   onTestFinished(() => {
@@ -19,8 +23,10 @@ function started() {
 test('an idle event loop is left asleep, and its sleep is no stall', async () => {
   const state = started();
   await sleep(2100);
-  expect(state.callbacks).toBeGreaterThan(0);
-  expect(state.callbacks).toBeLessThan(40);
+  // The meter has a callback in every turn, also in those of the test runner, so only its timers show what it causes.
+  // Immediates that kept the loop awake would make it busy, and the meter would then set a timer every 20 ms.
+  expect(state.timers).toBeGreaterThan(0);
+  expect(state.timers).toBeLessThan(20);
   expect(state.stalls.filter((ms) => ms > 800)).toEqual([]);
 });
 
