@@ -1,18 +1,18 @@
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { listFiles, readText } from './files.ts';
-import { isSource } from './source.ts';
+import { isSource, parse } from './source.ts';
 
 /* Users search the manual for the text that they see, so each message in its tables must be one of the source. */
 
 /** The string literals of a module, and the fixed parts of its templates. Comments do not count. */
-function stringsOf(code: string): string[] {
+function stringsOf(path: string, code: string): string[] {
   const strings: string[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node)) strings.push(node.text);
     ts.forEachChild(node, visit);
   };
-  visit(ts.createSourceFile('module.ts', code, ts.ScriptTarget.Latest));
+  visit(parse(path, code));
   return strings;
 }
 
@@ -31,7 +31,7 @@ function isIn(modules: readonly string[], quote: string): boolean {
 
 test('every message that the manual quotes for troubleshooting is in the source', () => {
   const files = listFiles();
-  const modules = files.filter(isSource).map((path) => stringsOf(readText(path)).join('\n'));
+  const modules = files.filter(isSource).map((path) => stringsOf(path, readText(path)).join('\n'));
   const quotes = files.filter((path) => path.endsWith('.md')).flatMap((path) => quotesOf(readText(path)));
   expect(quotesOf(readText('docs/operations/troubleshooting.md')).length).toBeGreaterThan(20);
   expect(quotes.filter((quote) => !isIn(modules, quote))).toEqual([]);
@@ -39,7 +39,7 @@ test('every message that the manual quotes for troubleshooting is in the source'
 
 describe('that check', () => {
   // biome-ignore lint/suspicious/noTemplateCurlyInString: the string is the code of a module
-  const modules = [stringsOf('// the disk is slow\nwarn(`waiting for ${count} instances`);').join('\n')];
+  const modules = [stringsOf('a.ts', '// the disk is slow\nwarn(`waiting for ${count} instances`);').join('\n')];
 
   test.for([
     ['waiting for … instances', true],
