@@ -289,14 +289,11 @@ export const mocksAreIsolated: Rule = (files) =>
     /\bqueryObject[s]\(/,
   ]);
 
-/** The programs of a release stay as they were recorded, and run in a project that has only the package. */
-const FROZEN_PROGRAM = /^test\/compatibility\/releases\/[^/]+\//;
-
 /** Selects the code under `test` that must leave a job to `owner`, which is a file in test/support. */
 const testsExcept =
   (owner: string) =>
   (path: string): boolean =>
-    /^test\/.*\.[cm]?[jt]s$/.test(path) && path !== `test/support/${owner}` && !FROZEN_PROGRAM.test(path);
+    /^test\/.*\.[cm]?[jt]s$/.test(path) && path !== `test/support/${owner}`;
 
 /** Tests call `temporaryDirectory`, whose directories are also removed after a failure. */
 export const oneDirectoryFixture: Rule = (files) => findLines(files, testsExcept('directories.ts'), [/\bmkdtem[p]/]);

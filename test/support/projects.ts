@@ -12,7 +12,7 @@ export const QUICK_SAMPLES = [
 /** A file belongs to the first project that matches. */
 const PROJECTS = {
   interop: /^test\/compatibility\/interop\//,
-  package: /^test\/compatibility\/(?:package\/|releases\/programs\.)/,
+  package: /^test\/compatibility\/(?:package\/|releases\/tutorial\.)/,
   // It needs a Docker engine, and is therefore outside the gate.
   compose: /^test\/system\/containers\/compose\./,
   // It needs rclone, and is outside the gate too.

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import ts from 'typescript';
 import { expect, test } from 'vitest';
 import { Declarations, hasTag, sourceName } from './declarations.ts';
@@ -44,10 +44,13 @@ test('every unexported class is marked as internal', () => {
   expect(classes.filter((declaration) => !hasTag(declaration, 'internal')).map(nameOf)).toEqual([]);
 });
 
-test.each(['NodeOptions', 'EnsembleOptions', 'JuteReader', 'QuorumDecoder', 'encodeQuorumMessage'])(
-  'the alias %s of the main entry point is deprecated',
-  (alias) => {
-    const { target } = declarations.exportsOf(join(dist, 'index.d.ts')).find(({ name }) => name === alias)!;
-    expect(target.declarations!.map((declaration) => hasTag(declaration, 'deprecated'))).not.toContain(false);
+test.each(files.filter((file) => file.endsWith('index.d.ts')).map((file) => relative(dist, file)))(
+  'the values that %s declares are those that exist at runtime',
+  async (entry) => {
+    const values = declarations
+      .exportsOf(join(dist, entry))
+      .filter(({ target }) => target.flags & ts.SymbolFlags.Value);
+    const module = await import(join(dist, entry.replace('.d.ts', '.js')));
+    expect(values.map(({ name }) => name).sort()).toEqual(Object.keys(module).sort());
   },
 );

@@ -1,20 +1,19 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 import { makeRelease } from './make.ts';
 import { type Expected, FROM_OPTIONS, serverWith, treeOf } from './release.ts';
+import { releases } from './releases.ts';
 
 /*
  * Data directories that released versions have written open whole. Each is a file in this folder.
  */
 
-const HERE = fileURLToPath(new URL('.', import.meta.url));
 const PACKED = '.tar.gz';
-const releases = readdirSync(HERE).filter((name) => name.endsWith(PACKED));
+const versions = readdirSync(releases).filter((name) => name.endsWith(PACKED));
 
 async function openWhole(file: string): Promise<void> {
   const folder = temporaryDirectory('release');
@@ -39,10 +38,12 @@ async function openWhole(file: string): Promise<void> {
   await node.stop();
 }
 
-it.runIf(has('tar')).each(releases)('%s opens intact, and accepts new writes', (name) => openWhole(join(HERE, name)));
+it.runIf(has('tar')).each(versions)('%s opens intact, and accepts new writes', (name) =>
+  openWhole(join(releases, name)),
+);
 
 it.runIf(has('tar'))('the first release is stored, and the current version can be packed in the same way', async () => {
-  expect(releases).toContain(`12646c3${PACKED}`);
+  expect(versions).toContain(`12646c3${PACKED}`);
   const folder = temporaryDirectory('release');
   const file = join(folder, `this${PACKED}`);
   await makeRelease(file);

@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { createEnsembleNode, MemoryNetwork, restore, systemClock } from '../../../src/index.ts';
 import { runChildSync } from '../../support/children.ts';
@@ -9,12 +8,12 @@ import { has } from '../../support/prerequisites.ts';
 import { ENSEMBLE_FILE, type ExpectedEnsemble, packEnsemble } from './ensemble.ts';
 import { readRecipes } from './recipes.ts';
 import { serverWith, treeOf } from './release.ts';
+import { releases } from './releases.ts';
 
 /* The membership files, marker files, recipe znodes and backups of released versions keep their meaning. */
 
-const HERE = fileURLToPath(new URL('.', import.meta.url));
 const THIS_VERSION = 'this version';
-const releases = readdirSync(HERE).filter((name) => existsSync(join(HERE, name, ENSEMBLE_FILE)));
+const versions = readdirSync(releases).filter((name) => existsSync(join(releases, name, ENSEMBLE_FILE)));
 
 const HELD = {
   holders: [['old'], ['old'], ['old']],
@@ -40,12 +39,12 @@ const RECIPES = {
   startedBesideOld: [],
 };
 
-describe.runIf(has('tar')).each([...releases, THIS_VERSION])('the ensemble of %s', (release) => {
+describe.runIf(has('tar')).each([...versions, THIS_VERSION])('the ensemble of %s', (release) => {
   const folder = temporaryDirectory('release');
   const at = (name: string): string => join(folder, name);
   let expected: ExpectedEnsemble;
   beforeAll(async () => {
-    const file = release === THIS_VERSION ? at(ENSEMBLE_FILE) : join(HERE, release, ENSEMBLE_FILE);
+    const file = release === THIS_VERSION ? at(ENSEMBLE_FILE) : join(releases, release, ENSEMBLE_FILE);
     if (release === THIS_VERSION) await packEnsemble(file);
     runChildSync('tar', ['xzf', file, '-C', folder]);
     expected = JSON.parse(readFileSync(at('expected.json'), 'utf8')) as ExpectedEnsemble;

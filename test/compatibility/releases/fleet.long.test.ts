@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { freePortRanges, freePorts } from '../../../examples/support/ports.ts';
 import { openAt, systemClock } from '../../../src/index.ts';
@@ -15,18 +14,18 @@ import { run } from '../../unit/cli/in-process.ts';
 import { type ExpectedFleet, FLEET_FILE, instanceIn, packFleet, votersOf } from './fleet.ts';
 import { mapOf, queueOf, scheduleOf } from './records.ts';
 import { serverWith, treeOf } from './release.ts';
+import { releases } from './releases.ts';
 
 /* The fleets of released versions keep their identities, watermarks, quarantines, exports and dead letters. */
 
-const HERE = fileURLToPath(new URL('.', import.meta.url));
 const THIS_VERSION = 'this version';
-const releases = readdirSync(HERE).filter((name) => existsSync(join(HERE, name, FLEET_FILE)));
+const versions = readdirSync(releases).filter((name) => existsSync(join(releases, name, FLEET_FILE)));
 
-it('includes the first release that had fleets', () => expect(releases).toContain('bc18f75c'));
+it('includes the first release that had fleets', () => expect(versions).toContain('bc18f75c'));
 
-const all = [...releases, THIS_VERSION];
+const all = [...versions, THIS_VERSION];
 const root = temporaryDirectory('release');
-const fileOf = (release: string): string => join(release === THIS_VERSION ? root : join(HERE, release), FLEET_FILE);
+const fileOf = (release: string): string => join(release === THIS_VERSION ? root : join(releases, release), FLEET_FILE);
 beforeAll(async () => {
   if (has('tar')) await packFleet(fileOf(THIS_VERSION), await freePortRanges(4, 3));
 });

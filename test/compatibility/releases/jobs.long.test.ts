@@ -7,8 +7,8 @@ import { runChildSync } from '../../support/children.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 import { type ExpectedJobs, hasRefusedSection, JOBS_FILE, packJobs } from './jobs.ts';
-import { releases } from './programs.ts';
 import { treeOf } from './release.ts';
+import { releases } from './releases.ts';
 
 /* The refused sections and the refunded attempts of released versions keep their meaning. */
 

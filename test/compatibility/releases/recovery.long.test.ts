@@ -16,9 +16,9 @@ import { temporaryDirectory } from '../../support/directories.ts';
 import { has } from '../../support/prerequisites.ts';
 import { eventually, passes } from '../../support/waiting.ts';
 import { instanceIn } from './fleet.ts';
-import { releases } from './programs.ts';
 import { type ExpectedRecovery, packRecovery, RECOVERY_FILE } from './recovery.ts';
 import { treeOf } from './release.ts';
+import { releases } from './releases.ts';
 
 /* The backups, heartbeats, session records, lock names and embargoes of released versions keep their meaning. */
 
@@ -102,16 +102,31 @@ function copyAsMadeByHand(store: string, to: string): void {
   copyFileSync(join(store, newest.name), join(to, `snapshot.${newest.zxid.toString(16)}`));
 }
 
-it.runIf(has('tar')).each(versions.filter((name) => name !== '37cbb266'))(
+/** Reads the heartbeats and the names of the backups in the store `name` of a release. */
+async function storeOf(version: string, name: string) {
+  const folder = temporaryDirectory('release');
+  runChildSync('tar', ['xzf', join(releases, version, RECOVERY_FILE), '-C', folder]);
+  const [to, clock] = [join(folder, name), systemClock()];
+  const store = new StoreClient(directoryStore(to, nodeFileSystem(), clock), clock, () => {}, undefined);
+  const heartbeats = await new StoreCatalogue(store, 'shop').heartbeats(readdirSync(to));
+  return { heartbeats, backups: backupsAmong(readdirSync(to)) };
+}
+
+const withHeartbeats = versions.filter((name) => name !== '37cbb266');
+
+it.runIf(has('tar')).each(withHeartbeats)(
   'the heartbeat of %s names its ensemble, its time and its period',
   async (version) => {
-    const folder = temporaryDirectory('release');
-    runChildSync('tar', ['xzf', join(releases, version, RECOVERY_FILE), '-C', folder]);
-    const [to, clock] = [join(folder, 'backups'), systemClock()];
-    const store = new StoreClient(directoryStore(to, nodeFileSystem(), clock), clock, () => {}, undefined);
-    const { ensembleId, time } = backupsAmong(readdirSync(to))[0].origin!;
-    expect(await new StoreCatalogue(store, 'shop').heartbeats(readdirSync(to))).toEqual([
-      { ensembleId, period: 5000, time: expect.closeTo(time, -5) },
-    ]);
+    const { heartbeats, backups } = await storeOf(version, 'backups');
+    const { ensembleId, time } = backups[0].origin!;
+    expect(heartbeats).toEqual([{ ensembleId, period: 5000, time: expect.closeTo(time, -5) }]);
+  },
+);
+
+it.runIf(has('tar')).each(withHeartbeats.filter((name) => name !== '8f3415c9'))(
+  'the last heartbeat of %s shows that its fleet has shut down',
+  async (version) => {
+    const { heartbeats } = await storeOf(version, 'shut-down');
+    expect(heartbeats).toMatchObject([{ period: 5000, isLast: true }]);
   },
 );

@@ -28,6 +28,7 @@ export interface ExpectedRecovery {
  * Packs what a fleet on three `ports` recovers from. `backups` is its store, with automatic backups and a heartbeat,
  * and `by-hand` has a backup with a label. `killed` has its directories as a kill would leave them, with a session
  * record and a held lock. `forced/0` is the directory of a survivor during the embargo after a forced membership.
+ * `shut-down` is the store of a fleet that has shut down as a whole.
  */
 export async function packRecovery(file: string, ports: readonly number[]): Promise<void> {
   const folder = temporaryDirectory('release');
@@ -60,6 +61,7 @@ export async function packRecovery(file: string, ports: readonly number[]): Prom
     writeFileSync(join(kept, 'expected.json'), JSON.stringify(expected));
     keep(live, 'killed');
     await stopAll();
+    await shutDownBeside(join(kept, 'shut-down'), join(folder, 'other'), ports);
 
     await runChild(process.execPath, [COMMAND, 'backup', join(live, '0'), join(kept, 'by-hand')]);
     await runChild(process.execPath, [COMMAND, 'members', join(live, '0'), '--force']);
@@ -70,6 +72,17 @@ export async function packRecovery(file: string, ports: readonly number[]): Prom
     runChildSync('tar', ['czSf', resolve(file), '-C', kept, '.']);
   } finally {
     await stopAll();
+  }
+}
+
+/** Runs a fleet in `folder` until the store `to` has a heartbeat, and shuts down all its instances. */
+async function shutDownBeside(to: string, folder: string, ports: readonly number[]): Promise<void> {
+  mkdirSync(to);
+  const nodes = await Promise.all(ports.map((_, i) => instanceIn(folder, i, ports, { backups: { to, every: 5000 } })));
+  try {
+    await eventually('a heartbeat', () => readdirSync(to).some(fleetOfHeartbeat));
+  } finally {
+    await Promise.all(nodes.map((node) => node.shutdown()));
   }
 }
 

@@ -7,7 +7,6 @@ import {
   type FleetOptions,
   type JoinOptions,
   type SingleServerOptions,
-  type Transaction,
 } from 'zab-ensemble';
 import type { Queue, SharedMap } from 'zab-ensemble/recipes';
 import type { Simulation } from 'zab-ensemble/testing';
@@ -16,24 +15,6 @@ import type { Simulation } from 'zab-ensemble/testing';
  * `npm run check` compiles this file against the sources, and `../package/strict-types.test.ts` against the build with
  * the strictest settings. The exported functions are never called.
  */
-
-type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
-
-const procedures = { count: (_: Transaction, path: string) => ({ result: path.length }) };
-type Procedures = typeof procedures;
-
-/** What a program derives from the function has the types that it had in release 0.6.0. */
-export function derivedTypes(all: JoinOptions[], wrap: <A extends unknown[], R>(f: (...args: A) => R) => [A, R]): void {
-  true satisfies Same<Parameters<typeof createEnsembleNode>, [options: JoinOptions]>;
-  true satisfies Same<ReturnType<typeof createEnsembleNode>, Promise<EnsembleNode<unknown>>>;
-  true satisfies Same<Parameters<typeof createEnsembleNode<Procedures>>, [options: JoinOptions]>;
-  true satisfies Same<ReturnType<typeof createEnsembleNode<Procedures>>, Promise<EnsembleNode<Procedures>>>;
-  wrap(createEnsembleNode) satisfies [[JoinOptions], Promise<EnsembleNode>];
-  all.map(createEnsembleNode) satisfies Promise<EnsembleNode>[];
-  createEnsembleNode.call(undefined, all[0]!) satisfies Promise<EnsembleNode>;
-  createEnsembleNode satisfies (options: EnsembleNodeOptions) => EnsembleNode;
-  createEnsembleNode satisfies (options: FleetOptions) => Promise<EnsembleNode>;
-}
 
 export function results(
   member: EnsembleNodeOptions,

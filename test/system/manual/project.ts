@@ -22,6 +22,12 @@ export interface Terminal {
   kill(signal: NodeJS.Signals): Promise<void>;
 }
 
+/** The paths of what the pages call `node` and `npx zab-ensemble`. */
+interface Programs {
+  readonly node: string;
+  readonly command: string;
+}
+
 export function blocksOf(page: string, language: string): string[] {
   const text = readFileSync(new URL(`../../../${page}`, import.meta.url), 'utf8').replaceAll('\r\n', '\n');
   return [...text.matchAll(/^```(\w*)\n(.*?)^```$/gms)]
@@ -34,12 +40,21 @@ export class Project {
   private constructor(
     readonly directory: string,
     readonly ports: Readonly<Record<string, number>>,
+    private readonly programs: Programs,
   ) {}
 
   /** Saves each `js` block under the name in its first line. */
-  static async of(directory: string, pages: readonly string[]): Promise<Project> {
+  static async of(
+    directory: string,
+    pages: readonly string[],
+    programs: Programs = { node: process.execPath, command: COMMAND },
+  ): Promise<Project> {
     const free = await freePortRanges(PRINTED_PORTS.length, 3);
-    const project = new Project(directory, Object.fromEntries(PRINTED_PORTS.map((port, i) => [port, free[i]])));
+    const project = new Project(
+      directory,
+      Object.fromEntries(PRINTED_PORTS.map((port, i) => [port, free[i]])),
+      programs,
+    );
     for (const code of pages.flatMap((page) => blocksOf(page, 'js')))
       writeFileSync(join(directory, /^\/\/ (\S+)\n/.exec(code)![1]), project.#onFreePorts(code));
     return project;
@@ -53,8 +68,8 @@ export class Project {
 
   /** The commands and their background jobs are killed at the end of the test. */
   start(commands: string): Terminal {
-    const script = this.#onFreePorts(commands).replaceAll('npx zab-ensemble', `node '${COMMAND}'`);
-    const env = { PATH: dirname(process.execPath) + delimiter + process.env.PATH };
+    const script = this.#onFreePorts(commands).replaceAll('npx zab-ensemble', `node '${this.programs.command}'`);
+    const env = { PATH: dirname(this.programs.node) + delimiter + process.env.PATH };
     // The fourth pipe stays open while any process of the group lives, even one that redirects its output.
     const child = new RunningChild('bash', ['--norc', '-ec', script], {
       cwd: this.directory,

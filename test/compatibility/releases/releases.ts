@@ -1,0 +1,7 @@
+import { fileURLToPath } from 'node:url';
+
+/** This folder has the archives of every release, under the name of its commit. */
+export const releases = fileURLToPath(new URL('.', import.meta.url));
+
+/** This version runs beside that release, and runs the programs of its tutorial. */
+export const PREVIOUS = { version: '0.7.0', commit: '2246a102' };
