@@ -30,13 +30,6 @@ export interface FleetOptions
    */
   readonly secret?: string | readonly (string | undefined)[] | undefined;
   /**
-   * Admits instances of release 0.3.0, which do not encrypt, even after all members have encrypted. It is the first
-   * step of a rollback; an upgrade does not need it.
-   *
-   * @default false
-   */
-  readonly allowPlaintext?: boolean | undefined;
-  /**
    * Holds the id of this instance and its data, so it is needed with `storage` too. Every instance needs a directory of
    * its own.
    */

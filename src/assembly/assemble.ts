@@ -56,7 +56,9 @@ export function assembleNode(options: ResolvedOptions, parts: ReplicaParts): Ass
 /** Wires the driver to the seams in `options` and to its peer. A fleet adds a link extension and the autopilot. */
 function replicaSide(options: ResolvedOptions, parts: ReplicaParts): ReplicaSide {
   const { services = [], slicing = defaultSlicing(options.clock) } = parts;
-  const fleet = FORMS[options.form].hasAutopilot ? late((host: ExtensionHost) => new FleetLinks(host)) : undefined;
+  const fleet = FORMS[options.form].hasAutopilot
+    ? late((host: ExtensionHost) => new FleetLinks(host, options.random))
+    : undefined;
   const extensions = fleet ? [fleet.create] : [];
   const autopilot = fleet ? [new AutopilotService(options.clock, fleet.get)] : [];
   const peer = (state: PeerState): Peer => createPeer(options, slicing, state);

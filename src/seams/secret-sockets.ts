@@ -20,9 +20,6 @@ export interface SecretSockets extends Sockets {
   readonly fingerprints: readonly string[];
 }
 
-/** Part of the reason with which a connection to a port with another secret closes, as TLS_UNKNOWN_AUTHORITY. */
-export const OTHER_SECRET = 'the other side has a different secret';
-
 /** A method, so that a wrapper such as `{ ...sockets, lookup }` keeps it. */
 export const WITH_SECRETS: unique symbol = Symbol.for('zab-ensemble.withSecrets');
 

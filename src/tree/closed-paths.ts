@@ -9,7 +9,7 @@ import { THRESHOLDS } from '../base/util/thresholds.ts';
 /** Ends a truncated list. Its parent is not a valid path, so deleting it has no effect, also in ZooKeeper. */
 export const UNLISTED = '/./unlisted';
 
-/** Earlier releases do not mark a truncated list. One that has less room left than this is taken for one. */
+/** The log of an earlier release does not mark a truncated list. One that has less room left than this is taken for one. */
 const UNMARKED_SHARE = 0.01;
 
 const costOf = (path: string): number => 3 * path.length + 4;

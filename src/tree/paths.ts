@@ -19,7 +19,7 @@ export const CONFIG_PATH = '/zookeeper/config';
 /** While this znode exists, no recipe starts a hold (docs/internals/protocol/sessions.md#the-embargo). */
 export const EMBARGO_PATH = '/zookeeper/embargo';
 
-/** Instances of release 0.5.0 keep the schedule of their backups in the tree, and the name of the last good one. */
+/** A tree that release 0.5.0 has written can have the schedule of its backups, and the name of the last good one. */
 export const BACKUPS_PATH = '/zookeeper/backups';
 export const LAST_BACKUP_PATH = '/zookeeper/last-backup';
 

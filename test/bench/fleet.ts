@@ -58,9 +58,7 @@ const SECRET_LOADS = [
 export const secret: Row = {
   name: 'secret',
   warmth: WARM,
-  how:
-    'A follower of three identical instances with a secret writes in a closed loop. With --against and release 0.3.0, ' +
-    'which does not encrypt, it shows the cost of the encryption.',
+  how: 'A follower of three identical instances with a secret writes in a closed loop.',
   run: async ({ folder }) => {
     const results: Result[] = [];
     for await (const result of writesOfFleet(folder, 1)) results.push(result);

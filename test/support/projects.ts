@@ -63,16 +63,14 @@ export const RUNTIME = [
 ];
 
 /**
- * The interoperability tests that `.ci/run` runs: all that involve earlier releases, and a short test of each boundary
- * with Apache ZooKeeper. Tests that kill Apache's servers under load stay out, because defects of those servers can
+ * The interoperability tests that `.ci/run` runs: all that involve the previous release, and a short test of each
+ * boundary with Apache ZooKeeper. Tests that kill Apache's servers under load stay out, because defects of those servers can
  * decide their outcome.
  */
 export const STABLE_INTEROP = [
-  // Earlier releases.
+  // The previous release.
   'rolling-upgrade',
-  'release-calls',
   'shared-recipes',
-  'recipes/earlier-release',
   // The election and quorum ports.
   'join',
   'mixed-sync',

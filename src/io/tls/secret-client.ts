@@ -1,13 +1,12 @@
 import type { Socket, TcpNetConnectOpts } from 'node:net';
 import { connect, createSecureContext, type SecureContextOptions } from 'node:tls';
-import { OTHER_SECRET } from '../../seams/secret-sockets.ts';
 import { type ConnectionFault, clientFault, type SystemError } from './faults.ts';
 import type { SecretKey } from './secret-key.ts';
 import { IS_BUN, peerKeyOf, secretOptions } from './secret-pinning.ts';
 
 /** Why a completed handshake is refused, by the key of the server. */
 const REFUSALS = {
-  other: { code: 'TLS_UNKNOWN_AUTHORITY', reason: OTHER_SECRET },
+  other: { code: 'TLS_WRONG_SECRET', reason: 'the other side has a different secret' },
   none: { code: 'TLS_FAILED', reason: 'the port did not prove that it has the secret: it might require certificates' },
 } as const satisfies Record<string, ConnectionFault>;
 

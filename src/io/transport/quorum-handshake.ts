@@ -8,7 +8,6 @@ import { type AcceptedPasswords, SaslServer } from '../auth/sasl-server.ts';
 import { FrameInput } from '../wire/frame-input.ts';
 import { JuteReader, JuteUnderflow } from '../wire/jute.ts';
 import { type AuthPacket, AuthStatus, encodeAuthPacket, readAuthPacket } from '../wire/quorum-auth.ts';
-import type { FleetLogin } from './fleet-sockets.ts';
 
 /** RFC 2831 allows no longer message. */
 const MAX_TOKEN = 4096;
@@ -70,18 +69,6 @@ export function resolveQuorumAuth(options: QuorumSaslOptions, random: Random): Q
     isRequired: serverRequireSasl,
     random,
   };
-}
-
-/**
- * Settings under which the user name contains the id of the server that accepts the connection. ZooKeeper's protocols
- * identify only the connecting side, so a server that has taken over another's address would get that server's vote.
- */
-export function addressedAuth(id: number, { name, secrets }: FleetLogin, random: Random): QuorumAuth {
-  const loginTo = (server: number): SaslLogin => ({ username: `${name}/${server}`, password: secrets[0] });
-  const login = loginTo(id);
-  const rejection =
-    'another instance has this address now, or the secrets differ in a trailing newline or other white space';
-  return { login, loginTo, rejection, users: new Map([[login.username, secrets]]), isRequired: true, random };
 }
 
 /** The settings for a connection to `server`. */

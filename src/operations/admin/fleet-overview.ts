@@ -13,7 +13,7 @@ const PERIOD = 10;
 const SPLIT = 'two ensembles have the name of this fleet. Follow docs/operations/recovery.md#a-split';
 
 /** Why the health is unknown. */
-type Obstacle = 'no quorum' | 'no answer' | 'old leader' | 'not permitted';
+type Obstacle = 'no quorum' | 'no answer' | 'not permitted';
 
 type Listed = Pick<InstanceDiagnosis, 'id' | 'address' | 'role'>;
 type Diagnosed = Omit<InstanceDiagnosis, 'problems' | 'isShortOfSpace'> & {
@@ -44,16 +44,14 @@ export async function fleetOverview(host: ServiceHost, fleet: Surveyed, canMonit
   const split = fleet.guidance.split && (canMonitor ? fleet.guidance.split : SPLIT);
   if (typeof health !== 'string')
     return { state: 'current', leaderId, ...health, instances: health.instances.map(diagnosed), decisions, split };
-  const failuresTolerated = health === 'old leader' ? node.metrics().failuresTolerated : null;
   const { version, servers } = node.members;
   // Leave this instance out of a membership of version 0: until it has synchronised, its entry is only a placeholder.
   const instances = servers.filter(({ id }) => id !== node.id || !version.isZero()).map(undiagnosed);
-  return { state: health, leaderId, targetVoters: null, failuresTolerated, instances, decisions, split };
+  return { state: health, leaderId, targetVoters: null, failuresTolerated: null, instances, decisions, split };
 }
 
 async function askLeader({ node, clock, isCutOff }: ServiceHost, fleet: Surveyed): Promise<FleetHealth | Obstacle> {
   if (!node.serving) return 'no quorum';
-  if (fleet.verdict === null) return 'old leader';
   const answer = fleet.reports.inquire();
   // The inquiry and its answer each travel with a ping. A sync causes one, which saves the wait for a heartbeat.
   const ping = (): Promise<unknown> => node.sync().catch(() => {});

@@ -61,7 +61,7 @@ export function propose<State extends BallotState>(
 
 /** The plan that this instance and the rest of a complete group have accepted in one ballot, if any. */
 export function chosenPlan({ accepted }: BallotState, group: readonly BallotState[]): EnsembleInfo | undefined {
-  // Release 0.5.0 forgets its promise when it joins, so a ballot can recur after that ensemble is lost.
+  // A directory of release 0.5.0 has no promise once it has an ensemble, so a ballot can recur if that is lost.
   if (group.some((other) => other.accepted?.plan.id !== accepted?.plan.id)) return undefined;
   return group.every((other) => compare(other.accepted?.ballot, accepted?.ballot) === 0) ? accepted?.plan : undefined;
 }

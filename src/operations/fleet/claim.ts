@@ -6,11 +6,12 @@ import type { ResolvedFleet, Slot } from '../../server/options/fleet.ts';
 import { isInUse, ReleaseWait } from '../../server/replica/release-wait.ts';
 import { OPENING_STORAGE } from '../../server/replica/start-steps.ts';
 import { DiscoveryPort } from './discovery-port.ts';
-import { Encryption } from './encryption.ts';
 import { InstanceDirectory } from './instance-directory.ts';
 import { InstanceFile } from './instance-file.ts';
 import type { InstanceHost } from './instance-host.ts';
 import { Resolver } from './resolver.ts';
+import { SecretRotation } from './rotation.ts';
+import { fleetSockets } from './sockets.ts';
 
 /** The result of the state `claiming`: a locked directory and an open discovery port. */
 export interface InstanceClaim {
@@ -22,7 +23,7 @@ export interface InstanceClaim {
   readonly listenHost: string;
   readonly port: DiscoveryPort;
   readonly resolver: Resolver;
-  readonly encryption: Encryption;
+  readonly rotation: SecretRotation;
 }
 
 /** Takes the data directory and the discovery port of an instance, and releases them. */
@@ -32,7 +33,7 @@ export class Claimant {
   readonly #logger: Logger;
   readonly #file: InstanceFile;
   readonly #resolver: Resolver;
-  readonly #encryption: Encryption;
+  readonly #rotation: SecretRotation;
   readonly #port: DiscoveryPort;
   /** Ends the current wait for a lock, if there is one. */
   abortWait: () => void = () => {};
@@ -53,8 +54,8 @@ export class Claimant {
       lost: () => {},
     });
     this.#resolver = new Resolver(host.sockets, clock);
-    this.#encryption = new Encryption(fleet, host.sockets, clock, logger);
-    const { sockets } = this.#encryption;
+    const sockets = fleetSockets(host.sockets, fleet);
+    this.#rotation = new SecretRotation(fleet.secrets, sockets.fingerprints, logger);
     this.#port = new DiscoveryPort({ ...host, sockets, login: fleet }, this.#resolver, logger);
   }
 
@@ -67,7 +68,7 @@ export class Claimant {
     const opened = await this.#openDirectory(release);
     this.waitReason = 'its discovery port has not opened yet. Check that the options host and listenHost resolve';
     const slot = await release.repeat(() => this.#listen(), signal);
-    const parts = { port: this.#port, resolver: this.#resolver, encryption: this.#encryption };
+    const parts = { port: this.#port, resolver: this.#resolver, rotation: this.#rotation };
     return { ...opened, ...parts, slot, listenHost: this.#listenHost(slot) };
   }
 
@@ -80,7 +81,7 @@ export class Claimant {
   async #openDirectory(release: ReleaseWait): Promise<Pick<InstanceClaim, 'directory' | 'hasStoredId'>> {
     const { random, signal, backups } = this.#host;
     const { name } = this.#fleet;
-    const [file, encryption] = [this.#file, this.#encryption];
+    const file = this.#file;
     await release.repeat(() => file.lock(), signal);
     this.waitReason = OPENING_STORAGE;
     const stored = await file.read(name);
@@ -92,15 +93,9 @@ export class Claimant {
     const id = storedId ?? this.#host.newId?.() ?? randomServerId(random);
     const record = stored?.id === id ? stored : { name, id };
     const isRehearsal = (backups !== undefined && backups.rota === undefined) || undefined;
-    const directory = new InstanceDirectory(
-      file,
-      { record, hosts: stored?.hosts, seed, content },
-      () => ({ isRehearsal, isSealed: encryption.isSealed || undefined }),
-      this.#logger,
-    );
-    encryption.begin(stored);
-    const isUnsealed = stored?.isSealed && !encryption.isSealed;
-    if (stored !== undefined && (isUnsealed || stored.isRehearsal !== isRehearsal)) await directory.store();
+    const found = { record, hosts: stored?.hosts, seed, content };
+    const directory = new InstanceDirectory(file, found, isRehearsal, this.#logger);
+    if (stored !== undefined && stored.isRehearsal !== isRehearsal) await directory.store();
     return { directory, hasStoredId: storedId !== undefined };
   }
 

@@ -20,7 +20,7 @@ const ELECTION_WAIT = 3000;
 export interface DepartureHost {
   readonly node: EnsembleNode;
   readonly replica: Guided;
-  readonly peers: Pick<Peers, 'all' | 'get' | 'query' | 'probe'>;
+  readonly peers: Pick<Peers, 'all' | 'get' | 'probe'>;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Logs a warning, or emits it if there is no logger. */
@@ -44,8 +44,6 @@ export class Departure {
   #goesOn = true;
   /** The instance that last showed that the fleet goes on. */
   #witness: number | undefined;
-  /** The answer of a leader of release 0.3.0, which sends no verdict. */
-  #isReleasedByStatus = false;
 
   constructor(host: DepartureHost) {
     this.#host = host;
@@ -86,7 +84,7 @@ export class Departure {
 
   get #isReleased(): boolean {
     const { node, replica } = this.#host;
-    return node.serving && (replica.verdict?.released.includes(node.id) ?? this.#isReleasedByStatus);
+    return node.serving && replica.verdict.released.includes(node.id);
   }
 
   #end(): void {
@@ -111,10 +109,8 @@ export class Departure {
   }
 
   async #watchFleet(): Promise<void> {
-    const { node, replica, peers } = this.#host;
+    const { node } = this.#host;
     for (let ms = BACKOFF.min; !this.#isOver && this.#goesOn; ms = Math.min(2 * ms, BACKOFF.max)) {
-      if (node.serving && replica.verdict === null)
-        this.#isReleasedByStatus = (await peers.query(node.leaderId))?.leader?.needed.includes(node.id) === false;
       // An instance without a vote has nothing to add while it has a leader.
       if (this.#hadVote || !node.serving) this.#goesOn = await this.#findWitness();
       this.#wakeup.notify();

@@ -1,18 +1,18 @@
 import { LogThrottle } from '../../base/util/log-throttle.ts';
-import { hostOf } from '../../io/transport/fleet-sockets.ts';
 import { portUnavailable } from '../../io/transport/open-port.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { ByteSocket, Listener, SocketHandler } from '../../seams/sockets.ts';
 import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
 import { Exchange, type ExchangeParts } from './exchange.ts';
 import type { Resolver } from './resolver.ts';
+import { hostOf } from './sockets.ts';
 import type { InstanceStatus } from './status.ts';
 
 /** The maximum number of incoming connections. Beyond it, the oldest is closed. */
 const MAX_CONNECTIONS = 256;
 
-/** Returns the response to a request from the address `source`. */
-export type Responder = (request: InstanceStatus, source: string) => InstanceStatus;
+/** Returns the response to a request from the address `source`, or undefined to refuse it. */
+export type Responder = (request: InstanceStatus, source: string) => InstanceStatus | undefined;
 
 /** The port on which an instance exchanges its status with the others. */
 export class DiscoveryPort {
@@ -73,8 +73,11 @@ export class DiscoveryPort {
     const received = (request: InstanceStatus | string): void => {
       if (typeof request === 'string') {
         if (exchange.isRejected) this.#logRefusal(source, `${source}: ${request}`);
-      } else if (this.responder === null) exchange.close('');
-      else exchange.respond(this.responder(request, source));
+        return;
+      }
+      const response = this.responder?.(request, source);
+      if (response === undefined) exchange.close('');
+      else exchange.respond(response);
     };
     const exchange = Exchange.accept(this.#parts, socket, received, () => this.#incoming.delete(exchange));
     const [oldest] = this.#incoming;

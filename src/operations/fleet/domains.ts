@@ -35,14 +35,12 @@ export class Domains {
 
   constructor(instances: readonly Located[]) {
     this.#instances = instances;
-    // An instance of an earlier release would seem to be alone, and attract a vote.
-    const hasPlaces = instances.every(({ isUp, place }) => !isUp || place !== undefined);
     const hostOfKernel = new Map<string, string>();
     const merged = new Map<string, string>();
     const machineOf = (host: string): string => (merged.has(host) ? machineOf(merged.get(host)!) : host);
     for (const { id, spec, place } of instances) {
       if (spec !== undefined) this.#addresses.set(id, spec.host);
-      if (!hasPlaces || place === undefined) continue;
+      if (place === undefined) continue;
       this.#zones.set(id, place.zone ?? '');
       if (spec === undefined) continue;
       const [first, second] = [spec.host, getOrAdd(hostOfKernel, place.machine, () => spec.host)].map(machineOf).sort();

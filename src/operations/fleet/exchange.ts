@@ -1,6 +1,5 @@
 import { readUtf8 } from '../../base/util/bytes.ts';
 import { Timer } from '../../io/async/timer.ts';
-import type { FleetLogin } from '../../io/transport/fleet-sockets.ts';
 import { QuorumHandshake } from '../../io/transport/quorum-handshake.ts';
 import { FrameInput } from '../../io/wire/frame-input.ts';
 import { JuteWriter } from '../../io/wire/jute.ts';
@@ -9,6 +8,7 @@ import type { Random } from '../../seams/random.ts';
 import { secretIndexOf } from '../../seams/secret-sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
 import type { Address } from '../../server/membership/instance-address.ts';
+import type { FleetLogin } from '../../server/node/guidance.ts';
 import { sourceOf } from './own-address.ts';
 import { type InstanceStatus, isInstanceStatus, parseJson } from './status.ts';
 
@@ -108,9 +108,8 @@ export class Exchange implements SocketHandler {
     const size = input.length < 4 ? 0 : input.peekInt(0);
     if (size < 0 || size > MAX_MESSAGE_BYTES) return this.close(`its message exceeds ${MAX_MESSAGE_BYTES} bytes`);
     if (input.length < 4 + size) return input.keep();
-    const message = parseJson(readUtf8(input.buf, input.pos + 4, input.pos + 4 + size));
-    if (!isInstanceStatus(message)) return this.close('its message is not a valid status');
-    const status = this.#fitting(message);
+    const status = parseJson(readUtf8(input.buf, input.pos + 4, input.pos + 4 + size));
+    if (!isInstanceStatus(status)) return this.close('its message is not a valid status');
     if (this.#request === null) return this.#finish(status);
     this.#finish({ ...status, source: sourceOf(status.source, this.#host, this.#socket.localAddress) });
     this.close('');
@@ -146,14 +145,9 @@ export class Exchange implements SocketHandler {
     this.close(`authentication failed, so check the options name and secret, including ${WHITE_SPACE}: ${cause}`);
   }
 
-  /** In plaintext anyone on the path could have written the state of the encryption, so it does not count. */
-  #fitting(status: InstanceStatus): InstanceStatus {
-    return this.#socket.isSecure ? status : { ...status, encryption: undefined };
-  }
-
   #send(status: InstanceStatus): void {
     const writer = new JuteWriter(1024);
-    writer.string(JSON.stringify(this.#fitting(status)));
+    writer.string(JSON.stringify(status));
     this.#socket.write(writer.copy());
   }
 

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { ZXID_NONE, zxidEquals } from '../../base/model/zxid.ts';
 import { isSameData } from '../../base/util/same-data.ts';
+import type { Random } from '../../seams/random.ts';
 import {
   fleetMetrics,
   type Guidance,
@@ -23,6 +24,7 @@ import type { Peer } from '../../zab/peer.ts';
 import type { LearnerHandle } from '../../zab/roles/learner-handle.ts';
 import { type Capacity, diskBudget, memoryBudget, shortOfSpace } from './capacities.ts';
 import { FleetReports } from './fleet-reports.ts';
+import { addressedAuth, fleetSockets } from './sockets.ts';
 import {
   FAILURE_MEMORY,
   type LinkReport,
@@ -40,7 +42,7 @@ class FleetLink {
   connection = 0;
   /** What the other end was last told. A ping repeats nothing, because every sync causes one. */
   told?: readonly unknown[];
-  /** At a leader: the zxid of the last ping that was answered. At an observer: the last zxid that it acknowledged. */
+  /** At an observer: the last zxid that it acknowledged. */
   zxid: Long = ZXID_NONE;
   report?: LinkReport;
   joined?: Mark;
@@ -61,13 +63,14 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
   guidance!: Guidance;
   verdictChanged = (): void => {};
   /** See {@link Guided.verdict}. */
-  verdict: Verdict | null = NO_VERDICT;
+  verdict: Verdict = NO_VERDICT;
   /** The budget that the disks and the other voters impose. */
   #budget = NO_BUDGET;
   readonly #contacts: VoterContacts;
   readonly reports = new FleetReports();
   readonly #peer: Peer;
   readonly #host: ExtensionHost;
+  readonly #random: Random;
   readonly #departed = new Set<number>();
   readonly #marks = new Marks();
   #connections = 0;
@@ -80,11 +83,12 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
   #tickedAt = Number.POSITIVE_INFINITY;
   /** The link on which a leader has last pinged this server, and what it has said there. */
   #leader: LinkRecord | undefined;
-  #heard: Verdict | null = null;
+  #heard = NO_VERDICT;
 
-  constructor(host: ExtensionHost) {
+  constructor(host: ExtensionHost, random: Random) {
     this.#peer = host.peer;
     this.#host = host;
+    this.#random = random;
     this.#contacts = new VoterContacts(host.peer);
     host.peer.isGuided = true;
     host.peer.isLeaving = (id) => this.#reportOf(id)?.isLeaving === true;
@@ -94,7 +98,11 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     this.#host.countForeign(guidance.foreignRefusals - (this.guidance?.foreignRefusals ?? 0));
     this.guidance = guidance;
     this.#host.setNew(guidance.isNew);
-    this.#host.route(guidance);
+    this.#host.route({
+      addresses: guidance.addresses,
+      logins: addressedAuth(this.#peer.config.id, guidance, this.#random),
+      secure: (sockets) => fleetSockets(sockets, guidance),
+    });
     this.#learnConfig();
   }
 
@@ -126,6 +134,11 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
   }
 
   // ---- LinkExtension ----
+
+  /** An instance with a stored ensemble starts its replica although the discovery port has refused it. */
+  refuses(id: number): boolean {
+    return this.guidance.incompatible.includes(id);
+  }
 
   sending(record: LinkRecord, ping: Carrier): Extension | undefined {
     if (ping.type !== Packet.PING) return undefined;
@@ -204,7 +217,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     const { published, clock } = this.#host;
     const backedUpAt = this.guidance?.backedUpAt;
     return {
-      ...fleetMetrics(this.guidance, published.serving ? this.verdict : NO_VERDICT),
+      ...(this.guidance && fleetMetrics(published.serving ? this.verdict : NO_VERDICT)),
       ...(backedUpAt !== undefined && { backupAge: Math.max(0, clock.wall() - backedUpAt) }),
     };
   }
@@ -263,7 +276,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     return pingedAt > this.#host.links.resumedAt && this.#host.now() - pingedAt <= this.patience;
   }
 
-  #setVerdict(verdict: Verdict | null): void {
+  #setVerdict(verdict: Verdict): void {
     if (isSameData(verdict, this.verdict)) return;
     this.verdict = verdict;
     this.verdictChanged();
@@ -292,14 +305,14 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
       const others = this.#leaders.filter((leader) => leader.run !== run && now - leader.at < FAILURE_MEMORY);
       this.#leaders = [...others, { id: leaderId, run, at: now }];
     }
-    if (this.#leader !== record) this.#heard = null;
+    if (this.#leader !== record) this.#heard = NO_VERDICT;
     this.#leader = record;
     if (failuresTolerated !== undefined)
       this.#heard = { failuresTolerated, released: released ? [config.id] : [], isConcentrated: concentrated };
     this.#adoptVerdict();
     const state = record.part(FleetLink);
     // An observer whose disk hangs must not get a vote, so it shows what it has stored.
-    if (kind !== 'observing' || this.#heard === null || zxidEquals(state.zxid, history.lastLogged)) return;
+    if (kind !== 'observing' || zxidEquals(state.zxid, history.lastLogged)) return;
     state.zxid = history.lastLogged;
     out.sendDurable(record.link, { type: Packet.ACK, zxid: state.zxid });
   }
@@ -307,7 +320,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
   // ---- the leader ----
 
   #verdictFor(link: LinkToken): Extension {
-    const { failuresTolerated, released, isConcentrated: concentrated } = this.verdict ?? NO_VERDICT;
+    const { failuresTolerated, released, isConcentrated: concentrated } = this.verdict;
     const { learners, nonce: run } = this.#peer;
     return {
       run,
@@ -317,8 +330,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     };
   }
 
-  #answered(link: LinkToken, state: FleetLink, { zxid, extension }: PingMessage): void {
-    state.zxid = zxid;
+  #answered(link: LinkToken, state: FleetLink, { extension }: PingMessage): void {
     if (extension?.leaving === undefined) return;
     this.reports.fromLearner(link, extension);
     const sender = this.#peer.learners.get(link)?.serverId;
@@ -390,9 +402,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     const state = record.part(FleetLink);
     const { connection, report } = state;
     state.joined ??= mark;
-    // An observer of release 0.3.0 acknowledges only pings.
-    const acked = isFollower || report !== undefined ? learner.acked : state.zxid;
-    const behindSince = this.#marks.exceededAt(acked, state.joined, isFollower);
+    const behindSince = this.#marks.exceededAt(learner.acked, state.joined, isFollower);
     return {
       id,
       connection,

@@ -4,7 +4,7 @@ import type { LinkToken } from '../../zab/outbox.ts';
 
 const KEPT_DECISIONS = 10;
 
-/** What the leader keeps for each learner that can read reports. */
+/** What the leader keeps for each learner that has answered a ping. */
 interface Reader {
   /** The learner's unanswered inquiry, if any. */
   inquiry?: number;
@@ -64,7 +64,6 @@ export class FleetReports {
     this.#describe = undefined;
   }
 
-  /** A learner of release 0.3.0 never extends a ping. It must get no report, which might exceed its limit. */
   fromLearner(link: LinkToken, { inquiry }: Extension): void {
     const reader = this.#readers.get(link) ?? { decisions: [] };
     reader.inquiry = inquiry ?? reader.inquiry;

@@ -18,9 +18,6 @@ interface DirectoryState {
   readonly content: Content;
 }
 
-/** The fields that every write of the record takes from the running instance. */
-type Traits = Pick<InstanceRecord, 'isRehearsal' | 'isSealed'>;
-
 /**
  * What an instance knows of its data directory. The *record* is what it remembers across restarts: its id, its promises
  * in the ballot, and its ensemble. Other instances see a change of the record only once it is durable. Otherwise an
@@ -32,7 +29,7 @@ export class InstanceDirectory {
   /** Called when a write of the record has become durable. */
   stored: () => void = () => {};
   readonly #file: InstanceFile;
-  readonly #traits: () => Traits;
+  readonly #isRehearsal: true | undefined;
   readonly #logger: Logger;
   /** The record that is durable, and the one that is once all writes have ended. */
   #record: InstanceRecord;
@@ -44,12 +41,12 @@ export class InstanceDirectory {
   constructor(
     file: InstanceFile,
     { record, hosts, seed, content }: DirectoryState,
-    traits: () => Traits,
+    isRehearsal: true | undefined,
     logger: Logger,
   ) {
     this.hostNames = new HostNames(hosts);
     this.#file = file;
-    this.#traits = traits;
+    this.#isRehearsal = isRehearsal;
     this.#logger = logger;
     this.#record = record;
     this.#nextRecord = record;
@@ -96,7 +93,8 @@ export class InstanceDirectory {
 
   /** Writes the record, and then makes it the one that other instances see. */
   async store(changed: InstanceRecord = this.#nextRecord): Promise<void> {
-    const record = { forgotten: this.#nextRecord.forgotten, ...changed, ...this.#traits(), hosts: this.hostNames.all };
+    const current = { isRehearsal: this.#isRehearsal, hosts: this.hostNames.all };
+    const record = { forgotten: this.#nextRecord.forgotten, ...changed, ...current };
     this.#nextRecord = record;
     await this.#file.write(record);
     this.#record = record;

@@ -24,8 +24,6 @@ export interface InstanceRecord extends BallotState {
   readonly forgotten?: readonly string[];
   /** Keeps a backup of this directory that is made by hand from counting as one of the real fleet. */
   readonly isRehearsal?: true;
-  /** Whether the instance has seen every member encrypt, and therefore refuses plaintext. */
-  readonly isSealed?: boolean;
   /** The hosts of the other instances that it has met. */
   readonly hosts?: readonly NamedHost[];
 }
@@ -157,7 +155,8 @@ export class InstanceFile {
   }
 
   *#write(record: InstanceRecord): Steps<void> {
-    const json = JSON.stringify(record);
+    // Without `isSealed`, an instance that is rolled back to 0.7.0 would accept plaintext.
+    const json = JSON.stringify({ ...record, isSealed: true });
     yield* this.#disk.remove(`${this.#directory}/${INSTANCE_FILE}.tmp`);
     yield* this.#disk.replace(this.#directory, INSTANCE_FILE, bytesOf(`${json}\n${checksumOf(json)}\n`));
   }

@@ -19,7 +19,7 @@ const MANUAL_CHANGE =
 
 /** Creates the node, which calls `ended` when it stops. */
 export function createMember(start: Start, ensemble: EnsembleInfo, ended: () => Promise<void>): InstanceNode {
-  const { fleet, host, logger, directory, slot, encryption, presence } = start;
+  const { fleet, host, logger, directory, slot, presence } = start;
   const { id, hasServed, forgotten } = directory.record;
   const { peers, place } = presence;
   const address = (): Address => peers.ownAddress ?? { host: '127.0.0.1', port: slot.port };
@@ -36,7 +36,6 @@ export function createMember(start: Start, ensemble: EnsembleInfo, ended: () => 
     isEmpty: () => presence.isEmpty,
     place,
     backupRota: host.backups?.rota,
-    plaintext: () => encryption.plaintext,
     node,
     replica: guided!,
     ensemble,

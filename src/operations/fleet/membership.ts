@@ -5,20 +5,19 @@ import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { memoizeLast } from '../../base/util/memoize-last.ts';
 import { isSameData } from '../../base/util/same-data.ts';
 import { silent } from '../../client/session/listeners.ts';
-import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
 import { type Address, formatAddress } from '../../server/membership/instance-address.ts';
-import { type Guidance, NO_VERDICT, type Place } from '../../server/node/guidance.ts';
+import type { Guidance, Place } from '../../server/node/guidance.ts';
 import type { ResolvedFleet } from '../../server/options/fleet.ts';
 import { configText, serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import type { BackupRota } from './backup-rota.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import { Departure, type DepartureHost } from './departure.ts';
 import type { PeerInstance, Peers } from './peers.ts';
-import { type InstanceState, specOf } from './status.ts';
+import { type InstanceState, LEADS, specOf } from './status.ts';
 
 export interface MembershipHost extends DepartureHost {
   readonly fleet: ResolvedFleet;
-  readonly peers: Pick<Peers, 'all' | 'get' | 'ownAddress' | 'announce' | 'query' | 'probe'>;
+  readonly peers: Pick<Peers, 'all' | 'get' | 'ownAddress' | 'announce' | 'probe' | 'incompatible'>;
   readonly place?: Place;
   readonly backupRota?: BackupRota;
   /** The ensemble that the instance has stored. */
@@ -28,7 +27,6 @@ export interface MembershipHost extends DepartureHost {
   readonly client: Address | undefined;
   /** The address of this instance, or a guess while that is unknown. */
   address(): Address;
-  plaintext(): Plaintext;
   /** See {@link InstanceState.isEmpty}. */
   isEmpty?(): boolean;
   /** The shutdown no longer needs a quorum for its own work. */
@@ -81,7 +79,7 @@ export class FleetMembership {
     const config = version.isZero() ? ensemble.config : configText(servers, version);
     return {
       ensemble: { ...ensemble, id: this.ensembleId, config },
-      ...(this.#isLeader && { leader: this.#leaderState }),
+      ...(this.#isLeader && { leader: LEADS }),
       backups: this.#host.backupRota?.state,
       isLeaving: this.#isLeaving,
       isDraining: this.#departure?.isDraining,
@@ -97,13 +95,6 @@ export class FleetMembership {
     return node.serving && node.role === 'leading';
   }
 
-  /** The verdict in the form in which instances of release 0.3.0 read it. */
-  get #leaderState(): InstanceState['leader'] {
-    const { failuresTolerated, released } = this.#host.replica.verdict ?? NO_VERDICT;
-    const leaving = this.#host.peers.all.filter(({ status }) => status.isLeaving).map(({ status }) => status.id);
-    return { failuresTolerated, needed: leaving.filter((id) => !released.includes(id)) };
-  }
-
   get ensembleId(): string {
     return this.#host.node.ensembleId ?? this.#host.ensemble.id;
   }
@@ -117,17 +108,15 @@ export class FleetMembership {
     this.#host.backupRota?.update();
     this.#isNew &&= !node.serving;
     const before = this.#failuresTolerated;
-    const verdict = replica.verdict ?? peers.get(node.leaderId)?.status.leader;
-    this.#failuresTolerated = node.serving ? (verdict?.failuresTolerated ?? 0) : 0;
-    const hasChanged = this.#failuresTolerated !== before;
+    this.#failuresTolerated = node.serving ? replica.verdict.failuresTolerated : 0;
     this.#reportConflicts();
     this.#guide();
-    if (isLeader && (hasChanged || !wasLeader)) peers.announce();
+    if (isLeader && !wasLeader) peers.announce();
     this.#departure?.update();
-    const warning = replica.verdict?.warning;
+    const { warning } = replica.verdict;
     if (warning !== undefined && warning !== this.#warning) this.#host.alarm(warning);
     this.#warning = warning;
-    if (hasChanged) node.emit('failuresTolerated', this.#failuresTolerated);
+    if (this.#failuresTolerated !== before) node.emit('failuresTolerated', this.#failuresTolerated);
   }
 
   /** Keeps this instance unready even if it serves as a member, or ends that. */
@@ -139,12 +128,11 @@ export class FleetMembership {
 
   /** Reports the shutdown to the leader, which then passes this instance's vote on, if it can. */
   leave(): void {
-    const { node, peers, replica } = this.#host;
+    const { node } = this.#host;
     this.#departure = new Departure(this.#host);
     this.update();
     // The report travels with the answer to a ping, which a sync causes at once.
     if (node.serving) node.sync().catch(() => {});
-    if (replica.verdict === null) void peers.query(node.leaderId);
   }
 
   /** After {@link leave}, waits until the fleet no longer needs this instance. */
@@ -207,8 +195,7 @@ export class FleetMembership {
       autopilot: { voters, replaceAfter, stableAfter },
       isNew: this.#isNew,
       isHeldBack: this.#isHeldBack,
-      plaintext: this.#host.plaintext(),
-      failuresTolerated: this.#failuresTolerated,
+      incompatible: peers.incompatible.map(({ status }) => status.id),
       foreignRefusals: this.#foreignRefusals,
       split: this.#split,
       backedUpAt: this.#host.backupRota?.backedUpAt,

@@ -54,7 +54,10 @@ export function leaderlessReason(
 }
 
 const isRefusing = (voter: ServerSpec, { gaps }: QueryRound): boolean =>
-  gaps.some((gap) => gap.startsWith(`${formatAddress(addressOf(voter))} `) && gap.includes('authentication failed'));
+  gaps.some(
+    (gap) =>
+      gap.startsWith(`${formatAddress(addressOf(voter))} `) && /authentication failed|does not encrypt/.test(gap),
+  );
 
 /** The id and the address remain, because several instances can run on one host. */
 function describe(voter: ServerSpec, found: readonly InstanceState[]): string {

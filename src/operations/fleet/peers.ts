@@ -5,6 +5,7 @@ import type { Discovery } from './discovery.ts';
 import type { DiscoveryPort } from './discovery-port.ts';
 import { chooseHost } from './own-address.ts';
 import type { Pace } from './pace.ts';
+import { incompatibilityOf, PROTOCOL } from './protocol.ts';
 import { QueryLane } from './query-lane.ts';
 import { type InstanceState, type InstanceStatus, MAX_INSTANCES } from './status.ts';
 
@@ -33,6 +34,12 @@ export interface PeerInstance {
   readonly address: Address;
   /** Monotonic ms. */
   readonly heardAt: number;
+}
+
+/** An instance whose release cannot run beside this one. */
+export interface IncompatibleInstance extends PeerInstance {
+  /** Names the instance, and says how to upgrade. */
+  readonly problem: string;
 }
 
 /** The result of the last query of every known address. */
@@ -65,6 +72,8 @@ export interface PeersHost {
   state(): InstanceState;
   /** A status has arrived, or a query has failed. */
   changed(): void;
+  /** Called once for each process that is refused for its release. */
+  warn(text: string): void;
 }
 
 /** An address that is queried. Times are monotonic ms. */
@@ -95,6 +104,7 @@ export class Peers {
   readonly #host: PeersHost;
   readonly #entries = new Map<string, Entry>();
   readonly #peers = new Map<number, PeerInstance>();
+  readonly #incompatible = new Map<number, IncompatibleInstance>();
   readonly #lanes: Readonly<Record<'silent' | 'responsive', QueryLane>>;
   #ownHost: string | undefined;
   /** Whether `#ownHost` was chosen with a result from every known address. */
@@ -110,11 +120,12 @@ export class Peers {
     this.#ownHost = host.slot.host;
     this.#addedAt = host.clock.now();
     host.port.responder = (request, source) => {
+      const refusal = this.#screen(request, source);
       // The source is no substitute for `host`: it might be a proxy, or an address at which the instance does not
       // listen.
-      this.#received(request, request.host);
+      if (refusal === undefined) this.#received(request, request.host);
       host.changed();
-      return { ...this.#status(), source };
+      return refusal === undefined ? { ...this.#status(), source } : undefined;
     };
   }
 
@@ -125,6 +136,11 @@ export class Peers {
 
   get all(): readonly PeerInstance[] {
     return [...this.#peers.values()];
+  }
+
+  /** The instances that are refused for their release. They are no peers, and their addresses count as gaps. */
+  get incompatible(): readonly IncompatibleInstance[] {
+    return [...this.#incompatible.values()];
   }
 
   /** The known instances whose last query has timed out. They might only be slow. */
@@ -181,14 +197,6 @@ export class Peers {
       const entry = this.#entries.get(formatAddress(address));
       if (entry?.isInFlight === false) void this.#refresh(entry);
     }
-  }
-
-  /** Exchanges the status with one instance. Undefined if it does not respond at its last known address. */
-  async query(id: number | undefined): Promise<InstanceStatus | undefined> {
-    const peer = this.get(id);
-    const result = peer && (await this.#exchange(peer.address));
-    if (peer !== undefined) this.#host.changed();
-    return typeof result === 'object' && result.id === id ? result : undefined;
   }
 
   /** Exchanges the status with an address. A process that is `silent` might only be paused, or cut off. */
@@ -295,7 +303,8 @@ export class Peers {
   #forgetOld(): void {
     const oldest = this.#host.clock.now() - RETENTION;
     for (const [key, { seenAt }] of this.#entries) if (seenAt < oldest) this.#entries.delete(key);
-    for (const [id, { heardAt }] of this.#peers) if (heardAt < oldest) this.#peers.delete(id);
+    for (const instances of [this.#peers, this.#incompatible])
+      for (const [id, { heardAt }] of instances) if (heardAt < oldest) instances.delete(id);
   }
 
   async #refresh(entry: Entry, lane?: QueryLane): Promise<void> {
@@ -333,9 +342,24 @@ export class Peers {
   async #exchange(address: Address): Promise<InstanceStatus | string> {
     const result = await this.#host.port.query(address, () => this.#status());
     if (typeof result === 'string') return result;
+    const refusal = this.#screen(result, address.host);
+    if (refusal !== undefined) return refusal;
     if (!this.#isForeign(result)) this.add(address);
     this.#received(result, address.host);
     return result;
+  }
+
+  /** Records whether the sender of a status can run beside this instance. Returns the reason if it cannot. */
+  #screen(status: InstanceStatus, host: string): string | undefined {
+    const before = this.#incompatible.get(status.id);
+    const reason = incompatibilityOf(status);
+    if (reason === undefined) return void this.#incompatible.delete(status.id);
+    const peer = peerOf(status, host, this.#host.clock.now());
+    const problem = `the instance at ${formatAddress(peer.address)} is refused, because it ${reason}`;
+    this.#peers.delete(status.id);
+    this.#incompatible.set(status.id, { ...peer, problem });
+    if (before?.status.run !== status.run) this.#host.warn(problem);
+    return `it ${reason}`;
   }
 
   #isForeign({ ensemble }: InstanceStatus): boolean {
@@ -367,7 +391,15 @@ export class Peers {
       ...address,
       age: Math.ceil(now - seenAt),
     }));
-    return { ...this.#host.state(), run, seq: this.#seq++, host: this.#ownHost, port: slot.port, known };
+    return {
+      ...this.#host.state(),
+      protocol: PROTOCOL,
+      run,
+      seq: this.#seq++,
+      host: this.#ownHost,
+      port: slot.port,
+      known,
+    };
   }
 }
 

@@ -20,7 +20,7 @@ interface PollView {
   readonly isTentative: boolean;
   /** Whether the option `ensembleId` is set. */
   readonly isPinned: boolean;
-  /** Whether the encryption needs the status of every member. */
+  /** Whether a rotation of the secret needs the status of every member. */
   readonly watchesMembers: boolean;
   canPropose(): boolean;
 }

@@ -1,5 +1,4 @@
 import type { ServerSpec } from '../../api/members.ts';
-import { asError } from '../../base/util/assert.ts';
 import { isLoopback } from '../../base/util/ip-address.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import type { Logger } from '../../seams/logger.ts';
@@ -92,6 +91,7 @@ export class Presence {
       ensembleId: () => this.#ensembleId,
       state: () => this.state,
       changed: () => this.update(),
+      warn: host.warn,
     });
     void this.#poll();
   }
@@ -109,7 +109,7 @@ export class Presence {
   /** What the other instances are told. */
   get state(): InstanceState {
     const { host, life } = this.#parts;
-    const { directory, encryption } = this.#claim;
+    const { directory, rotation } = this.#claim;
     const { id, promised, accepted, ensemble, lost } = directory.record;
     const membership = this.member?.membership;
     const own = {
@@ -123,7 +123,7 @@ export class Presence {
       place: this.place,
       hostName: host.hostName,
       hosts: membership?.isActive === false ? directory.hostNames.of(voterIds(membership.latestMembers)) : undefined,
-      encryption: encryption.state,
+      encryption: rotation.state,
     };
     const data = ensemble === undefined && this.#data;
     return { ...own, ...data, ...(life.state === 'verifying' && { isTentative: true }), ...membership?.state };
@@ -160,7 +160,7 @@ export class Presence {
   update(): void {
     if (this.#isClosed) return;
     const isActive = this.member?.membership.isActive === true;
-    this.#updateEncryption(isActive);
+    if (isActive && this.#claim.rotation.isInProgress) this.#followRotation();
     this.#updateHostNames();
     this.member?.membership.update();
     if (this.#wasActive && !isActive) this.#lostAt = this.#parts.host.clock.now();
@@ -224,7 +224,7 @@ export class Presence {
 
   #paceAmong(members: readonly ServerSpec[]): Pace {
     const { host, life } = this.#parts;
-    const { directory, encryption } = this.#claim;
+    const { directory, rotation } = this.#claim;
     return choosePace({
       record: directory.record,
       peers: this.peers,
@@ -233,22 +233,15 @@ export class Presence {
       isInGrace: this.#graceLeft > 0,
       isTentative: life.state === 'verifying',
       isPinned: host.ensembleId !== undefined,
-      watchesMembers: encryption.watchesMembers,
+      watchesMembers: rotation.isInProgress,
       canPropose: () => obstacleOf(this.view) === null && backupToRestore(this.view) === undefined,
     });
   }
 
-  #updateEncryption(isActive: boolean): void {
-    const { logger } = this.#parts;
-    const { directory, encryption } = this.#claim;
-    const wasSealed = encryption.isSealed;
-    const members = this.#members.map(({ id }) => id).filter((id) => id !== directory.record.id);
-    encryption.update({ ensembleId: this.#ensembleId, members, peers: this.peers.all, isActive });
-    if (wasSealed || !encryption.isSealed) return;
-    directory.store().then(
-      () => logger('info', 'every member encrypts, so plaintext is refused from now on'),
-      (error) => logger('warn', `cannot record that plaintext is refused: ${asError(error).message}`),
-    );
+  #followRotation(): void {
+    const statuses = this.#members.map(({ id }) => this.peers.get(id)?.status);
+    const isOwn = (status?: InstanceState): boolean => (status?.ensemble?.id ?? this.#ensembleId) === this.#ensembleId;
+    this.#claim.rotation.update(statuses.map((status) => (isOwn(status) ? status?.encryption : undefined)));
   }
 
   readonly #updateHostNames = (): void => {

@@ -4,7 +4,6 @@ import { memoizeLast } from '../../base/util/memoize-last.ts';
 import { type Check, integer, listOf, optional, shape } from '../../base/util/shape.ts';
 import { MAX_SERVER_ID } from '../../client/session/session-id.ts';
 import { MAX_SECRETS } from '../../io/auth/secrets.ts';
-import type { Plaintext } from '../../io/transport/fleet-sockets.ts';
 import { isPlace } from '../../io/wire/extension.ts';
 import { type Address, isHost, MAX_PORT } from '../../server/membership/instance-address.ts';
 import { resolveServers } from '../../server/membership/resolve-servers.ts';
@@ -28,8 +27,12 @@ const LIMITS: JsonLimits = { depth: 16, values: 10 * MAX_INSTANCES };
 export interface EncryptionState {
   /** Identifies each of its secrets, first the one that it uses. */
   readonly secrets: readonly string[];
-  readonly plaintext: Plaintext;
+  /** Release 0.7.0 rejects a status without this field. */
+  readonly plaintext: 'refused';
 }
+
+/** What the leader reports as `leader`. Release 0.7.0 rejects a status without these fields, but does not use them. */
+export const LEADS = { failuresTolerated: 0, needed: [] } as const;
 
 /** What an instance that takes backups reports about them. */
 export interface BackupState {
@@ -51,12 +54,12 @@ export interface NamedHost {
 export interface InstanceState extends BallotState {
   /** Set once it belongs to an ensemble. */
   readonly ensemble?: EnsembleInfo;
-  /** Set while it has got no data from its ensemble. Releases up to 0.5.0 never send it. */
+  /** Set while it has got no data from its ensemble. */
   readonly isEmpty?: boolean;
   /** Until it has an ensemble: the id of an earlier one whose data is lost. It then founds no empty one. */
   readonly lost?: string;
-  /** Set while it is the leader. An instance that is shutting down waits while its id is `needed`. */
-  readonly leader?: { readonly failuresTolerated: number; readonly needed: readonly number[] };
+  /** Set while it is the leader. */
+  readonly leader?: object;
   readonly isLeaving?: boolean;
   /** Set while its shutdown still waits for jobs and writes, which need a quorum. */
   readonly isDraining?: boolean;
@@ -66,7 +69,7 @@ export interface InstanceState extends BallotState {
   readonly isTentative?: boolean;
   readonly client?: Address;
   readonly place?: Place;
-  /** The name of its host or container. Releases up to 0.5.0 send none. */
+  /** The name of its host or container. */
   readonly hostName?: string;
   /** While it does not serve: the hosts of the other voters, for instances that have never met them. */
   readonly hosts?: readonly NamedHost[];
@@ -77,14 +80,14 @@ export interface InstanceState extends BallotState {
    * there is none, or null if it cannot tell.
    */
   readonly backup?: string | null;
-  /** Releases up to 0.5.0 send none. */
   readonly backups?: BackupState;
-  /** Absent on a connection in plaintext, and from an instance of release 0.3.0. */
   readonly encryption?: EncryptionState;
 }
 
 /** A request, or a response. */
 export interface InstanceStatus extends InstanceState {
+  /** See protocol.ts. */
+  readonly protocol?: number;
   /** A random number that identifies the process. */
   readonly run: number;
   /** Orders the messages of one run. */
@@ -154,7 +157,7 @@ export const isInstanceState = shape(STATE) as (value: unknown) => value is Inst
 /** Unknown fields are allowed, for later releases. */
 export const isInstanceStatus = shape({
   ...STATE,
-  leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId, MAX_INSTANCES) })),
+  leader: optional(shape({})),
   isEmpty: optional(isFlag),
   isLeaving: optional(isFlag),
   isDraining: optional(isFlag),
@@ -165,7 +168,8 @@ export const isInstanceStatus = shape({
   backup: optional((value) => value === null || isWord(value)),
   backups: optional(shape({ ledger: isLedger, version: integer(0), lastFailure: integer(0), isAvailable: isFlag })),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
-  encryption: optional(shape({ secrets: listOf(isWord, MAX_SECRETS), plaintext: isWord })),
+  encryption: optional(shape({ secrets: listOf(isWord, MAX_SECRETS) })),
+  protocol: optional(integer(0)),
   run: integer(0),
   seq: integer(0),
   host: optional(isHost),

@@ -35,7 +35,7 @@ export interface Progress {
   readonly heardAt: number;
   /** The instance has every write on disk that was made before this time. Infinity if it has them all. */
   readonly behindSince: number;
-  /** What the instance has said on its connection. Undefined for the leader, and for an instance of release 0.3.0. */
+  /** What the instance has said on its connection. Undefined for the leader, and before its first reply to a ping. */
   readonly report?: LinkReport;
 }
 
@@ -57,8 +57,6 @@ export interface Survey {
 export interface Surveyed {
   readonly guidance: Guidance;
   readonly reports: FleetReports;
-  /** Null while this server follows a leader of release 0.3.0. */
-  readonly verdict: Verdict | null;
   /** How long a ping or a write can stay unanswered, in ms. */
   readonly patience: number;
   survey(): Survey;

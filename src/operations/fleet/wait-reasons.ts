@@ -15,17 +15,18 @@ export function waitReason(start: Start): string {
     return `it is restoring the newest backup (${view.backup}), which takes longer for a large tree. If this lasts, check the store and the disk`;
   if (life.state === 'abandoning')
     return 'it is stopping its replica, to leave an ensemble whose data is lost. If this lasts, check the disk';
-  if (member === null) return backups?.failure ?? obstacleOf(view) ?? foundingStep(view);
+  if (member === null)
+    return presence.peers.incompatible[0]?.problem ?? backups?.failure ?? obstacleOf(view) ?? foundingStep(view);
   return hindranceOf(start, member) ?? outageReason(start, member);
 }
 
 /** What holds back the start even if the node serves. */
 export function hindranceOf(
-  { fleet, directory, encryption, presence }: Start,
+  { fleet, directory, rotation, presence }: Start,
   { node }: InstanceNode,
 ): string | undefined {
   // A rollout with a wrong secret must stop at its first instance.
-  const mismatch = encryption.mismatchWith(presence.peers.round.peers);
+  const mismatch = rotation.mismatchWith(presence.peers.round.peers);
   if (mismatch !== undefined) return mismatch;
   // The first writes of an instance that has founded the ensemble from its data would be on one disk.
   const isAlone =
@@ -43,6 +44,9 @@ export function outageReason({ presence }: Start, { node, membership }: Instance
   const { round } = presence.peers;
   const leader = round.peers.find(({ status }) => status.leader !== undefined);
   if (leader !== undefined) return synchronising(`at ${formatAddress(leader.address)}`);
+  // The advice for missing voters would destroy the data of those that are only refused.
+  const [refused] = presence.peers.incompatible;
+  if (refused !== undefined) return refused.problem;
   const advice = presence.seemsLost ? (presence.backups?.failure ?? noDataAdvice(presence.view)) : undefined;
   return leaderlessReason(presence.state, membership.latestMembers, round, advice);
 }

@@ -44,7 +44,7 @@ import { Footprint } from './footprint.ts';
  * its own. Related transactions thus share a round without conflicts, and unrelated ones do not wait for each other.
  *
  * After a conflict a lane takes turns for the key at fault. That cannot protect one that keeps losing at different keys,
- * so it then queues for the whole map, and other transactions let it pass. Release 0.5.0 uses only that queue.
+ * so it then queues for the whole map, and other transactions let it pass.
  */
 
 /** After this many conflicts, one at yet another key makes a transaction queue for the whole map. */

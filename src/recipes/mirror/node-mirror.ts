@@ -22,15 +22,13 @@ export class NodeMirror extends MirrorView {
   /** What the last event said. */
   #wasCurrent: boolean;
 
-  /** The changes that `feed` gets are not emitted. A node of an earlier release gives it none. */
+  /** The changes that `feed` gets are not emitted. */
   constructor(node: EnsembleNode, path: string, clock: Clock, feed?: Feed) {
     super(node, path);
     this.tree = node.tree;
     this.#node = node;
     this.#clock = clock;
-    this.#stopWatch =
-      internalsOf(node).follow?.(this.path, this.#changed, feed) ??
-      node.watch(this.path, this.#changed, { recursive: true });
+    this.#stopWatch = internalsOf(node).follow!(this.path, this.#changed, feed);
     this.#wasCurrent = this.isCurrent;
     this.#stopContact = onContact(node, this.#report);
     node.on('serving', this.#report);

@@ -128,7 +128,7 @@ async function planCounts(context: QueueContext, calls: readonly Call[], signal:
     const { version, cversion, dataLength } = element.stat;
     // A crash before the handler starts must not cost the last attempt.
     if (calls[i].write.entry.attempts + version + 1 >= attempts) return undefined;
-    // Release 0.5.0 ignores refunds, so an element that has had one must not need another.
+    // A claim that never starts would use one more of the few refunds that the element has for shutdowns.
     if (cversion > 0) return undefined;
     bytes += dataLength;
     return bytes > SHARED_BYTES ? undefined : { type: 'setData', path: paths[i], data: element.data, version };

@@ -32,16 +32,16 @@ export interface Fence {
   readonly paths: readonly string[];
   /** Whether this process knows that it has ended. */
   isOver(): boolean;
-  /** Aborted once the hold has ended for good. A fence from release 0.5.0 in the same process has none. */
-  readonly ended: AbortSignal | undefined;
+  /** Aborted once the hold has ended for good. */
+  readonly ended: AbortSignal;
   /** That of the node whose shutdown waits for the hold. */
   readonly drain: Drain | undefined;
   /** Set if the next holder reuses the path. The check then proves something only in the holder's own session. */
   readonly session?: Session;
   /** The path of a delivery's claim. */
   readonly payer?: string;
-  /** Each hold of which the fence consists has one. A fence from a release before 0.7.0 has none. */
-  readonly unseen?: readonly UnseenWrites[];
+  /** Each hold of which the fence consists has one. */
+  readonly unseen: readonly UnseenWrites[];
 }
 
 /**
@@ -54,7 +54,7 @@ export interface UnseenWrites {
 }
 
 /** Counts a write that `session` is about to send. Call the result once, with the write's error if it has one. */
-export function countWrite({ unseen = [] }: Fence, session: Session): (error?: unknown) => void {
+export function countWrite({ unseen }: Fence, session: Session): (error?: unknown) => void {
   for (const writes of unseen) writes.count++;
   return (error) => {
     if (isUnknown(error)) return;

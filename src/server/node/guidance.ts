@@ -1,12 +1,18 @@
 import type { ServerSpec } from '../../api/members.ts';
+import type { ServerAddress } from '../../seams/transport.ts';
 import type { ExtensionMetrics } from '../replica/hooks.ts';
-import type { Routing } from '../replica/transport-manager.ts';
 
 /*
  * What the two halves of a fleet's instance tell each other. The half beside the application discovers the other
  * instances and sends *guidance*. The half beside the replica runs the autopilot and returns its *verdict*. Both are in
  * `operations/fleet`. Their messages are declared here, because the link to a replica thread carries them.
  */
+
+/** The credentials of a fleet. The first secret is used, and all are accepted. */
+export interface FleetLogin {
+  readonly name: string;
+  readonly secrets: readonly string[];
+}
 
 /** The failure domains of an instance, besides its address. */
 export interface Place {
@@ -22,7 +28,7 @@ export interface InstanceReport {
   readonly spec?: ServerSpec;
   /** Whether the instance is shutting down. */
   readonly isLeaving: boolean;
-  /** Undefined for a release before 0.5.0. */
+  /** Undefined in a test ensemble. */
   readonly place?: Place;
 }
 
@@ -37,7 +43,11 @@ export interface AutopilotOptions {
 }
 
 /** What the fleet layer provides to a replica. It contains no functions, so that it can be sent to a thread. */
-export interface Guidance extends Routing {
+export interface Guidance extends FleetLogin {
+  /** The current addresses of this server and of others. */
+  readonly addresses: readonly ServerAddress[];
+  /** The ids of the instances whose release cannot run beside this one. */
+  readonly incompatible: readonly number[];
   /** Whether this server id has never served, so that an empty history cannot mean lost writes. */
   readonly isNew: boolean;
   /** Whether the start waits even if this server is a member, because its secrets do not suit the fleet. */
@@ -53,8 +63,6 @@ export interface Guidance extends Routing {
   readonly backedUpAt?: number;
   /** This instance, and what the others have said on the discovery port. */
   readonly instances: readonly (InstanceReport & { readonly id: number })[];
-  /** What the leader has said on the discovery port. It counts only if the leader sends no {@link Verdict}. */
-  readonly failuresTolerated: number;
 }
 
 /** The conclusions of the leader's autopilot. */
@@ -62,7 +70,7 @@ export interface Verdict {
   readonly failuresTolerated: number;
   /** The instances that are shutting down and need not wait any longer. A learner is told only about itself. */
   readonly released: readonly number[];
-  /** Whether one machine or zone has a majority of the votes. Undefined without a leader that reports it. */
+  /** Whether one machine or zone has a majority of the votes. Undefined without a leader. */
   readonly isConcentrated?: boolean;
   /** Only at the leader: the warning about that, if one is due. */
   readonly warning?: string;
@@ -74,15 +82,12 @@ export const NO_VERDICT: Verdict = { failuresTolerated: 0, released: [] };
 export interface Guided {
   /** Must first be called before the replica starts. */
   guide(guidance: Guidance): void;
-  /** Null while it follows a leader of release 0.3.0, which reports only on the discovery port. */
-  readonly verdict: Verdict | null;
+  /** The verdict that the replica has reached as the leader, or has last heard from its leader. */
+  readonly verdict: Verdict;
   /** Can be called in the replica's turn. */
   verdictChanged: () => void;
 }
 
-export function fleetMetrics(guidance: Guidance | undefined, verdict: Verdict | null): ExtensionMetrics {
-  if (guidance === undefined) return {};
-  const { failuresTolerated } = verdict ?? guidance;
-  const isConcentrated = verdict?.isConcentrated;
+export function fleetMetrics({ failuresTolerated, isConcentrated }: Verdict): ExtensionMetrics {
   return { failuresTolerated, ...(isConcentrated !== undefined && { majorityInOneDomain: Number(isConcentrated) }) };
 }

@@ -26,7 +26,6 @@ export interface FleetSettings {
   readonly name?: string;
   readonly voters?: number;
   readonly secret?: SecretOption;
-  readonly allowPlaintext?: boolean;
   readonly host?: string;
   readonly listenHost?: string;
   readonly port?: number;
@@ -46,7 +45,6 @@ export interface ResolvedFleet {
   readonly name: string;
   /** The first is used, and all are accepted. Without the option, the name is the secret. */
   readonly secrets: readonly string[];
-  readonly allowPlaintext: boolean;
   readonly voters: number;
   /** The instance takes the first that is free. */
   readonly slots: readonly Slot[];
@@ -69,7 +67,7 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
   if (zone !== undefined && !isLabel(zone))
     throw badOption('zone', 'must have up to 100 ASCII characters, without spaces', zone);
   const defaultPort = integerOption('port', settings.port ?? DEFAULTS.fleet.port, 1, MAX_PORT);
-  const { voters, replaceAfter, allowPlaintext } = valuesOf(FLEET_SETTINGS, settings);
+  const { voters, replaceAfter } = valuesOf(FLEET_SETTINGS, settings);
   const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
   const isLocal = slots.every((slot) => isLoopback(slot.host ?? '')) && isLoopback(listenHost ?? 'localhost');
   if (secret !== undefined) warnIfWeak('secret', secrets, warn, [name]);
@@ -77,13 +75,10 @@ export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet
     warn(
       `option secret is not set, so any process that reaches this instance can join its ensemble. ${HOW_TO_MAKE_SECRET}`,
     );
-  if (allowPlaintext)
-    warn('option allowPlaintext lets connections between instances go unencrypted; remove it after the rollback');
   return {
     discover,
     name,
     secrets,
-    allowPlaintext,
     voters,
     slots,
     defaultPort,

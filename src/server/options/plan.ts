@@ -150,8 +150,7 @@ export function planJoin(given: JoinOptions, platform: Platform, warn: Warn): Jo
 
 export function planInstance(given: FleetOptions, platform: Platform, warn: Warn): InstancePlan {
   const checked = check(ownOptions(given, 'fleet', warn), platform, warn);
-  const { discover, name, voters, secret, allowPlaintext, host, port, replaceAfter, zone, backups, signal, ...own } =
-    checked;
+  const { discover, name, voters, secret, host, port, replaceAfter, zone, backups, signal, ...own } = checked;
   if (!own.dataDir)
     throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this instance');
   const fleet = resolveFleet(checked, warn);

@@ -69,7 +69,6 @@ export const FLEET_SETTINGS = {
   // A replacement needs the old and the new voters together, and more would only slow down every write.
   voters: integer({ default: 3, min: 1, max: 15 }),
   replaceAfter: integer({ default: 5000, min: 100 }),
-  allowPlaintext: toggle({ default: false }),
 };
 
 /** The defaults of the options that are nested, or have a check of their own. */

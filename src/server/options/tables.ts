@@ -230,7 +230,6 @@ export const ENSEMBLE_NODE_RULES = {
   name: string,
   voters: number,
   secret: secrets,
-  allowPlaintext: boolean,
   host: string,
   port: number,
   replaceAfter: number,

@@ -13,17 +13,7 @@ export type AnyOptions = Partial<EnsembleNodeOptions & JoinSettings & FleetOptio
 export type WayToStart = Form | 'join';
 
 /** The options that only a fleet has. */
-export const FLEET_ONLY = [
-  'name',
-  'voters',
-  'secret',
-  'allowPlaintext',
-  'host',
-  'port',
-  'replaceAfter',
-  'zone',
-  'backups',
-] as const;
+export const FLEET_ONLY = ['name', 'voters', 'secret', 'host', 'port', 'replaceAfter', 'zone', 'backups'] as const;
 
 /** The options that a fleet determines, with what to use instead. */
 const NOT_WITH_DISCOVER: Readonly<Partial<Record<keyof AnyOptions, string>>> = {

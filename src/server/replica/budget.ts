@@ -8,7 +8,7 @@ import type { ResolvedOptions } from '../options/resolve.ts';
 /** A limit on the footprint of the tree. The object is replaced when something changes. */
 export interface Budget {
   readonly bytes: number;
-  /** Undefined without a limit, and if it comes from a leader of release 0.5.0. */
+  /** Undefined without a limit. */
   readonly limiter?: Limiter;
   /** At an observer that holds less than the voters: their budget, which alone causes refusals. */
   readonly ofVoters?: Budget;

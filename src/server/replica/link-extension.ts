@@ -20,8 +20,9 @@ import type { Routing } from './transport-manager.ts';
  * fields of messages that the servers send anyway (docs/internals/protocol/extension.md). Such a message is a
  * *carrier*.
  *
- * An extension only adds fields: it cannot drop, delay or reorder a message. It runs in the replica's thread, so a busy
- * application cannot make a healthy server look silent. The driver calls its extensions in the order of their list.
+ * An extension can add fields and refuse a server, but it cannot change, delay or reorder the protocol's messages. It
+ * runs in the replica's thread, so a busy application cannot make a healthy server look silent. The driver calls its
+ * extensions in the order of their list.
  */
 
 /** A ping, its reply, or the message with which a learner introduces itself. */
@@ -37,6 +38,8 @@ export type LinkEnd = 'this end' | 'other end';
 
 /** The events of the driver that an extension receives. */
 export interface LinkExtension {
+  /** Whether to treat a server as unreachable: its votes are ignored, and it cannot introduce itself as a learner. */
+  refuses?(serverId: number): boolean;
   /** Returns the fields to add to an outgoing message. */
   sending(record: LinkRecord, message: Carrier): Extension | undefined;
   /** A message has arrived, and the protocol gets it next. */

@@ -512,7 +512,12 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const record = this.#links.get(link);
     if (record === undefined) return;
     if (message.type === Packet.PING) record.pingedAt = this.#peer.now;
+    else if (this.#refuses(message.serverId)) return this.#drop(link, `server ${message.serverId} is refused`);
     for (const extension of this.#extensions) extension.received(record, message);
+  }
+
+  #refuses(serverId: number): boolean {
+    return this.#extensions.some((extension) => extension.refuses?.(serverId));
   }
 
   linkDrained(link: QuorumLink): void {
@@ -529,6 +534,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   election(from: number, message: ElectionMessage): void {
+    if (this.#refuses(from)) return;
     for (const extension of this.#extensions) extension.election?.(from, message);
     if (this.#life.state !== 'repairing') this.#step((peer) => peer.electionMessage(from, message));
   }

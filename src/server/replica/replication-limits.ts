@@ -1,7 +1,7 @@
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
 
-/** Limit on queued request bytes from a learner that has no request window: Apache ZooKeeper or an earlier release. */
+/** Limit on queued request bytes from a learner that has no request window, such as Apache ZooKeeper. */
 const MAX_FORWARDED = 1 << 30;
 /** No window shrinks below this many bytes, which still hold hundreds of small writes. */
 const MIN_WINDOW = 128 * 1024;

@@ -1,5 +1,3 @@
-import { type FleetLogin, FleetSockets, type Plaintext } from '../../io/transport/fleet-sockets.ts';
-import { addressedAuth } from '../../io/transport/quorum-handshake.ts';
 import type { TcpOpenOptions } from '../../io/transport/tcp.ts';
 import type { OpenTransport, ServerAddress, TransportHandler } from '../../seams/transport.ts';
 import type { EnsembleConfig } from '../../zab/ensemble-config.ts';
@@ -9,8 +7,7 @@ import type { ResolvedOptions } from '../options/resolve.ts';
 const MIN_OPEN_TIMEOUT = 2000;
 
 /** How to reach the other servers, if they share a secret and their addresses can change. */
-export interface Routing extends FleetLogin {
-  readonly plaintext: Plaintext;
+export interface Routing extends Required<Pick<TcpOpenOptions, 'logins' | 'secure'>> {
   /** The current addresses of this server and of others. They override those in the configuration. */
   readonly addresses: readonly ServerAddress[];
 }
@@ -30,7 +27,6 @@ export class TransportManager {
   #closed: (() => void) | null = null;
   #opening = new AbortController();
   #routing: Routing | undefined;
-  #fleetSockets: FleetSockets | undefined;
 
   constructor(options: ResolvedOptions, ensemble: EnsembleConfig, handler: TransportHandler) {
     this.#options = options;
@@ -58,8 +54,6 @@ export class TransportManager {
   /** Uses the credentials and addresses of `routing` from now on. */
   route(routing: Routing): void {
     this.#routing = routing;
-    this.#fleetSockets ??= new FleetSockets(routing);
-    this.#fleetSockets.setPlaintext(routing.plaintext);
     this.#relocate();
   }
 
@@ -75,19 +69,18 @@ export class TransportManager {
 
   /** Opens the transport with the current members. `done` is not called after {@link close}. */
   open(done: (error: Error | null) => void, electionPortBindRetry = this.#options.electionPortBindRetry): void {
-    const { id, transport, clock, random, logger, election, initTime, leaderTimeout, maxRequestBytes } = this.#options;
+    const { transport, clock, logger, election, initTime, leaderTimeout, maxRequestBytes } = this.#options;
     // A learner recognises a blocked quorum port only if its attempt fails before `initLimit` ends the role.
     const connectTimeout = Math.min(Math.ceil(0.8 * initTime), 5000);
     const servers = this.#servers;
-    const [routing, fleetSockets] = [this.#routing, this.#fleetSockets];
+    const routing = this.#routing;
     this.#listenAddress = this.self;
     this.#known = addressesOf([...servers, this.#listenAddress]);
     const options: TcpOpenOptions = {
       self: this.#listenAddress,
       servers,
       acceptsOthers: this.#ensemble.learnsFromVotes,
-      ...(routing && { logins: addressedAuth(id, routing, random) }),
-      ...(fleetSockets && { secure: (sockets) => fleetSockets.over(sockets) }),
+      ...(routing && { logins: routing.logins, secure: routing.secure }),
       clock,
       logger,
       election,

@@ -86,7 +86,7 @@ export type ToApplication =
   | { readonly kind: 'budget'; readonly budget: Budget }
   | { readonly kind: 'cutOff'; readonly isCutOff: boolean }
   | { readonly kind: 'paused'; readonly ms: number }
-  | { readonly kind: 'verdict'; readonly verdict: Verdict | null }
+  | { readonly kind: 'verdict'; readonly verdict: Verdict }
   | {
       readonly kind: 'log';
       readonly level: LogLevel;

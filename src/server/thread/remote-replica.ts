@@ -60,7 +60,7 @@ export class RemoteReplica implements Engine, Guided {
   tree = new ZnodeTree();
   servers: readonly ConfigServer[];
   readonly self: ConfigServer;
-  verdict: Verdict | null = NO_VERDICT;
+  verdict: Verdict = NO_VERDICT;
   budget = NO_BUDGET;
   startStep = STARTING_THREAD;
   verdictChanged = (): void => {};
@@ -178,7 +178,8 @@ export class RemoteReplica implements Engine, Guided {
 
   metrics(): Record<string, number> {
     const queued = (this.#metrics.queued ?? 0) + this.#window.queue.length;
-    return { ...this.#metrics, queued, ...fleetMetrics(this.#guidance, this.serving ? this.verdict : NO_VERDICT) };
+    const ofFleet = this.#guidance && fleetMetrics(this.serving ? this.verdict : NO_VERDICT);
+    return { ...this.#metrics, queued, ...ofFleet };
   }
 
   guide(guidance: Guidance): void {

@@ -72,7 +72,6 @@ export class MemoryFleet {
       isNew: former === undefined && spec.role !== 'observer',
       client: spec.client as MembershipHost['client'],
       address: () => addressOf(spec),
-      plaintext: () => 'refused',
     });
     this.#memberships.set(instance, membership);
     return membership;
@@ -110,7 +109,7 @@ export class MemoryFleet {
       ownAddress: addressOf(this.#specOf(self)),
       get,
       announce: () => this.changed(),
-      query: async (id) => get(id)?.status,
+      incompatible: [],
       probe: async ({ port }) => reached().find(({ address }) => address.port === port)?.status ?? 'absent',
     };
   }

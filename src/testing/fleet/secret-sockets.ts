@@ -4,7 +4,6 @@ import { type Octets, octetsFromBytes, octetsToBytes, toHex } from '../../base/u
 import type { Clock } from '../../seams/clock.ts';
 import {
   type EncryptingSockets,
-  OTHER_SECRET,
   type SecretSocket,
   type SecretSockets,
   type SharedSecrets,
@@ -84,7 +83,7 @@ function dial(
       input += octetsFromBytes(chunk);
       if (input[0] !== TLS_HANDSHAKE) return fail('TLS_PLAIN_PORT');
       if (input.length < HELLO_BYTES) return;
-      if (fingerprintIn(input) !== fingerprint) return fail('TLS_UNKNOWN_AUTHORITY');
+      if (fingerprintIn(input) !== fingerprint) return fail('TLS_WRONG_SECRET');
       const calls = held;
       held = null;
       for (const call of calls) call();
@@ -94,7 +93,7 @@ function dial(
     ended: () => (held === null ? handler.ended() : fail('TLS_PLAIN_PORT')),
     closed(reason) {
       if (held !== null && isConnected && reason !== '') fault ??= 'TLS_PLAIN_PORT';
-      handler.closed(fault === 'TLS_UNKNOWN_AUTHORITY' ? OTHER_SECRET : (fault ?? reason), fault);
+      handler.closed(fault ?? reason, fault);
     },
   });
   return secured(socket, 0, (call) => (held === null ? call() : void held.push(call)));

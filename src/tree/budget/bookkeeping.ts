@@ -1,7 +1,6 @@
 import type Long from 'long';
 import { QUEUE, QUEUE_MARKS, SCHEDULE } from '../../base/model/recipe-names.ts';
 import type { Octets } from '../../base/util/bytes.ts';
-import { LAST_BACKUP_PATH } from '../paths.ts';
 import {
   claimAt,
   isMapEntry,
@@ -91,7 +90,7 @@ function rightOf({ path, how, data }: Change, tree: Paths): Right | undefined {
   if (how === 'deleted' || how === 'ephemeral') return undefined;
   const state = stateAt(path, tree);
   if (state === SCHEDULE.history && (data?.length ?? 0) > RECORD_BYTES) return RECORD;
-  if (state !== undefined || path === LAST_BACKUP_PATH) return UPKEEP;
+  if (state !== undefined) return UPKEEP;
   if (!isBlank(data)) return undefined;
   if (how === 'set' || isStructure(path, tree)) return UPKEEP;
   return how === 'item' || isMapEntry(path, tree) ? undefined : BLANK;

@@ -5,8 +5,7 @@ import type { QuorumRules } from '../quorum.ts';
 import { compareHistories, type Vote, voteOf } from './vote.ts';
 
 /**
- * How long a server that does not probe can leave probes unanswered, in ms. Earlier releases repeat their vote at least
- * twice in this time.
+ * How long a server that does not probe can leave probes unanswered, in ms. Such a server is Apache ZooKeeper.
  */
 export const REACHABILITY_TIMEOUT = 5000;
 /** Probes and heartbeats per timeout. */

@@ -54,7 +54,7 @@ export class LearnerHandle {
   bit: VoterSet = 0;
   acceptedEpoch = 0;
   takesLeaderAcks = false;
-  /** From FOLLOWERINFO or OBSERVERINFO. Undefined for Apache ZooKeeper and earlier releases. */
+  /** From FOLLOWERINFO or OBSERVERINFO. Undefined for Apache ZooKeeper. */
   extension: Extension | undefined;
   /** Evidence that it has diverged, provided that the other voters confirm this leader. */
   contradiction: string | undefined;

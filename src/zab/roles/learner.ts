@@ -115,7 +115,7 @@ export abstract class Learner {
   #lastHeard: number;
   /** The configuration from NEWLEADER. It takes effect when the leader is established. */
   #config: string | null = null;
-  /** The last extension that the leader has sent. Undefined for Apache ZooKeeper and earlier releases. */
+  /** The last extension that the leader has sent. Undefined for Apache ZooKeeper. */
   #extension: Extension | undefined;
   #reportsProgress = false;
   /** Whether the leader has announced `leases`. */
@@ -508,7 +508,7 @@ export abstract class Learner {
     const { history, screen } = this.ctx;
     if (this.#snapshotOnly) return this.fail('received DIFF, but a snapshot is required');
     if (this.#extension === undefined && screen.abstains && counterOf(upTo) !== 0) {
-      // An earlier release does not know that an empty voter needs its history in one atomic step.
+      // Apache ZooKeeper does not know that an empty voter needs its history in one atomic step.
       return this.#retryWithSnapshot('received DIFF, but a voter without history requires a snapshot');
     }
     if (this.#verifies(history.lastLogged)) this.#beginSync(upTo);

@@ -10,18 +10,13 @@ import { some } from '../../support/thorough.ts';
 import { eventually } from '../../support/waiting.ts';
 import { RollingFleet } from '../../unit/operations/fleet/rolling-fleet.ts';
 import { treeOf } from '../releases/release.ts';
+import { PREVIOUS } from '../releases/releases.ts';
 import { buildRelease } from './release-build.ts';
 
-/* One server after the other moves between a release and this version, while clients write. */
+/* One server after the other moves between the previous release and this version, while clients write. */
 
-const COMMITS = {
-  '0.1.0': '12646c3',
-  '0.2.0': 'b6114b9',
-  '0.3.0': 'bc18f75c',
-  '0.4.0': 'c07c989f',
-  '0.5.0': '37cbb266',
-  '0.6.0': '8f3415c9',
-};
+/** The last release whose instances this version can tell from those of the previous one. */
+const TOO_OLD = '37cbb266';
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const WAIT = { timeout: 90_000 };
 
@@ -29,11 +24,11 @@ type Version = typeof createEnsembleNode;
 
 const folder = temporaryDirectory('upgrade');
 const current: Version = createEnsembleNode;
-const releases = new Map<string, Version>();
+let released: Version;
 
 beforeAll(async () => {
-  for (const [release, commit] of Object.entries(COMMITS))
-    releases.set(release, (await buildRelease(folder, commit)).createEnsembleNode);
+  released = (await buildRelease(folder, PREVIOUS.commit)).createEnsembleNode;
+  await buildRelease(folder, TOO_OLD);
 });
 
 /**
@@ -78,30 +73,13 @@ class Writers {
 // A member that returns is beyond the leader's log, and gets a snapshot.
 const SHORT_LOG = { snapCount: 20, commitLogCount: 1 };
 
-test.for(
-  some(
-    [
-      { release: '0.1.0', order: 'last', settings: {} },
-      { release: '0.2.0', order: 'last', settings: {} },
-      { release: '0.3.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-      { release: '0.4.0', order: 'last', settings: { leaderTimeout: 2000 } },
-      { release: '0.5.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-      { release: '0.6.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-    ],
-    [
-      { release: '0.1.0', order: 'first', settings: SHORT_LOG },
-      { release: '0.2.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-      { release: '0.3.0', order: 'last', settings: { leaderTimeout: 2000 } },
-      { release: '0.4.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
-      { release: '0.5.0', order: 'last', settings: { leaderTimeout: 2000 } },
-      { release: '0.6.0', order: 'last', settings: { leaderTimeout: 2000 } },
-    ],
-  ),
-)('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
-  const { release, order, settings } = scenario;
-  const released = releases.get(release)!;
+test.for([
+  { order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+  { order: 'last', settings: { leaderTimeout: 2000 } },
+])('static members upgrade, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
+  const { order, settings } = scenario;
   const [servers, ports] = [await loopbackServers(3), await freePorts(3)];
-  const dataDirOf = (id: number): string => join(folder, release, order, String(id));
+  const dataDirOf = (id: number): string => join(folder, order, String(id));
   const nodes: EnsembleNode[] = [];
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
   const start = (version: Version, id: number): Promise<void> => {
@@ -149,50 +127,39 @@ test.for(
   for (const { id } of servers)
     identities.add(readFileSync(join(dataDirOf(id), 'version-2', IDENTITY_FILE), 'utf8').split('\n')[0]);
   expect([...identities]).toEqual([expect.stringMatching(/^[\da-f]{16}$/)]);
-  console.log(`${release}, leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
+  console.log(`leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
 });
 
-// Most of their time passes while the instances wait before they refuse plaintext.
 describe.concurrent('a fleet of processes under load', () => {
-  const buildOf = (release: keyof typeof COMMITS): string =>
-    pathToFileURL(join(folder, COMMITS[release], 'dist/index.cjs')).href;
-  const PLAINTEXT = buildOf('0.3.0');
+  const buildOf = (commit: string): string => pathToFileURL(join(folder, commit, 'dist/index.cjs')).href;
+  const RELEASED = buildOf(PREVIOUS.commit);
   const CURRENT = pathToFileURL(join(ROOT, 'dist/index.js')).href;
-  const SEALED = 'plaintext is refused from now on';
   const [OLD, NEW] = ['a', 'b'].map((digit) => digit.repeat(64));
 
-  test.for(some(['kept'], ['empty']))('upgrades from 0.3.0 on %s disks, and rolls back', (disks) =>
-    RollingFleet.run(PLAINTEXT, { secret: OLD }, async (fleet) => {
-      await fleet.roll(CURRENT, { secret: OLD }, disks);
-      await fleet.logged(SEALED);
-      await fleet.refuses(PLAINTEXT, { secret: OLD }, 'does not encrypt: it is not an instance');
-      await fleet.roll(CURRENT, { secret: OLD, allowPlaintext: true }, disks);
-      await fleet.roll(PLAINTEXT, { secret: OLD }, disks);
-    }),
-  );
+  // An empty instance needs the status of the others, and one with data does not.
+  test('upgrades and rolls back on empty disks', () =>
+    RollingFleet.run(RELEASED, { secret: OLD }, async (fleet) => {
+      await fleet.roll(CURRENT, { secret: OLD }, 'empty');
+      await fleet.roll(RELEASED, { secret: OLD }, 'empty');
+    }));
 
-  test.for(some(['0.6.0'], ['0.4.0', '0.5.0']))(
-    'upgrades from %s on kept disks, and rolls back on empty ones',
-    (release) =>
-      RollingFleet.run(buildOf(release), { secret: OLD }, async (fleet) => {
-        await fleet.roll(CURRENT, { secret: OLD }, 'kept');
-        await fleet.refuses(PLAINTEXT, { secret: OLD }, 'does not encrypt: it is not an instance');
-        await fleet.roll(buildOf(release), { secret: OLD }, 'empty');
-      }),
-  );
+  test('refuses an instance of an older release', () =>
+    RollingFleet.run(CURRENT, { secret: OLD }, (fleet) =>
+      fleet.refuses(buildOf(TOO_OLD), { secret: OLD }, `Upgrade the fleet through ${PREVIOUS.version}, or stop all`),
+    ));
 
   // The steps of docs/operations/upgrading.md#roll-back.
-  test('rolls back to the previous release on kept disks, with its identity and its backups', () => {
+  test('upgrades and rolls back on kept disks, with its identity and its backups', () => {
     const to = join(folder, 'backups');
     mkdirSync(to);
     const options = { secret: OLD, backups: { to, every: 2000, keep: 1000 } };
     const backups = (): string[] => readdirSync(to).filter((name) => name.startsWith('backup.'));
     const nextBackup = (count = backups().length) => eventually('a backup', () => backups().length > count, WAIT);
-    return RollingFleet.run(buildOf('0.6.0'), options, async (fleet) => {
+    return RollingFleet.run(RELEASED, options, async (fleet) => {
       await nextBackup(0);
-      await fleet.roll(CURRENT, { ...options, manageGc: false });
+      await fleet.roll(CURRENT, options);
       await nextBackup();
-      await fleet.roll(buildOf('0.6.0'), options);
+      await fleet.roll(RELEASED, options);
       await nextBackup();
       await fleet.roll(CURRENT, options);
       const identities = new Set(backups().map((name) => name.split('.').at(-2)));

@@ -11,7 +11,7 @@ const FAILOVER = 1.2 * TIMEOUT + 100;
 const simulation = (options: Partial<SimulationOptions> = {}): Simulation =>
   createSimulation({ seed: 1, ensemble: { leaderTimeout: TIMEOUT }, ...options });
 
-/** The others see this `leaderTimeout` of the server. Undefined: none, as of Apache ZooKeeper and earlier releases. */
+/** The others see this `leaderTimeout` of the server. Undefined: none, as of Apache ZooKeeper. */
 function announce(sim: Simulation, id: number, leaderTimeout: number | undefined): void {
   sim.filterVotes((from, _to, message, send) => {
     if (from !== id || message.kind !== 'notification') return true;

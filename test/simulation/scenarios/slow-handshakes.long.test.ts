@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { addressedAuth } from '../../../src/io/transport/quorum-handshake.ts';
 import { tcpTransport } from '../../../src/io/transport/tcp.ts';
+import { addressedAuth } from '../../../src/operations/fleet/sockets.ts';
 import { createSimulation } from '../../../src/testing/simulation.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { outsiders, write } from '../sim/outsiders.ts';

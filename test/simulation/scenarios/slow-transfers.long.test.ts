@@ -54,7 +54,7 @@ async function expectSlowStart(sim, ...ids) {
   await create(await sim.openSession(ids[0]), '/after');
 }
 
-/** These learners behave like those of earlier releases. */
+/** These learners behave like those of Apache ZooKeeper. */
 function withoutReports(sim) {
   sim.filterSends((_from, _to, message) => {
     if (isPacket(message, 'FOLLOWERINFO', 'LEADERINFO')) message.extension.progress = undefined;

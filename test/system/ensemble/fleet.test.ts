@@ -14,9 +14,10 @@ import {
   systemClock,
   systemRandom,
 } from '../../../src/index.ts';
-import { FleetSockets } from '../../../src/io/transport/fleet-sockets.ts';
 import { readZooCfgOrDirectory } from '../../../src/nodejs/zoo-cfg/zoo-cfg-file.ts';
 import { Exchange } from '../../../src/operations/fleet/exchange.ts';
+import { PROTOCOL } from '../../../src/operations/fleet/protocol.ts';
+import { fleetSockets } from '../../../src/operations/fleet/sockets.ts';
 import type { InstanceStatus } from '../../../src/operations/fleet/status.ts';
 import { forceMembers } from '../../../src/operations/zoo-cfg/forced-members.ts';
 import { temporaryDirectory } from '../../support/directories.ts';
@@ -185,7 +186,7 @@ test('bad input on the discovery port closes only that connection', async () => 
   const node = await start(0, { discover: listOf([port]), voters: 1 });
   await once(connectTcp(port, '127.0.0.1').end('GET / HTTP/1.1\r\n\r\n').resume(), 'close');
   const login = { name: 'shop', secrets: ['s'] };
-  const parts = { sockets: new FleetSockets(login).over(nodeSockets()), clock: systemClock(), random: systemRandom() };
+  const parts = { sockets: fleetSockets(nodeSockets(), login), clock: systemClock(), random: systemRandom() };
   const send = (request: unknown) =>
     new Promise((resolve) => {
       Exchange.dial(
@@ -196,7 +197,7 @@ test('bad input on the discovery port closes only that connection', async () => 
         () => {},
       );
     });
-  const valid = { id: 5, run: 1, seq: 1, port: 1, known: [] };
+  const valid = { protocol: PROTOCOL, id: 5, run: 1, seq: 1, port: 1, known: [] };
   const ensemble = { id: node.ensembleId, config: 'version=ff' };
   for (const bad of [
     null,

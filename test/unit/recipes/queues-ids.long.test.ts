@@ -11,7 +11,7 @@ const links = (): number[] => [namesIn('marks/ids').length, namesIn('marks/tags'
 const valuesIn = async (queue: Queue<string>): Promise<string[]> =>
   (await run(queue.takeAll(1000))).map(({ value }) => value);
 
-/** Completes every element as kazoo and earlier releases do. */
+/** Completes every element as kazoo does. */
 const consumeWithoutIds = (session: Session): Promise<unknown> =>
   run(session.multi(namesIn('entries').map((name) => ({ type: 'delete', path: `${PATH}/entries/${name}` }))));
 

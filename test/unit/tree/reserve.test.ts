@@ -173,7 +173,3 @@ test('a flood of writes with a margin leaves room for the others in their accoun
   flood((i) => multi(container(i), { ...TICKET, path: `/c${i}/lock-` }));
   expect(err(multi(TICKET, TICKET, TICKET))).toBe(0);
 });
-
-test('a full fleet can record its backup', () => {
-  expect(full(1, 1000).err(create('/zookeeper/last-backup', data(80)))).toBe(0);
-});

@@ -5,7 +5,7 @@ import { PeerState } from '../../../src/zab/messages.ts';
 import { FakeContext, z } from './fake.ts';
 import { Ensemble } from './leader-rig.ts';
 
-/* Peers that send no extension: Apache ZooKeeper and earlier releases. */
+/* Peers that send no extension, as Apache ZooKeeper does. */
 
 const NO_DATABASE = z(0xffffffff, 0xffffffff);
 const withHistory = { committed: [z(1, 1)], acceptedEpoch: 1, currentEpoch: 1 };

@@ -5,7 +5,7 @@ import { Ensemble } from './leader-rig.ts';
 
 it.each([
   ['one COMMIT to a follower that takes cumulative ones', { cumulativeCommits: true }, ['1.3']],
-  ['every COMMIT to an earlier release', {}, ['1.1', '1.2', '1.3']],
+  ['every COMMIT to Apache ZooKeeper', {}, ['1.1', '1.2', '1.3']],
   ['every COMMIT to Apache ZooKeeper', undefined, ['1.1', '1.2', '1.3']],
 ])('the leader sends %s', (_, extension, zxids) => {
   const e = new Ensemble().establish();

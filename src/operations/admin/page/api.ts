@@ -27,7 +27,7 @@ export interface DecisionView {
 
 /** See src/operations/admin/fleet-overview.ts. */
 export interface FleetView {
-  readonly state: 'current' | 'no quorum' | 'no answer' | 'old leader' | 'not permitted';
+  readonly state: 'current' | 'no quorum' | 'no answer' | 'not permitted';
   readonly leaderId: number | null;
   readonly targetVoters: number | null;
   readonly failuresTolerated: number | null;
@@ -52,8 +52,8 @@ export interface Overview extends Status {
   readonly version: string;
   readonly time: number;
   readonly members: readonly MemberView[];
-  /** Null for static members. Absent if a load balancer has chosen an instance of release 0.3.0. */
-  readonly fleet?: FleetView | null;
+  /** Null for static members. */
+  readonly fleet: FleetView | null;
   /** The bounds of the number of further failures that the quorum survives. -1 stands for no quorum. */
   readonly tolerated: { readonly least: number; readonly most: number };
   /** Whether this server is replacing a corrupt or diverged history. */

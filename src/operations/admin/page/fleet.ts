@@ -6,7 +6,6 @@ import { time } from './format.ts';
 const OBSTACLES: Readonly<Record<Exclude<FleetView['state'], 'current'>, string>> = {
   'no quorum': 'Health is unknown, because this instance has no quorum. These are the members that it last knew.',
   'no answer': 'Health is unknown, because the leader did not answer this instance in time.',
-  'old leader': 'Health is unknown until the leader is upgraded: release 0.3.0 does not report it.',
   'not permitted': 'Only super users can see the health of the fleet.',
 };
 

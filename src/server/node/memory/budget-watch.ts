@@ -131,9 +131,7 @@ export class BudgetWatch {
   }
 
   #causeOf({ limiter }: Budget): [cause: string, remedy: string] {
-    if (limiter === undefined)
-      return ['a voter that a leader of release 0.5.0 does not name', 'give every voter more memory and disk space'];
-    const { id, by, host = this.#host.control.servers.find((server) => server.id === id)?.host } = limiter;
+    const { id, by, host = this.#host.control.servers.find((server) => server.id === id)?.host } = limiter!;
     const who = host ? `${host} (server ${id})` : `server ${id}`;
     if (by === 'disk') return [`the disk of ${who}`, 'enlarge its volume or remove other files from it'];
     if (by === 'memory') return [`the memory of ${who}`, 'give it more memory'];

@@ -1,6 +1,5 @@
 import { getOrAdd } from '../../../../src/base/util/get-or-add.ts';
 import type { Clock } from '../../../../src/seams/clock.ts';
-import { type EncryptingSockets, WITH_SECRETS } from '../../../../src/seams/secret-sockets.ts';
 import type { Sockets } from '../../../../src/seams/sockets.ts';
 import { FLEETS, type SimFleet } from '../../../../src/testing/fleet/fleet.ts';
 import { type Launch, SimInstance } from '../../../../src/testing/fleet/instance.ts';
@@ -9,18 +8,17 @@ import { ProbeFanOut } from '../../../../src/testing/probes/fan-out.ts';
 import { Violation } from '../../../../src/testing/probes/probe.ts';
 import type { Simulation } from '../../../../src/testing/simulation.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
-import type { Machine } from '../../../../src/testing/time/machine.ts';
 import { FIRST_CLIENT } from '../../../../src/testing/time/trace.ts';
 import { ApplicationThread } from './application.ts';
+import { posingAs, type Release } from './releases.ts';
 
 /** What is deployed on a machine. */
 export interface Deployment {
   readonly secret?: string | readonly string[];
-  readonly allowPlaintext?: boolean;
   readonly host?: string;
   readonly listenHost?: string;
-  /** Whether it connects like release 0.3.0, without encryption. */
-  readonly isOldRelease?: boolean;
+  /** The release that it seems to run, if that is not this one. */
+  readonly release?: Release;
 }
 
 interface Circumstances {
@@ -61,11 +59,8 @@ export class Environment {
   deployment: Deployment = { secret: 'secret' };
   /** Whether the network breaks off every TLS handshake. */
   breaksHandshakes = false;
-  /** The connections that instances have begun without TLS. */
-  plaintextConnections = 0;
   /** The latest epoch in which a server has served. */
   epoch = 0;
-  readonly #plaintext = new Set<{ readonly machine: Machine; readonly life: number }>();
   readonly #circumstances = new Map<number, Circumstances>();
 
   /** Must be created before an instance starts. */
@@ -93,10 +88,6 @@ export class Environment {
 
   get nextId(): number {
     return idsOf(this.sim.seed)[this.fleet.all.size];
-  }
-
-  get openPlaintextConnections(): number {
-    return [...this.#plaintext].filter(({ machine, life }) => machine.up && machine.life === life).length;
   }
 
   of({ id }: { readonly id: number }): Circumstances {
@@ -144,7 +135,7 @@ export class Environment {
   #launch(instance: SimInstance): Launch {
     const { machine, setup, hasThread } = instance;
     const { deployment } = this;
-    const { isOldRelease, ...options } = deployment;
+    const { release, ...options } = deployment;
     const application = new ApplicationThread(machine);
     Object.assign(this.of(instance), { deployment, application });
     const lookup: Sockets['lookup'] = (name, done) => {
@@ -157,35 +148,18 @@ export class Environment {
     };
     const connect: Sockets['connect'] = (host, port, handler) =>
       setup.sockets.connect(host, this.blocked.has(`${host}:${port}`) ? 1 : port, handler);
-    const secure = (inner: Sockets, clock: Clock): Sockets => ({
-      ...encrypting(inner, clock, () => this.breaksHandshakes),
-      connect: this.#counting(machine, inner),
-    });
+    const releaseAt = (host: string): Release | undefined => {
+      const other = this.instances.find(({ address }) => address === host);
+      return other && this.of(other).deployment?.release;
+    };
+    const secure = (inner: Sockets, clock: Clock): Sockets =>
+      posingAs(release, inner, releaseAt, (sockets) => encrypting(sockets, clock, () => this.breaksHandshakes));
     return {
-      settings: { ...this.fleet.settings, discover: 'app', name: 'shop', allowPlaintext: isOldRelease, ...options },
+      settings: { ...this.fleet.settings, discover: 'app', name: 'shop', ...options },
       sockets: { ...setup.sockets, connect, lookup },
-      secure: isOldRelease ? notEncrypting : secure,
+      secure,
       loop: hasThread ? application : undefined,
       logger: (_level, text, { reason } = {}) => this.lines.push(reason === undefined ? text : `${text} (${reason})`),
     };
   }
-
-  #counting(machine: Machine, sockets: Sockets): Sockets['connect'] {
-    return (host, port, handler) => {
-      const connection = { machine, life: machine.life };
-      this.plaintextConnections++;
-      this.#plaintext.add(connection);
-      const closed = (reason: string): void => {
-        this.#plaintext.delete(connection);
-        handler.closed(reason);
-      };
-      return sockets.connect(host, port, { ...handler, closed });
-    };
-  }
 }
-
-/** The sockets of release 0.3.0. */
-const notEncrypting = (sockets: Sockets): EncryptingSockets => ({
-  ...sockets,
-  [WITH_SECRETS]: ({ secrets }) => ({ ...sockets, fingerprints: secrets }),
-});

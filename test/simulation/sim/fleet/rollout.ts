@@ -9,9 +9,9 @@ export const rotation = (from: string, to: string): Deployment[] => [
   { secret: to },
 ];
 
-/** An upgrade to encryption, and then two rotations. */
+/** An upgrade from the previous release, and then two rotations. */
 const STAGES: readonly Deployment[] = [
-  { secret: 'secret', isOldRelease: true },
+  { secret: 'secret', release: 'previous' },
   { secret: 'secret' },
   ...rotation('secret', 'second'),
   ...rotation('second', 'third'),
@@ -44,8 +44,6 @@ export class Rollout {
       else if (this.#stage + 1 < STAGES.length) this.#env.deployment = STAGES[++this.#stage];
       await sim.advance(this.#chance.below(gap));
     }
-    // A rotation can stay unfinished. An old instance cannot, because the others might have removed and forgotten it.
-    if (this.#stage === 1) for (const { id } of this.#outdated) sim.crash(id);
     return [['rounds of an upgrade or a rotation', this.#stage - first]];
   }
 

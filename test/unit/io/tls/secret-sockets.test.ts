@@ -123,7 +123,7 @@ describe('sockets with a secret', () => {
     ['another scope', ['a'], 'fleet blog'],
   ] as const)('refuse %s on both sides', async ([, secrets, scope]) => {
     const { port, seen } = await listen(sockets(['a', 'b']));
-    expect(await dial(sockets(secrets, {}, scope), port)).toEqual(refusedWith('TLS_UNKNOWN_AUTHORITY'));
+    expect(await dial(sockets(secrets, {}, scope), port)).toEqual(refusedWith('TLS_WRONG_SECRET'));
     await expectRefusal(seen, /^127\.0\.0\.1: it (?:has a different secret|disconnected during the TLS handshake)$/);
   });
 
@@ -197,7 +197,7 @@ describe('a client with a secret', () => {
 
   it.for<[string, () => ConnectionOptions, string]>([
     ['the certificate but not its private key', () => impostorOf(SCOPE, 'a'), 'TLS_FAILED'],
-    ['the key of its second secret', () => holderOf('b'), 'TLS_UNKNOWN_AUTHORITY'],
+    ['the key of its second secret', () => holderOf('b'), 'TLS_WRONG_SECRET'],
     ['TLS 1.2', () => ({ ...holderOf('a'), maxVersion: 'TLSv1.2' }), 'TLS_FAILED'],
   ])('sends nothing to a port with %s', async ([, options, code]) => {
     const { port, received } = await listenTls(options());
@@ -223,7 +223,7 @@ describe('a secret next to certificates', () => {
     const { port, seen } = await listen(sockets(['a'], { listenTls: tls, portUnification: true }));
     for (const far of [sockets(['a']), sockets(['a'], { connectTls: tls }), nodeSockets()])
       expect(await dial(far, port)).toEqual(SERVED);
-    expect(await dial(sockets(['c']), port)).toEqual(refusedWith('TLS_UNKNOWN_AUTHORITY'));
+    expect(await dial(sockets(['c']), port)).toEqual(refusedWith('TLS_WRONG_SECRET'));
     expect(seen.accepted).toEqual([bySecret(0), BY_CERTIFICATE, PLAINTEXT]);
   });
 });

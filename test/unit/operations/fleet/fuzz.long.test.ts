@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { PROTOCOL } from '../../../../src/operations/fleet/protocol.ts';
 import { type Address, MAX_PORT } from '../../../../src/server/membership/instance-address.ts';
 import { Chance } from '../../../../src/testing/time/chance.ts';
 import { FleetRig } from './fleet-rig.ts';
@@ -9,7 +10,7 @@ import { type Conversation, framed, PORT, Stranger } from './stranger.ts';
 const SEEDS = Array.from({ length: Number(process.env.SEEDS ?? 3) }, (_, i) => i + 1);
 const MAX = Number.MAX_SAFE_INTEGER;
 const FOREIGN = '0123456789abcdef';
-const PLAIN = { id: 7, run: 1, seq: 0, port: PORT, known: [] };
+const PLAIN = { protocol: PROTOCOL, id: 7, run: 1, seq: 0, port: PORT, known: [] };
 
 const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
 const deadAddress = (i: number) => ({ host: `10.9.${i >> 8}.${i & 255}`, port: PORT, age: 0 });
@@ -82,6 +83,7 @@ function oddStatus(rig: FleetRig, chance: Chance, own: Address): Uint8Array {
   const count = (): number => chance.pick([0, 1, 3, 3, 3, 1001]);
   const status = {
     id: id(),
+    protocol: chance.pick([PROTOCOL, PROTOCOL, PROTOCOL, PROTOCOL + 1, 0, MAX]),
     run: chance.pick([0, 1, MAX]),
     seq: chance.pick([0, chance.below(1000), MAX]),
     host: maybe(host, 0.9),
@@ -90,7 +92,7 @@ function oddStatus(rig: FleetRig, chance: Chance, own: Address): Uint8Array {
     promised: maybe(ballot),
     accepted: maybe(() => ({ ballot: ballot(), plan: ensemble() }), 0.1),
     ensemble: maybe(ensemble, 0.3),
-    leader: maybe(() => ({ failuresTolerated: chance.pick([0, MAX]), needed: times(count(), id) })),
+    leader: maybe(() => ({})),
     isLeaving: maybe(() => chance.chance(0.5)),
     isTentative: maybe(() => chance.chance(0.5), 0.2),
     client: maybe(() => ({ host: host(), port: chance.pick([1, PORT + 1, 65535]) })),
@@ -124,14 +126,14 @@ test('a status within the limits is answered, and one beyond them only closes it
   const answers = (fields: object, size = 0): Promise<boolean> =>
     isAnswered(rig, stranger.send(rig.leader!, framed(JSON.stringify({ ...PLAIN, ...fields }).padEnd(size))));
   const known = (count: number) => times(count, (i) => ({ ...deadAddress(i), age: MAX }));
-  const leader = (count: number) => ({ failuresTolerated: 0, needed: times(count, (i) => i) });
+  const hosts = (count: number) => times(count, (id) => ({ id, name: 'app' }));
   const later = (depth: number): unknown => JSON.parse('['.repeat(depth) + ']'.repeat(depth));
   const ensemble = { id: FOREIGN, config: configOf(members(1000)) };
-  expect(await answers({ known: known(1000), leader: leader(1000), ensemble, later: later(15) }, 1 << 20)).toBe(true);
+  expect(await answers({ known: known(1000), hosts: hosts(1000), ensemble, later: later(15) }, 1 << 20)).toBe(true);
   expect(await answers({}, (1 << 20) + 1)).toBe(false);
   const excesses = [
     { known: known(1001) },
-    { leader: leader(1001) },
+    { hosts: hosts(1001) },
     { later: later(16) },
     { later: Array(10_000).fill(0) },
     ...BAD_CONFIGS.map((config) => ({ ensemble: { id: FOREIGN, config } })),

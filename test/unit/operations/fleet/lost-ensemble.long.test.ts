@@ -144,7 +144,7 @@ test.for([true, false])(
   },
 );
 
-test('an ensemble is not lost while most first voters respond, or an instance of 0.5.0 does', () => {
+test('an ensemble is not lost while most first voters respond, or an instance with its data does', () => {
   const voters = [1, 2, 3].map((id) => specOf(id, { host: `10.0.0.${id}`, port: 2880 }));
   const ensemble = { id: '0123456789abcdef', config: configText(voters, FIRST_VERSION) };
   const empty = { id: 1, ensemble, isEmpty: true };

@@ -208,7 +208,6 @@ test.each<[string, Row[], string | undefined, number?]>([
   ['waits until the spare has proved itself', [...crowded, placed({ ...observer, duration: 4999 }, 'c')], undefined],
   ['passes over a spare that keeps failing', [...crowded, placed({ ...observer, hasRelapsed: true }, 'c')], undefined],
   ['passes over a spare that is cut off', [...crowded, placed(cutOff(observer, 3), 'c')], undefined],
-  ['does not take an earlier release for another machine', [...crowded, observer], undefined],
   [
     'ranks a zone above a machine',
     [

@@ -22,8 +22,6 @@ const relay = new Relay();
 const [nodes, paths, lines]: [EnsembleNode[], string[], string[]] = [[], [], []];
 const abort = new AbortController();
 let [folder, port] = ['', 0];
-/** The number of connections before the fleet had formed. */
-let early = 0;
 
 async function start(n: number): Promise<void> {
   nodes[n - 1] = await createEnsembleNode({
@@ -53,11 +51,6 @@ beforeAll(async () => {
   [port] = await freePortRanges(1, PORTS.length);
   for (const n of IDS) await relay.listen(n, port);
   await Promise.all(IDS.map(start));
-  await eventually(
-    'all refuse plaintext',
-    () => lines.filter((line) => line.includes('plaintext is refused from now on')).length === IDS.length,
-  );
-  early = relay.links.length;
   await serving();
 });
 
@@ -76,8 +69,7 @@ afterEach(async () => {
     expect(node.tree.getChildren('/')).toHaveLength(paths.length + 1);
     expect(paths.map((path) => node.tree.getData(path)?.text())).toEqual(paths.map(() => VALUE));
   }
-  // A new instance asks in plaintext whether a port that has closed is an old instance. That gets no response.
-  const plaintext = relay.links.filter((link, i) => link.isPlaintext && (i >= early || link.seen.down.length > 0));
+  const plaintext = relay.links.filter((link) => link.isPlaintext);
   expect(plaintext.map((link) => link.port)).toEqual([]);
   const seen = Buffer.concat(relay.links.flatMap(({ seen }) => [seen.up, seen.down]));
   const texts = [
@@ -165,15 +157,4 @@ test('no instance falls back to plaintext if TLS handshakes are reset', async ()
     relay.cut();
     await retried(ports);
   }
-});
-
-test('no instance falls back to plaintext if TLS handshakes are reset while all instances restart', async () => {
-  await Promise.all(nodes.map((node) => node.stop()));
-  relay.resets = PORTS;
-  const started = Promise.all(IDS.map(start));
-  await retried(['discovery', 'election']);
-  relay.resets = ['quorum'];
-  await retried(['quorum']);
-  relay.resets = [];
-  await started;
 });

@@ -1,10 +1,6 @@
 import { expect, test } from 'vitest';
-import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { parseExtension } from '../../../../src/io/wire/extension.ts';
-import { fleetOverview } from '../../../../src/operations/admin/fleet-overview.ts';
 import { FleetReports } from '../../../../src/operations/fleet/fleet-reports.ts';
-import type { Surveyed } from '../../../../src/operations/fleet/survey.ts';
-import type { ServiceHost } from '../../../../src/server/node/service.ts';
 import type { Decision, FleetHealth } from '../../../../src/zab/extension.ts';
 
 const link = {};
@@ -45,7 +41,7 @@ test('sends no report that the learner would reject', () => {
   expect(leader.toLearner(link)).toBeUndefined();
 });
 
-test('sends each of the last ten decisions once, and none to release 0.3.0', () => {
+test('sends each of the last ten decisions once, and none before the learner has answered', () => {
   const leader = leaderOf(3);
   for (let step = 0; step < 12; step++) leader.record(decision(step));
   expect(leader.toLearner(link)).toBeUndefined();
@@ -59,14 +55,3 @@ test.each([{ decisions: [null] }, { inquiry: -1 }, { health: { ...healthOf(0), i
   'rejects %j',
   (report) => expect(parseExtension(JSON.stringify(report))).toBeUndefined(),
 );
-
-test('under a leader of release 0.3.0, the overview has only the failures tolerated', async () => {
-  const members = { version: makeZxid(1, 1), servers: [{ id: 1, host: 'a', quorumPort: 2881 }] };
-  const node = { serving: true, members, metrics: () => ({ failuresTolerated: 1 }) };
-  const fleet = { guidance: {}, verdict: null, reports: new FleetReports() } as Surveyed;
-  expect(await fleetOverview({ node } as unknown as ServiceHost, fleet, true)).toMatchObject({
-    state: 'old leader',
-    failuresTolerated: 1,
-    instances: [{ address: 'a:2880', problems: null }],
-  });
-});

@@ -65,7 +65,3 @@ test.each([
 ])('the list %j is refused', (secret, rule) => {
   expect(() => resolve({ secret })).toThrow(`option secret: ${rule}`);
 });
-
-test('allowPlaintext warns', () => {
-  expect(resolve({ secret: GOOD, allowPlaintext: true }).warnings).toEqual([expect.stringContaining('unencrypted')]);
-});

@@ -1,5 +1,5 @@
-import { FleetSockets } from '../../../../src/io/transport/fleet-sockets.ts';
 import { QuorumHandshake } from '../../../../src/io/transport/quorum-handshake.ts';
+import { fleetSockets } from '../../../../src/operations/fleet/sockets.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../../../src/seams/sockets.ts';
 import type { Address } from '../../../../src/server/membership/instance-address.ts';
 import type { SimInstance } from '../../../../src/testing/fleet/instance.ts';
@@ -34,7 +34,7 @@ export class Stranger {
     this.#host = rig.outsider();
     this.#host.machine.boot();
     const login = { name: LOGIN.username, secrets: [LOGIN.password] };
-    this.#sockets = new FleetSockets(login).over(encrypting(this.#host.setup.sockets, this.#host.machine.clock));
+    this.#sockets = fleetSockets(encrypting(this.#host.setup.sockets, this.#host.machine.clock), login);
   }
 
   get address(): Address {

@@ -115,7 +115,7 @@ describe('a client with a secret', () => {
 
   test('is refused at once if the secret is wrong', async () => {
     const error = await open(await start(), { secret: wrong }).catch((reason) => reason);
-    expect(error).toMatchObject({ fault: 'TLS_UNKNOWN_AUTHORITY', outcome: 'not-done' });
+    expect(error).toMatchObject({ fault: 'TLS_WRONG_SECRET', outcome: 'not-done' });
     expect(error.message).toContain('has a different secret');
     expect(error).toBeInstanceOf(TlsError);
     expect(inspect(error)).not.toContain(wrong);

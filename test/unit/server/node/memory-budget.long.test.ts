@@ -203,7 +203,6 @@ test.each([
   [{ id: 7, host: 'app-2', by: 'memory' }, 'the memory of app-2 (server 7). Delete data, or give it more memory'],
   [{ id: 7, host: 'app-2', by: 'option' }, 'app-2 (server 7). Delete data, or raise the option memoryBudget'],
   [{ id: 7 }, 'set by 10.0.0.7 (server 7). Delete data, or give it more memory, or raise'],
-  [undefined, 'a leader of release 0.5.0 does not name'],
 ])('a refusal explains the limiter %j', (limiter, text) => {
   const control = { tree: new ZnodeTree(), servers: [{ id: 7, host: '10.0.0.7' }], budget: { bytes: 1, limiter } };
   const watch = new BudgetWatch(
