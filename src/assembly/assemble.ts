@@ -13,6 +13,7 @@ import { identityOf, zabConfigOf } from '../server/replica/zab-config.ts';
 import { applicationOptions } from '../server/thread/application-options.ts';
 import { RemoteReplica, type RemoteReplicaParts } from '../server/thread/remote-replica.ts';
 import { ReplicaHost, type ReplicaHostParts } from '../server/thread/replica-host.ts';
+import type { Guide } from '../zab/context.ts';
 import { Peer, type Roles } from '../zab/peer.ts';
 import { Follower } from '../zab/roles/follower.ts';
 import { Leader } from '../zab/roles/leader.ts';
@@ -53,7 +54,7 @@ export function assembleNode(options: ResolvedOptions, parts: ReplicaParts): Ass
   return { node, replica: replica.get(), guided: fleet?.get() };
 }
 
-/** Wires the driver to the seams in `options` and to its peer. A fleet adds a link extension and the autopilot. */
+/** Wires the driver to the seams in `options` and to its peer. A fleet adds a link extension, a guide and the autopilot. */
 function replicaSide(options: ResolvedOptions, parts: ReplicaParts): ReplicaSide {
   const { services = [], slicing = defaultSlicing(options.clock) } = parts;
   const fleet = FORMS[options.form].hasAutopilot
@@ -61,14 +62,16 @@ function replicaSide(options: ResolvedOptions, parts: ReplicaParts): ReplicaSide
     : undefined;
   const extensions = fleet ? [fleet.create] : [];
   const autopilot = fleet ? [new AutopilotService(options.clock, fleet.get)] : [];
-  const peer = (state: PeerState): Peer => createPeer(options, slicing, state);
+  const guide = fleet && { isLeaving: (id: number): boolean => fleet.get().isLeaving(id) };
+  const peer = (state: PeerState): Peer => createPeer(options, slicing, state, guide);
   const replica = engineOf((hooks) => new Replica(options, { hooks, slicing, peer, extensions }), parts);
   return { replica, fleet, services: [...autopilot, ...services] };
 }
 
 /** Wires the protocol to the state that it shares with the driver, and to its roles. */
-function createPeer(options: ResolvedOptions, slicing: Slicing, { ensemble, history, out, machine }: PeerState): Peer {
-  const config = zabConfigOf(options, ensemble, slicing.bytes);
+function createPeer(options: ResolvedOptions, slicing: Slicing, state: PeerState, guide: Guide | undefined): Peer {
+  const { ensemble, history, out, machine } = state;
+  const config = zabConfigOf(options, ensemble, slicing.bytes, guide);
   const nonce = options.random.below(0x7fffffff);
   return new Peer(config, history, identityOf(options, out), out, machine, options.election, nonce, ROLES);
 }

@@ -52,6 +52,12 @@ export interface StateMachine {
   readonly snapshotConfig: string | null;
 }
 
+/** What a server can learn of the others by means outside the protocol. */
+export interface Guide {
+  /** Whether a server is known to be shutting down, so that another had better lead. */
+  isLeaving(id: number): boolean;
+}
+
 /**
  * A server's settings and limits. Times are in ms. `quorum`, `serverIds` and `ensemble` follow reconfigurations and can
  * change while a role lasts, so a role must recompute whatever it derives from them, such as voter bits.
@@ -75,6 +81,8 @@ export interface ZabConfig {
   /** The epoch that a restore would start now. A member might have accepted it during a failed restore. */
   readonly clockEpoch?: () => number;
   readonly ensemble: EnsembleConfig;
+  /** A server with a guide also learns of new members outside elections. */
+  readonly guide?: Guide;
 }
 
 /** The context shared by all roles. The driver sets `now` (monotonic ms) before each step. */
@@ -87,10 +95,6 @@ export interface ZabContext {
   readonly out: Outbox;
   readonly app: StateMachine;
   now: number;
-  /** Whether this server learns of new members outside elections too, as an instance of a fleet does. */
-  readonly isGuided?: boolean;
-  /** Whether a server is known to be shutting down, so that another had better lead. */
-  isLeaving?(id: number): boolean;
   /** Whether every requested write is durable. Only then does `history` show the final epochs. */
   readonly isDurable: boolean;
   /**

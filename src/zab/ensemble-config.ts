@@ -1,6 +1,6 @@
 import type Long from 'long';
 import { compareZxid, counterOf, formatZxid, parseZxidHex, ZXID_NONE } from '../base/model/zxid.ts';
-import type { Extension } from './extension.ts';
+import type { VoteExtension } from './extension.ts';
 import { MAX_PARTICIPANTS, QuorumRules } from './quorum.ts';
 
 /** A server in the configuration text. */
@@ -136,7 +136,7 @@ export class EnsembleConfig {
   }
 
   /** Processes another server's announcement. Returns whether it names previously unknown voters. */
-  noteAnnouncement(server: number, text: string, extension?: Extension): boolean {
+  noteAnnouncement(server: number, text: string, extension?: VoteExtension): boolean {
     const isPending = text.endsWith(`\n${PENDING}`);
     const committed = isPending ? parseZxidHex(extension?.configVersion ?? '') : versionOf(text);
     if (committed?.equals(this.version) === true) this.#informed.add(server);

@@ -1,3 +1,8 @@
+/*
+ * What this library adds to votes and to the packets of the quorum port (docs/internals/protocol/extension.md). Apache
+ * ZooKeeper neither sends nor reads it. An extension is plain JSON data, in which zxids are hexadecimal text.
+ */
+
 /**
  * How a server without history takes part in elections:
  *
@@ -8,45 +13,56 @@
  */
 export type EmptyMode = 'new' | 'wait' | 'vote' | 'restored';
 
-/**
- * What this library adds to votes and to the handshake of the quorum port
- * (docs/internals/protocol/extension.md). Apache ZooKeeper and earlier releases neither send nor read it. It
- * is plain JSON data: zxids are hexadecimal text.
- */
-export interface Extension {
-  /** The committed identity of the sender's ensemble. */
+/** What the sender knows of its ensemble's identity. */
+export interface IdentityFields {
+  /** The committed identity. */
   readonly ensemble?: string;
   /** An identity that is not known to be committed, and the epoch in which it was proposed. */
   readonly proposed?: string;
   readonly proposedEpoch?: number;
+}
+
+/** The end of the sender's history. */
+export interface HistoryFields {
   /** Present if the sender has no history. */
   readonly empty?: EmptyMode;
   /** The epoch of the sender's history, and its last zxid. In a notification, they also say that the sender probes. */
   readonly epoch?: number;
   readonly last?: string;
-  /** Whether the sender leads, and a quorum has adopted its history. */
-  readonly established?: boolean;
-  /** With FOLLOWERINFO and LEADERINFO: the link only transfers a history between two looking servers. */
-  readonly transfer?: boolean;
-  /** With a PING: it concerns the progress of a synchronisation. In the handshake: the sender accepts such PINGs. */
-  readonly progress?: boolean;
+}
 
-  // In a notification:
-  /** The sender's option, in ms. If this is present, the sender responds to heartbeats. */
-  readonly leaderTimeout?: number;
-  /** Makes the notification a heartbeat, which is not a vote. */
+/** What makes a notification a heartbeat, which is not a vote. */
+export interface HeartbeatFields {
   readonly heartbeat?: 'request' | 'reply';
-  /** With a heartbeat: the sender has not heard from its leader within the timeout. */
+  /** Whether the sender has not heard from its leader within the timeout. */
   readonly suspects?: boolean;
-  /** With a heartbeat: the bytes that the sender has sent and received on its quorum link with the recipient. */
+  /** The bytes that the sender has sent and received on its quorum link with the recipient. */
   readonly sent?: number;
   readonly received?: number;
-  /** The sender would not vote for the recipient. */
-  readonly declines?: boolean;
-  /** The version of the sender's committed configuration, while another one is pending. Also with SNAP. */
-  readonly configVersion?: string;
+}
 
-  // From a learner, with FOLLOWERINFO or OBSERVERINFO:
+/** The extension of a notification. */
+export interface VoteExtension extends Pick<IdentityFields, 'ensemble'>, HistoryFields, HeartbeatFields {
+  /** Whether the sender leads, and a quorum has adopted its history. */
+  readonly established?: boolean;
+  /** The sender's option, in ms. If this is present, the sender responds to heartbeats. */
+  readonly leaderTimeout?: number;
+  /** Whether the sender would not vote for the recipient. */
+  readonly declines?: boolean;
+  /** The version of the sender's committed configuration, while another one is pending. */
+  readonly configVersion?: string;
+}
+
+/** What both ends of a link say in their first packet. */
+export interface HandshakeFields extends IdentityFields, HistoryFields {
+  /** Whether the link only transfers a history between two looking servers. */
+  readonly transfer?: boolean;
+  /** Whether the sender accepts PINGs about the progress of a synchronisation. */
+  readonly progress?: boolean;
+}
+
+/** The extension of FOLLOWERINFO and OBSERVERINFO. */
+export interface LearnerExtension extends HandshakeFields {
   readonly storesIdentity?: boolean;
   /** The learner needs responses in request order only within each session. */
   readonly sessionOrder?: boolean;
@@ -62,104 +78,32 @@ export interface Extension {
   readonly mismatchEpoch?: number;
   /** The free space of its volume, in bytes. */
   readonly free?: number;
+  /** Its wall clock, in ms since 1970. */
+  readonly clock?: number;
+}
 
-  // From a leader:
+/** The extension of a leader's packets from LEADERINFO to UPTODATE. */
+export interface LeaderExtension extends HandshakeFields {
+  /** Whether a quorum has adopted its history. */
+  readonly established?: boolean;
   /** With LEADERINFO: it keeps the promise on which a hold rests, also across a restore. */
   readonly leases?: boolean;
   /** The fingerprint of the entry at which a synchronisation starts. */
   readonly fingerprint?: string;
   /** Why the learner's history is not a prefix of the leader's. */
   readonly diverged?: string;
+  /** With SNAP: the version of its committed configuration, while another one is pending. */
+  readonly configVersion?: string;
+}
 
-  // With about two PINGs per tick:
-  /** From the leader: the ensemble's time, in ms since 1970. It asks for `clock`. */
+/** The extension of a PING. It can have further fields, which the protocol does not read. */
+export interface PingExtension extends Pick<IdentityFields, 'ensemble'> {
+  /** Whether the PING concerns only the progress of a synchronisation. */
+  readonly progress?: boolean;
+  /** From the leader, about twice per tick: the ensemble's time, in ms since 1970. It asks for `clock`. */
   readonly time?: number;
   /** With `time`: how long ago a quorum last confirmed the leader, in ms. */
   readonly age?: number;
-  /** From a learner, also with FOLLOWERINFO or OBSERVERINFO: its wall clock, in ms since 1970. */
+  /** From a learner: its wall clock, in ms since 1970. */
   readonly clock?: number;
-
-  // With a PING in a fleet, whenever it has changed. From a learner:
-  /** Whether the instance is shutting down. */
-  readonly leaving?: boolean;
-  /** Its current addresses, as a line of the configuration. */
-  readonly entry?: string;
-  /** The voters that do not answer it on their election ports. */
-  readonly unreached?: readonly number[];
-  /** How often its event loop has been blocked for longer than `leaderTimeout`. */
-  readonly pauses?: number;
-  /** How many other processes with the leader's id it has recently followed. */
-  readonly leaderRestarts?: number;
-  /** Whether one of its disk writes is late. */
-  readonly stalled?: boolean;
-  /** Its failure domains. */
-  readonly place?: { readonly zone?: string; readonly machine: string };
-  /** The size of the tree that it can hold, in bytes. From the leader: the fleet's budget. */
-  readonly budget?: number;
-  /** What sets `budget`. */
-  readonly limiter?: {
-    readonly id: number;
-    readonly host?: string;
-    /** A later release can add reasons. */
-    readonly by?: 'memory' | 'disk' | 'option';
-  };
-  // From the leader:
-  /** A random number that identifies its process. */
-  readonly run?: number;
-  readonly failuresTolerated?: number;
-  /** Whether one machine or zone has a majority of the votes. */
-  readonly concentrated?: boolean;
-  /** Whether this learner is shutting down and need not wait any longer. */
-  readonly released?: boolean;
-  /** The decisions that it has not yet sent on this link. */
-  readonly decisions?: readonly Decision[];
-
-  // With a PING in a fleet, on demand:
-  /** From a learner: the number of a request for `health`. From the leader: the request that it answers. */
-  readonly inquiry?: number;
-  readonly health?: FleetHealth;
-}
-
-/** The server that sets a budget. One of release 0.5.0 reports neither its host name nor the reason. */
-export type Limiter = NonNullable<Extension['limiter']>;
-
-/**
- * Why an instance is unhealthy (docs/operations/admin-page.md#check-the-fleets-health). The union is part of the
- * messages that a user's transport carries, so a further member would break released programs.
- */
-export type Problem = 'down' | 'synchronising' | 'hung disk' | 'lagging' | 'flapping' | 'cut off' | 'shutting down';
-
-export interface InstanceDiagnosis {
-  readonly id: number;
-  /** That of its discovery port, if the leader knows it. */
-  readonly address: string | null;
-  readonly role: 'voter' | 'observer' | 'non-member';
-  /** Whether it could take over a vote now. */
-  readonly isSpare: boolean;
-  readonly problems: readonly Problem[];
-  /** The voters that it does not reach, although they are up. */
-  readonly cutOffFrom: readonly number[];
-  /** Whether its volume has too little room for the tree. Absent unless it is true. */
-  readonly isShortOfSpace?: boolean;
-}
-
-/** A fleet as its leader sees it. */
-export interface FleetHealth {
-  readonly targetVoters: number;
-  readonly failuresTolerated: number;
-  /** The machine or zone that has a majority of the votes, if any. Undefined from a release before 0.5.0. */
-  readonly majorityIn?: string | null;
-  readonly instances: readonly InstanceDiagnosis[];
-}
-
-/** A change of the membership that an autopilot has attempted. */
-export interface Decision {
-  /** The leader's epoch, and how many changes it had completed before. Together they order the decisions. */
-  readonly epoch: number;
-  readonly step: number;
-  readonly leaderId: number;
-  /** By the leader's clock, in ms since 1970. */
-  readonly time: number;
-  readonly text: string;
-  readonly failure?: string;
 }

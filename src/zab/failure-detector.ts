@@ -1,6 +1,6 @@
 import type { ZabContext } from './context.ts';
 import { PROBES_PER_TIMEOUT } from './election/reachability.ts';
-import type { Extension } from './extension.ts';
+import type { HeartbeatFields } from './extension.ts';
 import { type Notification, PeerState } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 import type { Leader } from './roles/leader.ts';
@@ -21,7 +21,7 @@ const SUSPICION_BEATS = 2;
  */
 export class FailureDetector {
   readonly #ctx: ZabContext;
-  readonly #send: (to: number, extension: Extension) => void;
+  readonly #send: (to: number, extension: HeartbeatFields) => void;
   #role: Leader | Learner | null = null;
   #beat = 0;
   /** When the last heartbeat was due, monotonic ms. */
@@ -37,7 +37,7 @@ export class FailureDetector {
   silentLeader: number | undefined;
 
   /** `send` sends a notification of this server's state with these fields. */
-  constructor(ctx: ZabContext, send: (to: number, extension: Extension) => void) {
+  constructor(ctx: ZabContext, send: (to: number, extension: HeartbeatFields) => void) {
     this.#ctx = ctx;
     this.#send = send;
   }
@@ -244,7 +244,7 @@ export class FailureDetector {
 }
 
 /** Without a link, nothing has been sent or received. */
-const trafficOf = (link: LinkToken = { bytesSent: 0, bytesReceived: 0 }): Extension => ({
+const trafficOf = (link: LinkToken = { bytesSent: 0, bytesReceived: 0 }): HeartbeatFields => ({
   sent: link.bytesSent,
   received: link.bytesReceived,
 });

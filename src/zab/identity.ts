@@ -1,4 +1,4 @@
-import type { Extension } from './extension.ts';
+import type { IdentityFields } from './extension.ts';
 import type { Outbox } from './outbox.ts';
 
 /** An identity as it is stored. Without `proposedEpoch` it is committed. */
@@ -97,17 +97,17 @@ export class Identity {
   }
 
   /** What is announced to other servers. */
-  get announcement(): Extension {
+  get announcement(): IdentityFields {
     const { committed } = this;
     if (committed !== undefined) return { ensemble: committed };
     return this.#record === undefined ? {} : { proposed: this.#record.id, proposedEpoch: this.#record.proposedEpoch };
   }
 
-  isForeign(other: Extension | undefined): boolean {
+  isForeign(other: IdentityFields | undefined): boolean {
     return this.committed !== undefined && other?.ensemble !== undefined && other.ensemble !== this.committed;
   }
 
-  isShared(other: Extension | undefined): boolean {
+  isShared(other: IdentityFields | undefined): boolean {
     return this.committed !== undefined && other?.ensemble === this.committed;
   }
 
@@ -137,9 +137,9 @@ export class Identity {
   }
 
   /** Leader: proposes the identity that a quorum with these followers might have agreed on, or a new one. */
-  propose(followers: readonly Extension[], epoch: number): void {
+  propose(followers: readonly IdentityFields[], epoch: number): void {
     if (this.generate === null || this.committed !== undefined) return;
-    const ballot = ({ ensemble, proposedEpoch = -1 }: Extension): number =>
+    const ballot = ({ ensemble, proposedEpoch = -1 }: IdentityFields): number =>
       ensemble === undefined ? proposedEpoch : epoch;
     const latest = followers.reduce((a, b) => (ballot(b) > ballot(a) ? b : a), this.announcement);
     this.#store({ id: latest.ensemble ?? latest.proposed ?? this.generate(), proposedEpoch: epoch });
@@ -151,7 +151,7 @@ export class Identity {
   }
 
   /** Adopts what a server with the same history announces. A committed identity never changes. */
-  learn({ ensemble, proposed, proposedEpoch = 0 }: Extension): void {
+  learn({ ensemble, proposed, proposedEpoch = 0 }: IdentityFields): void {
     if (!this.isStorable || this.#stored !== undefined) return;
     if (ensemble !== undefined) this.#commit(ensemble);
     else if (proposed !== undefined) this.#store({ id: proposed, proposedEpoch });

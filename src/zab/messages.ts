@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Request, SnapshotHead, ZnodeRecord } from '../base/model/records.ts';
 import type { LogEntry } from './entry.ts';
-import type { Extension } from './extension.ts';
+import type { LeaderExtension, LearnerExtension, PingExtension, VoteExtension } from './extension.ts';
 
 /**
  * Packet types of the quorum port (docs/internals/protocol/quorum-port.md#packets). The negative ones are the
@@ -50,13 +50,13 @@ export interface SessionTouch {
   readonly timeout: number;
 }
 
-/** A message that can carry an extension. A transport must deliver it, or identities and histories are not compared. */
-interface Extensible {
+/** A message that can carry an extension. A transport must deliver it whole, or identities and histories are not compared. */
+interface Extensible<Extension> {
   readonly extension?: Extension;
 }
 
 /** Packets whose main content is a zxid. */
-export interface ZxidMessage extends Extensible {
+export interface ZxidMessage extends Extensible<LeaderExtension> {
   readonly type:
     | typeof Packet.ACK
     | typeof Packet.COMMIT
@@ -78,7 +78,7 @@ export interface EntryMessage {
   readonly entry: LogEntry;
 }
 /** `touches` is null from the leader, and a list (perhaps empty) from a learner. */
-export interface PingMessage extends Extensible {
+export interface PingMessage extends Extensible<PingExtension> {
   readonly type: typeof Packet.PING;
   readonly zxid: Long;
   readonly touches: readonly SessionTouch[] | null;
@@ -101,13 +101,13 @@ export interface InformAndActivateMessage {
   readonly entry: LogEntry;
 }
 /** `config` is the ensemble's configuration text, or null to and from old servers. */
-export interface NewLeaderMessage extends Extensible {
+export interface NewLeaderMessage extends Extensible<LeaderExtension> {
   readonly type: typeof Packet.NEWLEADER;
   readonly zxid: Long;
   readonly config: string | null;
 }
 /** FOLLOWERINFO or OBSERVERINFO; `zxid` is acceptedEpoch with counter 0. */
-export interface LearnerInfoMessage extends Extensible {
+export interface LearnerInfoMessage extends Extensible<LearnerExtension> {
   readonly type: typeof Packet.FOLLOWERINFO | typeof Packet.OBSERVERINFO;
   readonly zxid: Long;
   readonly serverId: number;
@@ -117,7 +117,7 @@ export interface LearnerInfoMessage extends Extensible {
   readonly takesLeaderAcks?: boolean;
 }
 /** `zxid` is the new epoch with counter 0. */
-export interface LeaderInfoMessage extends Extensible {
+export interface LeaderInfoMessage extends Extensible<LeaderExtension> {
   readonly type: typeof Packet.LEADERINFO;
   readonly zxid: Long;
   readonly protocolVersion: number;
@@ -175,7 +175,7 @@ export const NON_VOTER = -(2 ** 63);
  * wire and are numbers here. `version` is 0 and `config` is null for the legacy bodies of 28 bytes (`peerEpoch`
  * undefined) and 40 bytes.
  */
-export interface Notification extends Extensible {
+export interface Notification extends Extensible<VoteExtension> {
   readonly kind: 'notification';
   readonly state: PeerStateCode;
   readonly leader: number;

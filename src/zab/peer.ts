@@ -13,7 +13,7 @@ import { VoteScreen } from './election/vote-screen.ts';
 import { SlowLeadership, Withdrawal } from './election/withdrawal.ts';
 import { describeConfig, isSameVoter } from './ensemble-config.ts';
 import type { LogRange } from './entry.ts';
-import type { Extension } from './extension.ts';
+import type { HeartbeatFields, VoteExtension } from './extension.ts';
 import { FailureDetector } from './failure-detector.ts';
 import type { History } from './history.ts';
 import type { Identity } from './identity.ts';
@@ -76,8 +76,6 @@ type PeerRole = { kind: 'looking'; election: ElectionRun } | { kind: 'stopped' }
 
 export class Peer implements ZabContext {
   now = 0;
-  isGuided = false;
-  isLeaving?: (id: number) => boolean;
   readonly screen: VoteScreen = new VoteScreen(this);
   readonly reachability: Reachability = new Reachability(this);
   readonly #source: HistorySource = new HistorySource(this);
@@ -669,7 +667,7 @@ export class Peer implements ZabContext {
    * Adopts the configuration in a vote if it is newer. Returns false if its membership differs and this server cannot
    * adopt it now. It must then ignore that voter, because two different quorums could elect two leaders (split brain).
    */
-  #acceptsConfig(from: number, text: string, extension: Extension | undefined): boolean {
+  #acceptsConfig(from: number, text: string, extension: VoteExtension | undefined): boolean {
     const { ensemble } = this.config;
     const what = ensemble.compare(text);
     if (what === 'old') {
@@ -760,7 +758,7 @@ export class Peer implements ZabContext {
     });
   }
 
-  #sendHeartbeat(to: number, fields: Extension): void {
+  #sendHeartbeat(to: number, fields: HeartbeatFields): void {
     const state = this.#settledNotification(to) ?? notification(this, to, PeerState.LOOKING, NO_VOTE, this.#round);
     // Nobody reads the configuration of a heartbeat, and its size would make the traffic quadratic.
     const message = { ...state, config: '', extension: { ...state.extension, ...fields } };

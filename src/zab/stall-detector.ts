@@ -1,4 +1,4 @@
-import type { Extension } from './extension.ts';
+import type { HeartbeatFields } from './extension.ts';
 import type { LinkToken } from './outbox.ts';
 
 /** One direction of a link. */
@@ -22,7 +22,7 @@ export class StallDetector {
   readonly #toLeader = new Direction();
 
   /** Returns in how many consecutive checks a direction has been stuck. */
-  check({ bytesSent, bytesReceived }: LinkToken, { sent, received }: Extension): number {
+  check({ bytesSent, bytesReceived }: LinkToken, { sent, received }: HeartbeatFields): number {
     if (bytesSent === undefined || bytesReceived === undefined || sent === undefined || received === undefined)
       return 0;
     this.#toLearner.check(sent, bytesReceived);

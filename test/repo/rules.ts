@@ -151,6 +151,10 @@ export const deterministicCore: Rule = (files) =>
       }),
     );
 
+/** A fleet plugs into the driver, so neither the protocol nor its codecs have a word for it. */
+export const protocolWithoutFleet: Rule = (files) =>
+  findLines(files, (path) => /^src\/(?:zab|io\/wire)\//.test(path), [/fleet|autopilot/i]);
+
 export const noBarrels: Rule = (files) =>
   [...files]
     .filter(([path]) => isSource(path) && !ENTRIES.includes(path) && !PART_OF_ENTRY.test(path))

@@ -121,6 +121,11 @@ const cases: Record<string, Case> = {
     bad: { 'src/zab/c.ts': 'export const w = async () => 1;' },
     says: /is asynchronous/,
   },
+  'the protocol does not know the fleet': {
+    rule: rules.protocolWithoutFleet,
+    bad: { 'src/zab/e.ts': 'export interface FleetHealth {}' },
+    says: /src\/zab\/e\.ts:1/,
+  },
   'temporary directories come from the kit': {
     rule: rules.oneDirectoryFixture,
     bad: { 'test/a.ts': `${'mkd'}tempSync('a');` },

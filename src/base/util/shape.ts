@@ -7,6 +7,11 @@ export const integer =
   (value) =>
     Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
 
+export const isFlag: Check = (value) => typeof value === 'boolean';
+
+/** Accepts only printable ASCII, which is safe in a log. */
+export const isPrintable: Check = (value) => typeof value === 'string' && /^[ -~]*$/.test(value);
+
 export const optional =
   (check: Check): Check =>
   (value) =>

@@ -1,6 +1,6 @@
 import { readUtf8 } from '../../base/util/bytes.ts';
 import type { ElectionMessage, Notification, PeerStateCode } from '../../zab/messages.ts';
-import { EXTENSION_SCHEME, parseExtension } from './extension.ts';
+import { EXTENSION_SCHEME, parseVoteExtension } from './extension.ts';
 import { FrameInput } from './frame-input.ts';
 import { JuteError, JuteReader, JuteUnderflow, JuteWriter, readZxid } from './jute.ts';
 
@@ -213,7 +213,7 @@ function readNotification(r: JuteReader, length: number): Notification | null {
   } as const;
   const rest = readText(r);
   if (!rest?.startsWith(EXTENSION_SCHEME)) return notification;
-  const extension = parseExtension(rest.slice(EXTENSION_SCHEME.length));
+  const extension = parseVoteExtension(rest.slice(EXTENSION_SCHEME.length));
   return extension === undefined ? null : { ...notification, extension };
 }
 

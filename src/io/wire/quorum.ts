@@ -4,7 +4,6 @@ import { makeZxid } from '../../base/model/zxid.ts';
 import { allocBytes, asBytes, readInt, readUtf8 } from '../../base/util/bytes.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import { LogEntry } from '../../zab/entry.ts';
-import type { Extension } from '../../zab/extension.ts';
 import {
   type LearnerInfoMessage,
   Packet,
@@ -14,7 +13,7 @@ import {
 } from '../../zab/messages.ts';
 import { readIds, writeIds } from './acl.ts';
 import { ByteBlocks } from './byte-blocks.ts';
-import { EXTENSION_SCHEME, parseExtension } from './extension.ts';
+import { EXTENSION_SCHEME, parseLeaderExtension, parseLearnerExtension, parsePingExtension } from './extension.ts';
 import { JuteError, JuteReader, type JuteWriter } from './jute.ts';
 import { encodeRequestBody } from './requests.ts';
 import { encodeSnapshotEnd, encodeSnapshotHead, encodeZnode, SnapshotBodyDecoder } from './snapshot-body.ts';
@@ -125,8 +124,14 @@ function encodeRare(w: JuteWriter, m: RareMessage): void {
   writeExtension(w, 'extension' in m ? m.extension : undefined);
 }
 
+function parseExtension({ type }: QuorumMessage, text: string): object | undefined {
+  if (type === Packet.PING) return parsePingExtension(text);
+  const isFromLearner = type === Packet.FOLLOWERINFO || type === Packet.OBSERVERINFO;
+  return isFromLearner ? parseLearnerExtension(text) : parseLeaderExtension(text);
+}
+
 /** An extension travels in the authinfo, which ZooKeeper reads only in a REQUEST. */
-function writeExtension(w: JuteWriter, extension: Extension | undefined): void {
+function writeExtension(w: JuteWriter, extension: object | undefined): void {
   if (extension === undefined) w.int(-1);
   else writeIds(w, [{ scheme: EXTENSION_SCHEME, id: JSON.stringify(extension) }]);
 }
@@ -284,7 +289,7 @@ export class QuorumDecoder {
   #extended(message: QuorumMessage, buf: Uint8Array, at: number, end: number): QuorumMessage {
     const found = readIds(new JuteReader(buf, at, end)).find(({ scheme }) => scheme === EXTENSION_SCHEME);
     if (found === undefined) return message;
-    const extension = parseExtension(found.id);
+    const extension = parseExtension(message, found.id);
     if (extension === undefined) throw this.#error('malformed extension', at);
     return Object.assign(message, { extension });
   }

@@ -2,7 +2,7 @@ import type { ServerSpec } from '../../api/members.ts';
 import { Wakeup } from '../../io/async/wakeup.ts';
 import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { ServiceHost } from '../../server/node/service.ts';
-import type { Decision, FleetHealth, InstanceDiagnosis, Problem } from '../../zab/extension.ts';
+import type { Decision, FleetHealth, InstanceDiagnosis } from '../fleet/fleet-health.ts';
 import { addressOf } from '../fleet/status.ts';
 import type { Surveyed } from '../fleet/survey.ts';
 
@@ -16,10 +16,7 @@ const SPLIT = 'two ensembles have the name of this fleet. Follow docs/operations
 type Obstacle = 'no quorum' | 'no answer' | 'not permitted';
 
 type Listed = Pick<InstanceDiagnosis, 'id' | 'address' | 'role'>;
-type Diagnosed = Omit<InstanceDiagnosis, 'problems' | 'isShortOfSpace'> & {
-  readonly problems: readonly (Problem | 'short of space')[];
-};
-type Undiagnosed = Listed & Readonly<Record<Exclude<keyof Diagnosed, keyof Listed>, null>>;
+type Undiagnosed = Listed & Readonly<Record<Exclude<keyof InstanceDiagnosis, keyof Listed>, null>>;
 
 /** The field `fleet` of `/api/overview` (docs/reference/http.md#the-fleet-as-json). Null stands for unknown. */
 export interface FleetOverview {
@@ -31,7 +28,7 @@ export interface FleetOverview {
   readonly majorityIn?: string | null;
   /** The warning about another ensemble of this name. Absent unless this instance has recently met one. */
   readonly split?: string;
-  readonly instances: readonly (Diagnosed | Undiagnosed)[];
+  readonly instances: readonly (InstanceDiagnosis | Undiagnosed)[];
   readonly decisions: readonly Decision[] | null;
 }
 
@@ -42,8 +39,7 @@ export async function fleetOverview(host: ServiceHost, fleet: Surveyed, canMonit
   const leaderId = node.serving ? (node.leaderId ?? null) : null;
   const decisions = canMonitor ? fleet.reports.decisions : null;
   const split = fleet.guidance.split && (canMonitor ? fleet.guidance.split : SPLIT);
-  if (typeof health !== 'string')
-    return { state: 'current', leaderId, ...health, instances: health.instances.map(diagnosed), decisions, split };
+  if (typeof health !== 'string') return { state: 'current', leaderId, ...health, decisions, split };
   const { version, servers } = node.members;
   // Leave this instance out of a membership of version 0: until it has synchronised, its entry is only a placeholder.
   const instances = servers.filter(({ id }) => id !== node.id || !version.isZero()).map(undiagnosed);
@@ -64,9 +60,6 @@ async function askLeader({ node, clock, isCutOff }: ServiceHost, fleet: Surveyed
   }
   return 'no quorum';
 }
-
-const diagnosed = ({ isShortOfSpace, ...instance }: InstanceDiagnosis): Diagnosed =>
-  isShortOfSpace ? { ...instance, problems: [...instance.problems, 'short of space'] } : instance;
 
 const undiagnosed = (server: ServerSpec): Undiagnosed => ({
   id: server.id,

@@ -1,7 +1,7 @@
 import { formatAddress } from '../../server/membership/instance-address.ts';
 import type { Guidance } from '../../server/node/guidance.ts';
-import type { FleetHealth, InstanceDiagnosis, Problem } from '../../zab/extension.ts';
 import { Domains } from './domains.ts';
+import type { FleetHealth, InstanceDiagnosis, Problem } from './fleet-health.ts';
 import { type FleetView, failuresTolerated, type InstanceHealth, isSpare, isStable, voterIds } from './policy.ts';
 import { addressOf } from './status.ts';
 import type { Survey } from './survey.ts';
@@ -21,7 +21,6 @@ export function diagnose(view: FleetView, survey: Survey, guidance: Guidance): F
       isSpare: role !== 'voter' && health !== undefined && isSpare(health) && isStable(health, view),
       problems: [...problemsOf(id, health, survey)],
       cutOffFrom: health?.strangers ?? [],
-      ...(health?.isShortOfSpace && { isShortOfSpace: true }),
     };
   });
   const majorityIn = new Domains(view.instances).concentration(voterIds(view.members))?.name ?? null;
@@ -36,4 +35,5 @@ function* problemsOf(id: number, health: InstanceHealth | undefined, survey: Sur
   if (health.isFlapping) yield 'flapping';
   if (health.strangers.length > 0) yield 'cut off';
   if (health.isLeaving && health.isUp) yield 'shutting down';
+  if (health.isShortOfSpace) yield 'short of space';
 }

@@ -16,14 +16,15 @@ import type { Carrier, ExtensionHost, LinkEnd, LinkExtension } from '../../serve
 import type { LinkRecord } from '../../server/replica/links.ts';
 import { patienceOf } from '../../server/replica/pings.ts';
 import { footprintOf } from '../../tree/footprint.ts';
+import type { Guide } from '../../zab/context.ts';
 import { configText, serversIn } from '../../zab/ensemble-config.ts';
-import type { Extension } from '../../zab/extension.ts';
-import { type ElectionMessage, Packet, type PingMessage } from '../../zab/messages.ts';
+import { type ElectionMessage, Packet } from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Peer } from '../../zab/peer.ts';
 import type { LearnerHandle } from '../../zab/roles/learner-handle.ts';
 import { type Capacity, diskBudget, memoryBudget, shortOfSpace } from './capacities.ts';
 import { FleetReports } from './fleet-reports.ts';
+import { isReport, isVerdict, type ReportFields, type VerdictFields } from './ping-fields.ts';
 import { addressedAuth, fleetSockets } from './sockets.ts';
 import {
   FAILURE_MEMORY,
@@ -58,7 +59,7 @@ class FleetLink {
  * All of this runs beside the replica and on the links that commit writes. If health were measured anywhere else, a
  * busy application would cost a healthy voter its vote, and a voter with a broken quorum link would keep it.
  */
-export class FleetLinks implements LinkExtension, Guided, Surveyed {
+export class FleetLinks implements LinkExtension, Guide, Guided, Surveyed {
   /** Set by {@link guide}, before the replica starts. */
   guidance!: Guidance;
   verdictChanged = (): void => {};
@@ -90,8 +91,6 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     this.#host = host;
     this.#random = random;
     this.#contacts = new VoterContacts(host.peer);
-    host.peer.isGuided = true;
-    host.peer.isLeaving = (id) => this.#reportOf(id)?.isLeaving === true;
   }
 
   guide(guidance: Guidance): void {
@@ -128,6 +127,10 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     return this.#host.links.get(link)?.part(FleetLink);
   }
 
+  isLeaving(id: number): boolean {
+    return this.#reportOf(id)?.isLeaving === true;
+  }
+
   #reportOf(id: number): InstanceReport | undefined {
     const learner = [...this.#peer.learners.values()].find(({ serverId }) => serverId === id);
     return (learner && this.#stateOf(learner.link)?.report) ?? this.guidance.instances.find((one) => one.id === id);
@@ -140,7 +143,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     return this.guidance.incompatible.includes(id);
   }
 
-  sending(record: LinkRecord, ping: Carrier): Extension | undefined {
+  sending(record: LinkRecord, ping: Carrier): ReportFields | VerdictFields | undefined {
     if (ping.type !== Packet.PING) return undefined;
     const { link } = record;
     const state = record.part(FleetLink);
@@ -160,15 +163,17 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     if (ping.type !== Packet.PING) return;
     const state = record.part(FleetLink);
     state.connection ||= ++this.#connections;
-    if (ping.touches === null && ping.extension !== undefined) this.reports.fromLeader(ping.extension);
-    if (ping.touches === null) this.#pinged(record, ping.extension);
-    else this.#answered(record.link, state, ping);
-    // A ping that has one of these fields has all that apply.
-    if ((ping.extension?.run ?? ping.extension?.leaving) === undefined) return;
-    const { budget: bytes, limiter } = ping.extension ?? {};
+    const { extension = {} } = ping;
+    if (ping.touches !== null) {
+      if ('leaving' in extension) this.#reported(record, extension);
+    } else if ('run' in extension) this.#judged(record, extension);
+    else this.#pinged(record);
+  }
+
+  #learnBudget(record: LinkRecord, { budget: bytes, limiter }: ReportFields | VerdictFields): void {
     const id = this.#peer.learners.get(record.link)?.serverId;
-    state.budget =
-      bytes === undefined ? NO_BUDGET : { bytes, limiter: typeof id === 'number' ? { ...limiter, id } : limiter };
+    const isLimited = bytes !== undefined && limiter !== undefined;
+    record.part(FleetLink).budget = isLimited ? { bytes, limiter: { ...limiter, id: id ?? limiter.id } } : NO_BUDGET;
     this.#reviewBudget();
   }
 
@@ -284,7 +289,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
 
   // ---- a learner ----
 
-  #ownReport(): Extension {
+  #ownReport(): ReportFields {
     const { spec, place, isLeaving = false } = this.#reportOf(this.#peer.config.id) ?? {};
     const entry = spec && configText([spec]).split('\n')[0];
     const leaderRestarts = Math.max(0, this.#leaders.filter(({ id }) => id === this.#peer.leaderId).length - 1);
@@ -299,16 +304,23 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     };
   }
 
-  #pinged(record: LinkRecord, { failuresTolerated, released, concentrated, run }: Extension = {}): void {
-    const { kind, config, history, out, leaderId, now } = this.#peer;
-    if (run !== undefined) {
-      const others = this.#leaders.filter((leader) => leader.run !== run && now - leader.at < FAILURE_MEMORY);
-      this.#leaders = [...others, { id: leaderId, run, at: now }];
-    }
+  #judged(record: LinkRecord, verdict: object): void {
+    if (!isVerdict(verdict)) return this.#host.reject(record.link, 'malformed verdict');
+    const { config, leaderId, now } = this.#peer;
+    const { run, failuresTolerated, released, concentrated: isConcentrated } = verdict;
+    const others = this.#leaders.filter((leader) => leader.run !== run && now - leader.at < FAILURE_MEMORY);
+    this.#leaders = [...others, { id: leaderId, run, at: now }];
+    this.reports.fromLeader(verdict);
+    this.#leader = record;
+    this.#heard = { failuresTolerated, released: released ? [config.id] : [], isConcentrated };
+    this.#pinged(record);
+    this.#learnBudget(record, verdict);
+  }
+
+  #pinged(record: LinkRecord): void {
+    const { kind, history, out } = this.#peer;
     if (this.#leader !== record) this.#heard = NO_VERDICT;
     this.#leader = record;
-    if (failuresTolerated !== undefined)
-      this.#heard = { failuresTolerated, released: released ? [config.id] : [], isConcentrated: concentrated };
     this.#adoptVerdict();
     const state = record.part(FleetLink);
     // An observer whose disk hangs must not get a vote, so it shows what it has stored.
@@ -319,7 +331,7 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
 
   // ---- the leader ----
 
-  #verdictFor(link: LinkToken): Extension {
+  #verdictFor(link: LinkToken): VerdictFields {
     const { failuresTolerated, released, isConcentrated: concentrated } = this.verdict;
     const { learners, nonce: run } = this.#peer;
     return {
@@ -330,19 +342,15 @@ export class FleetLinks implements LinkExtension, Guided, Surveyed {
     };
   }
 
-  #answered(link: LinkToken, state: FleetLink, { extension }: PingMessage): void {
-    if (extension?.leaving === undefined) return;
-    this.reports.fromLearner(link, extension);
+  #reported(record: LinkRecord, report: object): void {
+    const { link } = record;
+    if (!isReport(report)) return this.#host.reject(link, 'malformed report');
+    const { leaving: isLeaving, entry = '', place, unreached, pauses, leaderRestarts, stalled: isStalled } = report;
+    this.reports.fromLearner(link, report);
     const sender = this.#peer.learners.get(link)?.serverId;
-    const spec = serversIn(extension.entry ?? '')?.find(({ id }) => id === sender);
-    const {
-      leaving: isLeaving,
-      unreached = [],
-      pauses = 0,
-      leaderRestarts = 0,
-      stalled: isStalled = false,
-    } = extension;
-    state.report = { spec, isLeaving, place: extension.place, unreached, pauses, leaderRestarts, isStalled };
+    const spec = serversIn(entry)?.find(({ id }) => id === sender);
+    record.part(FleetLink).report = { spec, isLeaving, place, unreached, pauses, leaderRestarts, isStalled };
+    this.#learnBudget(record, report);
   }
 
   publish(verdict: Verdict): void {

@@ -1,6 +1,7 @@
-import { MAX_REPORT_LENGTH } from '../../io/wire/extension.ts';
-import type { Decision, Extension, FleetHealth } from '../../zab/extension.ts';
+import { PING_PAYLOAD_LENGTH } from '../../io/wire/extension.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
+import type { Decision, FleetHealth } from './fleet-health.ts';
+import { type DisplayFields, type ReportFields, withAllProblems } from './ping-fields.ts';
 
 const KEPT_DECISIONS = 10;
 
@@ -40,14 +41,15 @@ export class FleetReports {
   // ---- a learner ----
 
   /** What to add to the next reply to a ping. */
-  toLeader(): Extension | undefined {
+  toLeader(): Pick<ReportFields, 'inquiry'> | undefined {
     if (this.#sentInquiry === this.#inquiry) return undefined;
     this.#sentInquiry = this.#inquiry;
     return { inquiry: this.#inquiry };
   }
 
-  fromLeader({ inquiry, health, decisions = [] }: Extension): void {
-    if (inquiry !== undefined) this.#answer = { inquiry, health };
+  fromLeader({ inquiry, health, decisions = [] }: DisplayFields): void {
+    if (inquiry !== undefined && health !== undefined)
+      this.#answer = { inquiry, health: { ...health, instances: health.instances.map(withAllProblems) } };
     for (const decision of decisions) this.record(decision);
   }
 
@@ -64,14 +66,14 @@ export class FleetReports {
     this.#describe = undefined;
   }
 
-  fromLearner(link: LinkToken, { inquiry }: Extension): void {
+  fromLearner(link: LinkToken, { inquiry }: Pick<ReportFields, 'inquiry'>): void {
     const reader = this.#readers.get(link) ?? { decisions: [] };
     reader.inquiry = inquiry ?? reader.inquiry;
     this.#readers.set(link, reader);
   }
 
   /** What to add to the next ping. */
-  toLearner(link: LinkToken): Extension | undefined {
+  toLearner(link: LinkToken): DisplayFields | undefined {
     const reader = this.#readers.get(link);
     if (reader === undefined || this.#describe === undefined) return undefined;
     const { inquiry, decisions: known } = reader;
@@ -80,7 +82,7 @@ export class FleetReports {
     const decisions = this.decisions.filter((decision) => !known.includes(decision));
     const report = { decisions, ...(inquiry !== undefined && { inquiry, health: this.#describe() }) };
     // A longer one would make the learner close the link.
-    return JSON.stringify(report).length <= MAX_REPORT_LENGTH ? report : undefined;
+    return JSON.stringify(report).length <= PING_PAYLOAD_LENGTH ? report : undefined;
   }
 
   forget(link: LinkToken): void {

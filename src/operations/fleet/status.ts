@@ -1,14 +1,14 @@
 import type { ServerSpec } from '../../api/members.ts';
 import { type JsonLimits, parseLimitedJson } from '../../base/util/json.ts';
 import { memoizeLast } from '../../base/util/memoize-last.ts';
-import { type Check, integer, listOf, optional, shape } from '../../base/util/shape.ts';
+import { type Check, integer, isFlag, listOf, optional, shape } from '../../base/util/shape.ts';
 import { MAX_SERVER_ID } from '../../client/session/session-id.ts';
 import { MAX_SECRETS } from '../../io/auth/secrets.ts';
-import { isPlace } from '../../io/wire/extension.ts';
 import { type Address, isHost, MAX_PORT } from '../../server/membership/instance-address.ts';
 import { resolveServers } from '../../server/membership/resolve-servers.ts';
 import type { BackupLedger } from '../../server/node/backup-duty.ts';
 import type { Place } from '../../server/node/guidance.ts';
+import { isLabel } from '../../server/options/fleet.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { isEnsembleId } from '../../zab/identity.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';
@@ -130,7 +130,7 @@ const isUsableConfigCached = memoizeLast(isUsableConfig);
 const isConfig: Check = (text) =>
   typeof text === 'string' && text.length <= MAX_CONFIG_LENGTH && isUsableConfigCached(text);
 
-const isFlag: Check = (value) => typeof value === 'boolean';
+export const isPlace: Check = shape({ zone: optional(isLabel), machine: isLabel });
 const isWord: Check = (value) => typeof value === 'string' && value.length <= MAX_WORD_LENGTH;
 const isId = integer(0, MAX_SERVER_ID);
 const isPort = integer(1, MAX_PORT);

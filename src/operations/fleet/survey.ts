@@ -1,8 +1,8 @@
 import type Long from 'long';
 import { compareZxid, maxZxid, zxidEquals } from '../../base/model/zxid.ts';
 import type { Guidance, InstanceReport, Verdict } from '../../server/node/guidance.ts';
-import type { Problem } from '../../zab/extension.ts';
 import type { History } from '../../zab/history.ts';
+import type { Problem } from './fleet-health.ts';
 import type { FleetReports } from './fleet-reports.ts';
 
 /** For how long a failure counts against an instance, in ms. */

@@ -5,7 +5,6 @@ import type { Warn } from '../../base/validation/rules.ts';
 import { badOption, integerOption } from '../../base/validation/values.ts';
 import { canBeHost } from '../../client/remote/host-syntax.ts';
 import { HOW_TO_MAKE_SECRET, type SecretOption, secretsOf, warnIfWeak } from '../../io/auth/secrets.ts';
-import { isLabel } from '../../io/wire/extension.ts';
 import {
   type Address,
   type DiscoverySource,
@@ -19,6 +18,9 @@ import { valuesOf } from './setting.ts';
 import { DEFAULTS, FLEET_SETTINGS } from './settings.ts';
 
 const MAX_STABLE_AFTER = 1000;
+
+/** Whether a value can be the name of a failure domain. */
+export const isLabel = (value: unknown): boolean => typeof value === 'string' && /^[!-~]{1,100}$/.test(value);
 
 /** The options of `FleetOptions` that concern discovery and the autopilot. */
 export interface FleetSettings {

@@ -1,9 +1,16 @@
 import { hostName } from '../../base/util/host-process.ts';
 import { monotonicNow } from '../../base/util/host-timers.ts';
 import { withoutReserve } from '../../tree/budget/reserve.ts';
-import type { Limiter } from '../../zab/extension.ts';
 import { FORMS } from '../options/forms.ts';
 import type { ResolvedOptions } from '../options/resolve.ts';
+
+/** The server that sets a budget. */
+export interface Limiter {
+  readonly id: number;
+  readonly host?: string;
+  /** A later release can add reasons. */
+  readonly by: 'memory' | 'disk' | 'option';
+}
 
 /** A limit on the footprint of the tree. The object is replaced when something changes. */
 export interface Budget {

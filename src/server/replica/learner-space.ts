@@ -1,7 +1,7 @@
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { Storage } from '../../seams/storage.ts';
 import { footprintOf } from '../../tree/footprint.ts';
-import type { Extension } from '../../zab/extension.ts';
+import type { LearnerExtension } from '../../zab/extension.ts';
 import { Packet } from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Carrier, ExtensionHost, LinkExtension } from './link-extension.ts';
@@ -20,7 +20,7 @@ export class LearnerSpace implements LinkExtension {
     this.#storage = storage;
   }
 
-  sending(_record: LinkRecord, { type }: Carrier): Extension | undefined {
+  sending(_record: LinkRecord, { type }: Carrier): LearnerExtension | undefined {
     const free = type === Packet.PING ? undefined : this.#storage.freeBytes;
     return free === undefined ? undefined : { free: Math.min(Math.floor(free), Number.MAX_SAFE_INTEGER) };
   }

@@ -1,5 +1,4 @@
 import type { Clock } from '../../seams/clock.ts';
-import type { Extension } from '../../zab/extension.ts';
 import {
   type ElectionMessage,
   type LearnerInfoMessage,
@@ -20,7 +19,7 @@ import type { Routing } from './transport-manager.ts';
  * fields of messages that the servers send anyway (docs/internals/protocol/extension.md). Such a message is a
  * *carrier*.
  *
- * An extension can add fields and refuse a server, but it cannot change, delay or reorder the protocol's messages. It
+ * An extension can add fields, refuse a server and close a link, but it cannot change, delay or reorder a message. It
  * runs in the replica's thread, so a busy application cannot make a healthy server look silent. The driver calls its
  * extensions in the order of their list.
  */
@@ -41,8 +40,8 @@ export interface LinkExtension {
   /** Whether to treat a server as unreachable: its votes are ignored, and it cannot introduce itself as a learner. */
   refuses?(serverId: number): boolean;
   /** Returns the fields to add to an outgoing message. */
-  sending(record: LinkRecord, message: Carrier): Extension | undefined;
-  /** A message has arrived, and the protocol gets it next. */
+  sending(record: LinkRecord, message: Carrier): object | undefined;
+  /** A message has arrived, and the protocol gets it next. The wire has checked only the fields of the protocol. */
   received(record: LinkRecord, message: Carrier): void;
   /** A link has closed, and its record is gone. If the other end closed it, the protocol has not been told yet. */
   closed(link: LinkToken, by: LinkEnd): void;
@@ -70,6 +69,8 @@ export interface ExtensionHost {
   now(): number;
   /** Runs a step of the protocol, and executes its effects. */
   step(input: (peer: Peer) => void): void;
+  /** Closes a link whose message, which the extension is receiving, is malformed. */
+  reject(link: LinkToken, problem: string): void;
   warn(text: string): void;
   /** When the oldest write began that this server's disk has not completed; Infinity if there is none. */
   writingSince(): number;

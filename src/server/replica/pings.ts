@@ -4,7 +4,7 @@ import { Contact } from '../../client/session/contact.ts';
 import { deferOnce } from '../../io/async/defer-once.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { lastTimeOf } from '../../tree/tree.ts';
-import type { Extension } from '../../zab/extension.ts';
+import type { LearnerExtension, PingExtension } from '../../zab/extension.ts';
 import { type LearnerInfoMessage, Packet, type PingMessage } from '../../zab/messages.ts';
 import type { LinkToken } from '../../zab/outbox.ts';
 import type { Peer } from '../../zab/peer.ts';
@@ -89,7 +89,7 @@ export class Pings implements LinkExtension {
     this.#pingSoon();
   }
 
-  sending(record: LinkRecord, message: Carrier): Extension | undefined {
+  sending(record: LinkRecord, message: Carrier): PingExtension | LearnerExtension | undefined {
     return message.type === Packet.PING ? this.#pinging(record, message) : this.#introducing(record, message);
   }
 
@@ -103,7 +103,7 @@ export class Pings implements LinkExtension {
     if (this.#leader?.link === link) this.#leader = undefined;
   }
 
-  #introducing(record: LinkRecord, { extension }: LearnerInfoMessage): Extension | undefined {
+  #introducing(record: LinkRecord, { extension }: LearnerInfoMessage): LearnerExtension | undefined {
     if (extension === undefined || extension.transfer === true) return undefined;
     this.#leader = record;
     record.part(PingTimes).askedAt = this.#clock.now();
@@ -116,7 +116,7 @@ export class Pings implements LinkExtension {
     this.#read(serverId, extension.clock, this.#clock.now() - this.#peer.config.tickTime);
   }
 
-  #pinging(record: LinkRecord, ping: PingMessage): Extension | undefined {
+  #pinging(record: LinkRecord, ping: PingMessage): PingExtension | undefined {
     const state = record.part(PingTimes);
     if (ping.touches !== null) {
       if (!state.isAsked) return undefined;
@@ -135,7 +135,7 @@ export class Pings implements LinkExtension {
     return { time: this.time.now(), ...(Number.isFinite(staleness) && { age: Math.ceil(staleness) }) };
   }
 
-  #pinged(record: LinkRecord, { time, age = Number.POSITIVE_INFINITY }: Extension = {}): void {
+  #pinged(record: LinkRecord, { time, age = Number.POSITIVE_INFINITY }: PingExtension = {}): void {
     if (this.#isLeader) return;
     const now = this.#clock.now();
     const state = record.part(PingTimes);
@@ -151,7 +151,7 @@ export class Pings implements LinkExtension {
     state.isAsked = state.wasAsked = true;
   }
 
-  #answered(record: LinkRecord, extension: Extension | undefined): void {
+  #answered(record: LinkRecord, extension: PingExtension | undefined): void {
     const state = record.part(PingTimes);
     state.confirmedAt = state.unanswered.shift() ?? state.confirmedAt;
     // No other leader was established before a quorum answered.
@@ -202,7 +202,7 @@ export class Pings implements LinkExtension {
   }
 
   #isCutOff(): boolean {
-    const patience = Math.max(patienceOf(this.#peer), this.#peer.isGuided ? 0 : STATIC_PATIENCE);
+    const patience = Math.max(patienceOf(this.#peer), this.#peer.config.guide ? 0 : STATIC_PATIENCE);
     const horizon = this.#host.now() - patience;
     if (!this.#isLeader)
       return (

@@ -231,6 +231,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       published: this,
       now: () => Math.max(this.#peer.now, this.#time.now()),
       step: (input) => this.#step(input),
+      reject: (link, problem) => this.#drop(link as QuorumLink, `bad input: ${problem}`),
       warn: (text) => this.#log('warn', text),
       writingSince: () => this.#writes.pendingSince,
       capacity: () => this.#budget.own,

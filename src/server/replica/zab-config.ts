@@ -1,4 +1,4 @@
-import type { ZabConfig } from '../../zab/context.ts';
+import type { Guide, ZabConfig } from '../../zab/context.ts';
 import type { EnsembleConfig } from '../../zab/ensemble-config.ts';
 import { Identity, newEnsembleId } from '../../zab/identity.ts';
 import type { Outbox } from '../../zab/outbox.ts';
@@ -10,7 +10,12 @@ export function identityOf({ storage, random, ensembleId }: ResolvedOptions, out
 }
 
 /** The options that the protocol uses. */
-export function zabConfigOf(options: ResolvedOptions, ensemble: EnsembleConfig, sliceBytes: number): ZabConfig {
+export function zabConfigOf(
+  options: ResolvedOptions,
+  ensemble: EnsembleConfig,
+  sliceBytes: number,
+  guide?: Guide,
+): ZabConfig {
   return {
     id: options.id,
     get quorum() {
@@ -29,5 +34,6 @@ export function zabConfigOf(options: ResolvedOptions, ensemble: EnsembleConfig, 
     canHold: (bytes) => options.account.fits('learners', bytes),
     clockEpoch: () => clockEpoch(options.clock.wall()),
     ensemble,
+    guide,
   };
 }

@@ -1,10 +1,12 @@
+import type { FleetHealth, InstanceDiagnosis, Problem } from '../../operations/fleet/fleet-health.ts';
 import { MIN_VOTERS } from '../../operations/fleet/policy.ts';
-import type { FleetHealth, InstanceDiagnosis, Problem } from '../../zab/extension.ts';
 
-const WHILE_UP: readonly Problem[] = ['flapping', 'cut off', 'shutting down'];
+const WHILE_UP: readonly Problem[] = ['flapping', 'cut off', 'shutting down', 'short of space'];
+const WHILE_SOUND: readonly Problem[] = ['cut off', 'short of space'];
 
 const isUp = ({ problems }: InstanceDiagnosis): boolean => problems.every((problem) => WHILE_UP.includes(problem));
-const isSound = ({ problems }: InstanceDiagnosis): boolean => problems.every((problem) => problem === 'cut off');
+const isSound = ({ problems }: InstanceDiagnosis): boolean =>
+  problems.every((problem) => WHILE_SOUND.includes(problem));
 
 /**
  * Whether the autopilot has noticed which instances serve, and has made the changes that follow from that. It does not

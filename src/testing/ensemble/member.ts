@@ -3,12 +3,12 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { assembleNode } from '../../assembly/assemble.ts';
 import { Op } from '../../base/model/codes.ts';
+import type { FleetHealth } from '../../operations/fleet/fleet-health.ts';
 import type { FleetLinks } from '../../operations/fleet/fleet-links.ts';
 import type { LocalNode } from '../../server/node/ensemble-node.ts';
 import type { Service } from '../../server/node/service.ts';
 import { resolveOptions } from '../../server/options/resolve.ts';
 import type { Replica } from '../../server/replica/replica.ts';
-import type { FleetHealth } from '../../zab/extension.ts';
 import type { MemoryFleet } from './fleet.ts';
 
 /** One server of a test ensemble, across its restarts. */

@@ -43,9 +43,9 @@ export class Candidacy {
     const ctx = this.#ctx;
     const { id, quorum } = ctx.config;
     const isSuccessor = (voter: number): boolean =>
-      !ctx.isLeaving?.(voter) && ctx.electionLinkUp(voter) && this.reaches(voter);
+      !ctx.config.guide?.isLeaving(voter) && ctx.electionLinkUp(voter) && this.reaches(voter);
     return (
-      (this.probes < PROBES_PER_TIMEOUT && ctx.isLeaving?.(id) === true && quorum.ids.some(isSuccessor)) ||
+      (this.probes < PROBES_PER_TIMEOUT && ctx.config.guide?.isLeaving(id) === true && quorum.ids.some(isSuccessor)) ||
       this.isCutOff
     );
   }

@@ -133,12 +133,12 @@ export class FastElection implements ElectionRun {
 
   /**
    * Links between all observers would be quadratic in number. An observer needs them only if the voters that it knows
-   * do not respond, because it might have missed their replacement. A fleet finds that out by discovery, which spares
-   * its voters a handshake with every observer.
+   * do not respond, because it might have missed their replacement. A guide finds that out by itself, which spares
+   * the voters a handshake with every observer.
    */
   get #needsObservers(): boolean {
-    const { config, reachability, isGuided } = this.#ctx;
-    if (isGuided) return false;
+    const { config, reachability } = this.#ctx;
+    if (config.guide !== undefined) return false;
     return config.quorum.isVoter(config.id) || config.quorum.ids.every((voter) => reachability.isSilent(voter));
   }
 

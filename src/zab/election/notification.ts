@@ -1,6 +1,6 @@
 import { zxidHex } from '../../base/model/zxid.ts';
 import type { ZabContext } from '../context.ts';
-import type { Extension } from '../extension.ts';
+import type { VoteExtension } from '../extension.ts';
 import type { Notification, PeerStateCode } from '../messages.ts';
 import type { Vote } from './vote.ts';
 
@@ -11,7 +11,7 @@ export function notification(
   state: PeerStateCode,
   vote: Vote,
   round: number,
-  fields?: Extension,
+  fields?: VoteExtension,
 ): Notification {
   return {
     kind: 'notification',

@@ -1,7 +1,7 @@
 import { counterOf, parseZxidHex, ZXID_NONE } from '../../base/model/zxid.ts';
 import { LogThrottle } from '../../base/util/log-throttle.ts';
 import { describeConfig, type EnsembleConfig, versionOf } from '../ensemble-config.ts';
-import type { Extension } from '../extension.ts';
+import type { EmptyMode, IdentityFields, LeaderExtension, VoteExtension } from '../extension.ts';
 import type { History } from '../history.ts';
 import type { Identity } from '../identity.ts';
 import { type ElectionMessage, type Notification, PeerState } from '../messages.ts';
@@ -11,12 +11,16 @@ import { type Vote, voteOf } from './vote.ts';
 
 /** The parts of a server that its {@link VoteScreen} uses. */
 interface ScreenHost {
-  readonly config: { readonly id: number; readonly initTime: number; readonly ensemble: EnsembleConfig };
+  readonly config: {
+    readonly id: number;
+    readonly initTime: number;
+    readonly ensemble: EnsembleConfig;
+    readonly guide?: object;
+  };
   readonly history: History;
   readonly identity: Identity;
   readonly out: Outbox;
   readonly now: number;
-  readonly isGuided?: boolean;
 }
 
 /** Why the votes of a member are ignored, and until when, monotonic ms. */
@@ -87,7 +91,7 @@ export class VoteScreen {
    * Whether the configuration in a vote can be adopted. A member's id proves nothing, because most ensembles number
    * their servers from 1. Neither does this server's own address, which another ensemble might have used before.
    */
-  trustsConfig(text: string, extension: Extension | undefined): boolean {
+  trustsConfig(text: string, extension: VoteExtension | undefined): boolean {
     const { identity, config } = this.#host;
     const { ensemble } = config;
     if (identity.isShared(extension) || ensemble.sharedWith(text).some((id) => id !== config.id)) return true;
@@ -98,7 +102,7 @@ export class VoteScreen {
   }
 
   /** Whether the server belongs to another ensemble. If so, that is reported. */
-  refusesForeign(server: number, extension: Extension | undefined): boolean {
+  refusesForeign(server: number, extension: IdentityFields | undefined): boolean {
     const { identity, out } = this.#host;
     if (!identity.isForeign(extension)) return false;
     const ids = `it belongs to ensemble ${extension?.ensemble}, and this server to ensemble ${identity.committed}`;
@@ -111,7 +115,7 @@ export class VoteScreen {
   }
 
   /** Whether a candidate has only a backup, with which it would roll this ensemble back. If so, that is reported. */
-  refusesRestored(server: number, extension: Extension | undefined): boolean {
+  refusesRestored(server: number, extension: LeaderExtension | undefined): boolean {
     const { identity, out } = this.#host;
     if (identity.committed === undefined || extension?.empty !== 'restored' || extension.established === true)
       return false;
@@ -174,7 +178,7 @@ export class VoteScreen {
   }
 
   /** Whether a server in this state can vouch that it has every write that it has ever acknowledged. */
-  canVouch(empty: Extension['empty']): boolean {
+  canVouch(empty: EmptyMode | undefined): boolean {
     if (empty === 'restored') return !this.#knowsOfIdentity;
     return empty === undefined || empty === 'vote' || (empty === 'new' && !this.knowsOfHistory);
   }
@@ -205,7 +209,7 @@ export class VoteScreen {
   get vouchers(): VoterSet {
     const { config, history } = this.#host;
     const { quorum } = config.ensemble;
-    const emptyOf = (id: number): Extension['empty'] =>
+    const emptyOf = (id: number): EmptyMode | undefined =>
       id === config.id ? history.empty : this.#heard.get(id)?.extension?.empty;
     return quorum.ids.reduce((set, id) => (this.canVouch(emptyOf(id)) ? set | quorum.bit(id) : set), 0);
   }
@@ -221,8 +225,8 @@ export class VoteScreen {
         `not bootstrapping a new ensemble, because server ${this.#survivor} has a history. If it cannot be elected, ${force}`,
       );
     } else if (history.empty !== undefined && !quorum.isVoter(config.id)) {
-      // An instance of a fleet gives its own advice, because it knows whether a survivor exists.
-      if (this.#host.isGuided) return;
+      // A guide gives its own advice, because it knows whether a survivor exists.
+      if (config.guide !== undefined) return;
       this.warn(
         `waiting for a quorum of the voters ${quorum.ids.join(', ')}. If most of them are permanently lost, ${force}`,
       );

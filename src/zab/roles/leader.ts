@@ -18,7 +18,7 @@ import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { ZabContext } from '../context.ts';
 import { configText, isSameVoter, serversIn } from '../ensemble-config.ts';
 import type { LogEntry, LogRange } from '../entry.ts';
-import type { Extension } from '../extension.ts';
+import type { IdentityFields, LeaderExtension } from '../extension.ts';
 import {
   type AckEpochMessage,
   type LearnerInfoMessage,
@@ -113,7 +113,7 @@ export class Leader {
   /** The voters in `#promised` that cannot have lost a write that they once acknowledged. */
   #vouching: VoterSet;
   /** What each voter in `#promised` knew about the ensemble's identity. */
-  readonly #identities = new Map<VoterSet, Extension>();
+  readonly #identities = new Map<VoterSet, IdentityFields>();
   /**
    * Sequence number of the currentEpoch write. The leader's own ACK of NEWLEADER counts once this write and all earlier
    * ones are durable.
@@ -471,7 +471,7 @@ export class Leader {
     this.#sendLeaderInfo(handle, { diverged });
   }
 
-  #extend(handle: LearnerHandle, fields?: Extension): { readonly extension?: Extension } {
+  #extend(handle: LearnerHandle, fields?: LeaderExtension): { readonly extension?: LeaderExtension } {
     return handle.extend({
       ...this.#ctx.identity.announcement,
       empty: this.#ctx.history.empty,
@@ -517,7 +517,7 @@ export class Leader {
     this.#sendLeaderInfo(handle);
   }
 
-  #sendLeaderInfo(handle: LearnerHandle, fields?: Extension): void {
+  #sendLeaderInfo(handle: LearnerHandle, fields?: LeaderExtension): void {
     const info = { type: Packet.LEADERINFO, zxid: makeZxid(this.#epoch, 0), protocolVersion: PROTOCOL_VERSION };
     this.#ctx.out.send(handle.link, { ...info, ...this.#extend(handle, { progress: true, leases: true, ...fields }) });
   }
@@ -791,7 +791,7 @@ export class Leader {
     const able = next.filter(
       (server) => ready.has(server.id) && quorum.isVoter(server.id) && quorum.weight(server.id) > 0,
     );
-    const last = able.findLast((server) => !this.#ctx.isLeaving?.(server.id)) ?? able.at(-1);
+    const last = able.findLast((server) => !this.#ctx.config.guide?.isLeaving(server.id)) ?? able.at(-1);
     return last?.id ?? (quorum.isQuorum(quorum.bit(id)) ? id : null);
   }
 

@@ -43,7 +43,7 @@ export class LeadershipConfirmation {
 
   /**
    * Starts a round of PINGs and returns its number. Observers confirm nothing, so a round that is not `forAll` includes
-   * only those that wait for a sync: an instance of a fleet syncs in order to be asked for its news.
+   * only those that wait for a sync: a learner can sync in order to send its news with the reply.
    */
   heartbeat(lastProposed: Long, forAll = false): number {
     this.#lastProposed = lastProposed;

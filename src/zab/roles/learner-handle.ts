@@ -3,7 +3,7 @@ import { compareZxid, ZXID_NONE } from '../../base/model/zxid.ts';
 import { clearArray } from '../../base/util/clear-array.ts';
 import { Fifo } from '../../base/util/fifo.ts';
 import type { LogEntry } from '../entry.ts';
-import type { Extension } from '../extension.ts';
+import type { LeaderExtension, LearnerExtension } from '../extension.ts';
 import {
   type CommitAndActivateMessage,
   type EntryMessage,
@@ -55,7 +55,7 @@ export class LearnerHandle {
   acceptedEpoch = 0;
   takesLeaderAcks = false;
   /** From FOLLOWERINFO or OBSERVERINFO. Undefined for Apache ZooKeeper. */
-  extension: Extension | undefined;
+  extension: LearnerExtension | undefined;
   /** Evidence that it has diverged, provided that the other voters confirm this leader. */
   contradiction: string | undefined;
   /** The PING round in which the other voters must confirm this leader before this learner gets a response. */
@@ -240,7 +240,7 @@ export class LearnerHandle {
   }
 
   /** The extension field of a message, if the learner reads extensions. */
-  extend(extension: Extension): { readonly extension?: Extension } {
+  extend(extension: LeaderExtension): { readonly extension?: LeaderExtension } {
     if (this.extension === undefined) return {};
     this.#knowsIdentity = extension.ensemble !== undefined;
     return { extension };

@@ -19,7 +19,7 @@ import { assert } from '../../base/util/assert.ts';
 import { Fifo } from '../../base/util/fifo.ts';
 import type { ZabContext } from '../context.ts';
 import { fingerprintOf, type LogEntry } from '../entry.ts';
-import type { Extension } from '../extension.ts';
+import type { LeaderExtension, LearnerExtension } from '../extension.ts';
 import { LoggedConfigs } from '../logged-configs.ts';
 import { type LearnerInfoMessage, MAX_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from '../messages.ts';
 import type { LinkToken } from '../outbox.ts';
@@ -68,7 +68,7 @@ interface ReceivedSnapshot {
 }
 
 /** The extension that a learner sends with FOLLOWERINFO or OBSERVERINFO. */
-function describeHistory({ history, identity }: ZabContext): Extension {
+function describeHistory({ history, identity }: ZabContext): LearnerExtension {
   const { lastLogged, beforeLast, knownCommitted } = history;
   return {
     ...identity.announcement,
@@ -116,7 +116,7 @@ export abstract class Learner {
   /** The configuration from NEWLEADER. It takes effect when the leader is established. */
   #config: string | null = null;
   /** The last extension that the leader has sent. Undefined for Apache ZooKeeper. */
-  #extension: Extension | undefined;
+  #extension: LeaderExtension | undefined;
   #reportsProgress = false;
   /** Whether the leader has announced `leases`. */
   hasLeases = false;
@@ -217,7 +217,7 @@ export abstract class Learner {
     });
   }
 
-  protected get introduction(): Extension {
+  protected get introduction(): LearnerExtension {
     return describeHistory(this.ctx);
   }
 
@@ -331,7 +331,7 @@ export abstract class Learner {
           this.#keepWaiting();
           return this.ctx.out.send(link, PROGRESS_REPLY);
         }
-        if (m.extension !== undefined && !this.#accepts(m.extension, m)) return;
+        if (m.extension !== undefined && !this.#accepts({ ensemble: m.extension.ensemble }, m)) return;
         this.ctx.out.send(link, { type: Packet.PING, zxid: m.zxid, touches: this.ctx.app.touches() });
         return;
       case Packet.SYNC:
@@ -390,7 +390,7 @@ export abstract class Learner {
   }
 
   /** Processes an extension from the leader. Returns false if this server cannot follow that leader. */
-  #accepts(extension: Extension, m: QuorumMessage): boolean {
+  #accepts(extension: LeaderExtension, m: QuorumMessage): boolean {
     const { history, identity, screen } = this.ctx;
     this.#extension = extension;
     if (screen.refusesForeign(this.leaderId, extension) || screen.refusesRestored(this.leaderId, extension)) {
@@ -479,7 +479,7 @@ export abstract class Learner {
   }
 
   /** Why this server must not adopt the history of the server that has sent LEADERINFO; undefined if it may. */
-  protected objectionTo(epoch: number, extension: Extension | undefined): string | undefined {
+  protected objectionTo(epoch: number, extension: LeaderExtension | undefined): string | undefined {
     const { promisedEpoch } = this.ctx.history;
     if (extension?.transfer === true) return 'it does not lead';
     return epoch < promisedEpoch ? `its epoch ${epoch} is older than the accepted epoch ${promisedEpoch}` : undefined;
@@ -548,7 +548,7 @@ export abstract class Learner {
    * A snapshot can contain a pending reconfiguration, but not the membership before it, whose quorum is required too.
    * This server must first learn that one from the sender's vote.
    */
-  #lacksConfig(extension: Extension | undefined): boolean {
+  #lacksConfig(extension: LeaderExtension | undefined): boolean {
     const required = parseZxidHex(extension?.configVersion ?? '');
     return required !== undefined && compareZxid(required, this.ctx.config.ensemble.version) > 0;
   }

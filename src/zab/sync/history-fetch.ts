@@ -1,6 +1,6 @@
 import { parseZxidHex } from '../../base/model/zxid.ts';
 import { compareHistories } from '../election/vote.ts';
-import type { Extension } from '../extension.ts';
+import type { LeaderExtension, LearnerExtension } from '../extension.ts';
 import { Packet } from '../messages.ts';
 import { Learner } from '../roles/learner.ts';
 
@@ -22,12 +22,12 @@ export class HistoryFetch extends Learner {
     super.start();
   }
 
-  protected override get introduction(): Extension {
+  protected override get introduction(): LearnerExtension {
     return { ...super.introduction, transfer: true };
   }
 
   /** Adopting a shorter history could lose an acknowledged write. */
-  protected override objectionTo(peerEpoch: number, extension: Extension | undefined): string | undefined {
+  protected override objectionTo(peerEpoch: number, extension: LeaderExtension | undefined): string | undefined {
     const { reachedEpoch, lastLogged } = this.ctx.history;
     const zxid = parseZxidHex(extension?.last ?? '');
     if (extension?.transfer !== true || zxid === undefined) return 'it offers no history';

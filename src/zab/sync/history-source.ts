@@ -1,7 +1,7 @@
 import { makeZxid, zxidHex } from '../../base/model/zxid.ts';
 import type { ZabContext } from '../context.ts';
 import type { LogRange } from '../entry.ts';
-import type { Extension } from '../extension.ts';
+import type { LeaderExtension } from '../extension.ts';
 import { type LearnerInfoMessage, Packet, PROTOCOL_VERSION, type QuorumMessage } from '../messages.ts';
 import type { LinkToken } from '../outbox.ts';
 import { LearnerHandle } from '../roles/learner-handle.ts';
@@ -116,7 +116,7 @@ export class HistorySource {
     for (const handle of this.learners.values()) this.#drop(handle, 'the election has ended');
   }
 
-  #extend(handle: LearnerHandle, fields?: Extension): { readonly extension?: Extension } {
+  #extend(handle: LearnerHandle, fields?: LeaderExtension): { readonly extension?: LeaderExtension } {
     return handle.extend({ ...this.#ctx.identity.announcement, ...fields });
   }
 

@@ -11,7 +11,7 @@ import {
   zxidEquals,
 } from '../../base/model/zxid.ts';
 import type { ZabContext } from '../context.ts';
-import type { Extension } from '../extension.ts';
+import type { LearnerExtension } from '../extension.ts';
 import { type LearnerInfoMessage, Packet, PROTOCOL_VERSION } from '../messages.ts';
 import type { VoterSet } from '../quorum.ts';
 import type { LearnerHandle } from '../roles/learner-handle.ts';
@@ -116,7 +116,7 @@ function isAhead({ history }: ZabContext, epoch: number, reached: number, last: 
  * Evidence in a learner's extension that contradicts the established leader of `epoch`, if any. Either the learner has
  * diverged, or the leader has lost its quorum.
  */
-function contradiction(ctx: ZabContext, epoch: number, learner: Extension = {}): string | undefined {
+function contradiction(ctx: ZabContext, epoch: number, learner: LearnerExtension = {}): string | undefined {
   if (learner.mismatchEpoch === epoch) return 'its tree digest differs';
   const last = parseZxidHex(learner.last ?? '');
   if (last === undefined || !isAhead(ctx, epoch, learner.epoch ?? 0, last)) return undefined;

@@ -4,7 +4,7 @@ import { assert } from '../../base/util/assert.ts';
 import { THRESHOLDS } from '../../base/util/thresholds.ts';
 import type { ZabContext } from '../context.ts';
 import { fingerprintOf, type LogEntry, type LogRange } from '../entry.ts';
-import type { Extension } from '../extension.ts';
+import type { LeaderExtension } from '../extension.ts';
 import { Packet, type QuorumMessage } from '../messages.ts';
 import type { LearnerHandle } from '../roles/learner-handle.ts';
 import type { SyncPlan } from './sync-plan.ts';
@@ -28,7 +28,7 @@ interface LearnerSyncHost {
   /** Uncommitted proposals, in order. */
   readonly outstanding: Iterable<{ readonly entry: LogEntry }>;
   /** The leader's extension with `fields` added, if the learner reads extensions. */
-  extend(handle: LearnerHandle, fields?: Extension): { readonly extension?: Extension };
+  extend(handle: LearnerHandle, fields?: LeaderExtension): { readonly extension?: LeaderExtension };
   /** The configuration to send with NEWLEADER. */
   configText(): string;
 }

@@ -402,6 +402,6 @@ it.each([
   ['a fleet connects only to voters', true, [1, 2, 3]],
 ])('a looking voter of %s', (_, isGuided, only) => {
   const e = new Fast({ voters: [1, 2, 3], observers: [4] });
-  Object.assign(e.ctx, { isGuided });
+  if (isGuided) Object.assign(e.ctx.config, { guide: { isLeaving: () => false } });
   expect(e.wait(200).ctx.out.actions).toContainEqual({ kind: 'reconnectElection', only });
 });

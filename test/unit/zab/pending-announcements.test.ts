@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ZXID_NONE } from '../../../src/base/model/zxid.ts';
-import { parseExtension } from '../../../src/io/wire/extension.ts';
+import { parseVoteExtension } from '../../../src/io/wire/extension.ts';
 import { notification } from '../../../src/zab/election/notification.ts';
 import { configText, EnsembleConfig } from '../../../src/zab/ensemble-config.ts';
 import { PeerState } from '../../../src/zab/messages.ts';
@@ -20,7 +20,7 @@ function send(from, to) {
   const vote = { leader: from.id, zxid: z(1, 9), peerEpoch: 1 };
   const { config, extension } = notification(context, to.id, PeerState.LOOKING, vote, 1);
   if (to.ensemble.compare(config) !== 'old') to.ensemble.adopt(config, true);
-  else to.ensemble.noteAnnouncement(from.id, config, parseExtension(JSON.stringify(extension)));
+  else to.ensemble.noteAnnouncement(from.id, config, parseVoteExtension(JSON.stringify(extension)));
 }
 
 function exchange(first, second) {

@@ -16,7 +16,14 @@ import {
   type QuorumMessage,
 } from '../../../zab/messages.ts';
 import { noise } from '../noise.ts';
-import { AWKWARD_TEXT, fullExtension, smallExtensions } from './extension-samples.ts';
+import {
+  AWKWARD_TEXT,
+  leaderExtension,
+  learnerExtension,
+  pingExtension,
+  smallExtensions,
+  voteExtension,
+} from './extension-samples.ts';
 
 /* The messages that the suite sends. The fields of a message have distinct values, and reach the ends of their range. */
 
@@ -138,11 +145,18 @@ export const fromLearner = (): QuorumMessage[] => [
       protocolVersion: PROTOCOL_VERSION + 1,
       configVersion: wide(type),
       takesLeaderAcks: true,
-      extension: fullExtension(),
+      extension: learnerExtension(),
     })),
   ),
-  { type: Packet.ACK, zxid: wide(5), extension: fullExtension() },
-  { type: Packet.PING, zxid: wide(6), touches: [{ sessionId: wide(7), timeout: 70_001 }], extension: fullExtension() },
+  ...smallExtensions(learnerExtension()).map((extension) => ({
+    type: Packet.FOLLOWERINFO,
+    zxid: z(1, 0),
+    serverId: 2,
+    protocolVersion: PROTOCOL_VERSION,
+    configVersion: ZXID_NONE,
+    extension,
+  })),
+  { type: Packet.PING, zxid: wide(6), touches: [{ sessionId: wide(7), timeout: 70_001 }], extension: pingExtension() },
   // A repeated message is no duplicate.
   ack(1),
   ack(1),
@@ -219,17 +233,18 @@ export const fromLeader = (): QuorumMessage[] => [
   ...[Packet.ACK, Packet.COMMIT, Packet.SYNC, Packet.UPTODATE, Packet.DIFF, Packet.TRUNC].flatMap((type) => [
     { type, zxid: ZXID_NONE },
     { type, zxid: wide(type) },
-    { type, zxid: wide(type), extension: fullExtension() },
+    { type, zxid: wide(type), extension: leaderExtension() },
   ]),
   { type: Packet.UPTODATE, zxid: z(0xffffffff, 0xffffffff) },
   {
     type: Packet.LEADERINFO,
     zxid: z(0x7fffffff, 0),
     protocolVersion: PROTOCOL_VERSION + 1,
-    extension: fullExtension(),
+    extension: leaderExtension(),
   },
-  { type: Packet.NEWLEADER, zxid: z(0x7ffffffe, 0), config: CONFIG, extension: fullExtension() },
-  ...[fullExtension(), ...smallExtensions()].map((extension) => ({
+  { type: Packet.NEWLEADER, zxid: z(0x7ffffffe, 0), config: CONFIG, extension: leaderExtension() },
+  ...smallExtensions(leaderExtension()).map((extension) => ({ type: Packet.DIFF, zxid: wide(5), extension })),
+  ...[pingExtension(), ...smallExtensions(pingExtension())].map((extension) => ({
     type: Packet.PING,
     zxid: wide(5),
     touches: null,
@@ -279,7 +294,7 @@ export function snapshotStream(epoch: number, count: number, dataBytes: number):
   for (let limit = 1; nodes.length > 0; limit = 3 * limit + 1)
     parts.push({ type: Packet.SNAPSHOT_NODES, nodes: nodes.splice(0, limit) });
   return [
-    { type: Packet.SNAP, zxid, ...(count > 1 && { znodes: 70_000 + count, extension: fullExtension() }) },
+    { type: Packet.SNAP, zxid, ...(count > 1 && { znodes: 70_000 + count, extension: leaderExtension() }) },
     { type: Packet.SNAPSHOT_HEAD, head: count === 0 ? { sessions: [], acls: [] } : snapshotHead() },
     ...parts,
     { type: Packet.SNAPSHOT_END },
@@ -296,8 +311,8 @@ export const notifications = (): ElectionMessage[] => {
   return [
     { kind, state: PeerState.LOOKING, leader: 1, zxid: ZXID_NONE, electionEpoch: 1, peerEpoch: 0, version: 2, config },
     { ...vote(0), electionEpoch: 0, config: '' },
-    { ...vote(MAX_ID), zxid: wide(1), electionEpoch: 2 ** 53 - 1, config: CONFIG, extension: fullExtension() },
-    ...smallExtensions().map((extension) => ({ ...vote(4), electionEpoch: -1, extension })),
+    { ...vote(MAX_ID), zxid: wide(1), electionEpoch: 2 ** 53 - 1, config: CONFIG, extension: voteExtension() },
+    ...smallExtensions(voteExtension()).map((extension) => ({ ...vote(4), electionEpoch: -1, extension })),
     {
       kind,
       state: PeerState.FOLLOWING,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeZxid } from '../../../../src/base/model/zxid.ts';
 import { ElectionDecoder, encodeElectionMessage } from '../../../../src/io/wire/election.ts';
-import { parseExtension } from '../../../../src/io/wire/extension.ts';
+import { parseLeaderExtension } from '../../../../src/io/wire/extension.ts';
 import { JuteError, JuteWriter } from '../../../../src/io/wire/jute.ts';
 import { encodeQuorumMessage, QuorumDecoder } from '../../../../src/io/wire/quorum.ts';
 import { Packet } from '../../../../src/zab/messages.ts';
@@ -38,9 +38,8 @@ test.each([
   { type: Packet.PING, zxid, touches: null },
   { type: Packet.NEWLEADER, zxid, config: 'version=0' },
 ])('message %# keeps its extension', (message) => {
-  expect(roundTrip({ ...message, extension: { ...extension, fromLaterRelease: 1 } })).toEqual([
-    { ...message, extension },
-  ]);
+  const extended = { ...message, extension: { ...extension, fromLaterRelease: 1 } };
+  expect(roundTrip(extended)).toEqual([extended]);
 });
 
 test('a message with a malformed extension is not mistaken for one without', () => {
@@ -51,10 +50,20 @@ test('a message with a malformed extension is not mistaken for one without', () 
 test.each(['', 'null', '{', '{"epoch":-1}', '{"empty":"x"}', '{"diverged":"a\\nb"}', `{"last":"${'0'.repeat(5000)}"}`])(
   'text %# is malformed',
   (text) => {
-    expect(parseExtension(text)).toBeUndefined();
+    expect(parseLeaderExtension(text)).toBeUndefined();
   },
 );
 
 test('a field that is named like a member of Object is unknown', () => {
-  expect(Object.entries(parseExtension('{"constructor":1,"__proto__":{},"epoch":2}')!)).toEqual([['epoch', 2]]);
+  expect(parseLeaderExtension('{"constructor":1,"toString":1,"__proto__":{"leases":true},"epoch":2}')).toSatisfy(
+    ({ epoch, leases }) => epoch === 2 && leases === undefined,
+  );
+});
+
+test.each([
+  [{ type: Packet.DIFF, zxid }, { fingerprint: 7 }],
+  [{ type: Packet.PING, zxid, touches: null }, { age: -1 }],
+  [{ type: Packet.FOLLOWERINFO, zxid, serverId: 1, protocolVersion: 0x10000, configVersion: zxid }, { free: 'x' }],
+])('packet %# is checked by the fields of its kind', (message, extension) => {
+  expect(() => roundTrip({ ...message, extension })).toThrow('malformed extension');
 });

@@ -1,13 +1,17 @@
 import { expect, test } from 'vitest';
-import { parseExtension } from '../../../../src/io/wire/extension.ts';
+import { parsePingExtension } from '../../../../src/io/wire/extension.ts';
+import type { Decision, FleetHealth } from '../../../../src/operations/fleet/fleet-health.ts';
+import { FleetLinks } from '../../../../src/operations/fleet/fleet-links.ts';
 import { FleetReports } from '../../../../src/operations/fleet/fleet-reports.ts';
-import type { Decision, FleetHealth } from '../../../../src/zab/extension.ts';
+import { isReport, isVerdict } from '../../../../src/operations/fleet/ping-fields.ts';
+import { Packet } from '../../../../src/zab/messages.ts';
 
 const link = {};
 
 const healthOf = (size: number): FleetHealth => ({
   targetVoters: 3,
   failuresTolerated: 1,
+  majorityIn: null,
   instances: Array.from({ length: size }, (_, id) => ({
     id,
     address: `${'h'.repeat(255)}:2880`,
@@ -30,7 +34,7 @@ test('sends the health of the largest fleet once for each inquiry', () => {
   const [leader, learner] = [leaderOf(200), new FleetReports()];
   const answer = learner.inquire();
   leader.fromLearner(link, learner.toLeader()!);
-  learner.fromLeader(parseExtension(JSON.stringify(leader.toLearner(link)))!);
+  learner.fromLeader(parsePingExtension(JSON.stringify(leader.toLearner(link)))!);
   expect(answer()).toEqual(healthOf(200));
   expect([learner.toLeader(), leader.toLearner(link), learner.inquire()()]).toEqual([undefined, undefined, undefined]);
 });
@@ -52,6 +56,33 @@ test('sends each of the last ten decisions once, and none before the learner has
 });
 
 test.each([{ decisions: [null] }, { inquiry: -1 }, { health: { ...healthOf(0), instances: [{ id: 1 }] } }])(
-  'rejects %j',
-  (report) => expect(parseExtension(JSON.stringify(report))).toBeUndefined(),
+  'rejects a verdict with %j',
+  (fields) => {
+    const verdict = { run: 1, failuresTolerated: 0, released: false };
+    expect([isVerdict(verdict), isVerdict({ ...verdict, ...fields })]).toEqual([true, false]);
+  },
 );
+
+test.each([{ unreached: undefined }, { entry: 'a\nb' }, { place: {} }])('rejects a report with %j', (fields) => {
+  const report = { leaving: false, unreached: [], pauses: 0, leaderRestarts: 0, stalled: false };
+  expect([isReport(report), isReport({ ...report, ...fields })]).toEqual([true, false]);
+});
+
+test.each([
+  ['malformed report', [], { leaving: 'yes' }],
+  ['malformed verdict', null, { run: 1 }],
+])('a %s closes its link', (problem, touches, extension) => {
+  const rejected = [];
+  const links = new FleetLinks({ peer: {}, reject: (...args) => rejected.push(args) }, Math);
+  links.received({ link, part: () => ({}) }, { type: Packet.PING, touches, extension });
+  expect(rejected).toEqual([[link, problem]]);
+});
+
+test('lists the lack of space that a leader of 0.7.0 reports as a flag', () => {
+  const learner = new FleetReports();
+  const answer = learner.inquire();
+  const health = healthOf(1);
+  const [instance] = health.instances;
+  learner.fromLeader({ inquiry: 1, health: { ...health, instances: [{ ...instance, isShortOfSpace: true }] } });
+  expect(answer()!.instances).toEqual([{ ...instance, problems: ['flapping', 'cut off', 'short of space'] }]);
+});
